@@ -15,7 +15,6 @@
 namespace distkv::cli {
 namespace {
 
-using base::Errc;
 using base::fail;
 
 constexpr std::size_t kQuotedMax = 60;
@@ -39,7 +38,7 @@ std::string in_quotes(std::string_view text) {
     return "'" + clean + (safe.size() > kQuotedMax ? "...'" : "'");
 }
 
-base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range) {
+Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range) {
     const std::string right =
         range.max == UINT64_MAX ? "" : "; use " + grouped(range.min) + " to " + grouped(range.max);
     std::uint64_t number = 0;
@@ -60,7 +59,7 @@ base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range)
     return number;
 }
 
-base::Result<double> parse_decimal(std::string_view text, DecimalRange range) {
+Result<double> parse_decimal(std::string_view text, DecimalRange range) {
     const double number = base::to_number<double>(text).value_or(NAN);
     // Written so that a NaN is refused too.
     if (!(number >= range.min && number <= range.max)) {
@@ -71,7 +70,7 @@ base::Result<double> parse_decimal(std::string_view text, DecimalRange range) {
     return number;
 }
 
-base::Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
+Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
     const auto wrong = [&](std::string_view what) {
         return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; use " +
                                         exact_text(range.min) + " to " + exact_text(range.max) +
@@ -119,7 +118,7 @@ std::string exact_text(time::Duration span) {
     return std::to_string(span.count() / unit->nanos).append(unit->name);
 }
 
-base::Result<std::vector<std::string>> parse_endpoints(const std::string& text) {
+Result<std::vector<std::string>> parse_endpoints(const std::string& text) {
     constexpr std::size_t kEndpointsMax = 64;
     std::vector<std::string> endpoints;
     for (std::string_view rest = text; !rest.empty();) {

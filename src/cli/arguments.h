@@ -16,20 +16,20 @@ struct WholeRange {
     std::uint64_t min = 0;
     std::uint64_t max = UINT64_MAX;
 };
-base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range);
+Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range);
 
 struct DecimalRange {
     double min;
     double max;
 };
-base::Result<double> parse_decimal(std::string_view text, DecimalRange range);
+Result<double> parse_decimal(std::string_view text, DecimalRange range);
 
 struct SpanRange {
     time::Duration min;
     time::Duration max;
 };
 // Parses a span as configuration files write it, or several in a row: "10m", "1h30m".
-base::Result<time::Duration> parse_span(std::string_view text, SpanRange range);
+Result<time::Duration> parse_span(std::string_view text, SpanRange range);
 
 // Uses the largest unit that leaves no fraction, so parse_span() gives the same span back.
 std::string exact_text(time::Duration span);
@@ -41,6 +41,6 @@ std::string without_password(std::string_view text);
 std::string in_quotes(std::string_view text);
 
 // "HOST:PORT,HOST:PORT".
-base::Result<std::vector<std::string>> parse_endpoints(const std::string& text);
+Result<std::vector<std::string>> parse_endpoints(const std::string& text);
 
 }  // namespace distkv::cli

@@ -218,7 +218,7 @@ public:
     [[nodiscard]] const CLI::App& program() const { return app_; }
 
 private:
-    base::Result<Exit> dispatch(const Output& output);
+    Result<Exit> dispatch(const Output& output);
     [[nodiscard]] const CLI::App& deepest() const;
     [[nodiscard]] std::string path_of(const CLI::App& app) const;
     [[nodiscard]] std::string in_our_words(const std::string& what) const;
@@ -331,11 +331,11 @@ Exit CommandLine::run(std::vector<std::string> words, const Output& output) {
     } catch (const CLI::Error& error) {
         return complain(output, Exit::kBadUsage, in_our_words(error.what()));
     }
-    const base::Result<Exit> exit = dispatch(output);
+    const Result<Exit> exit = dispatch(output);
     return exit ? *exit : complain(output, Exit::kBadUsage, exit.error().detail);
 }
 
-base::Result<Exit> CommandLine::dispatch(const Output& output) {
+Result<Exit> CommandLine::dispatch(const Output& output) {
     const CLI::App* const verb = &deepest();
     if (actions_.checks.contains(verb)) {
         TRY(actions_.checks.at(verb)());

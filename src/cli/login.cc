@@ -17,9 +17,7 @@
 namespace distkv::cli {
 
 using admin::kTlsScheme;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 

@@ -28,7 +28,7 @@ struct ServerUrl {
     [[nodiscard]] bool is_http() const { return scheme.starts_with("http"); }
     [[nodiscard]] bool is_redis() const { return scheme.starts_with("redis"); }
 };
-base::Result<ServerUrl> parse_server_url(std::string_view text);
+Result<ServerUrl> parse_server_url(std::string_view text);
 
 struct LoginOptions {
     std::string ca;
@@ -58,12 +58,10 @@ struct Login {
 };
 
 // Reads the password's file. Asks for the password of a user who is named without one.
-base::Result<Login> settle_login(const ServerUrl& url, const LoginOptions& options,
-                                 const Output& output);
+Result<Login> settle_login(const ServerUrl& url, const LoginOptions& options, const Output& output);
 
 // Makes a node that calls with that login. An error is a mistake in the files of TLS.
-base::Result<std::unique_ptr<os::Node>> calling_node(const Login& login,
-                                                     bool stop_on_signals = false);
+Result<std::unique_ptr<os::Node>> calling_node(const Login& login, bool stop_on_signals = false);
 
 // Returns "host:port" of an endpoint, which may begin with "tls://".
 std::string address_of(std::string_view endpoint);

@@ -47,7 +47,7 @@ Verb& Verb::option(const OptionName& name, std::string& into, const std::string&
 
 Verb& Verb::option(const OptionName& name, std::optional<std::string>& into,
                    const std::string& help) {
-    return parsed(name, into, help, [](auto& text) { return base::Result<std::string>(text); });
+    return parsed(name, into, help, [](auto& text) { return Result<std::string>(text); });
 }
 
 Verb& Verb::option(const OptionName& name, std::vector<std::string>& into,
@@ -59,10 +59,10 @@ Verb& Verb::option(const OptionName& name, std::vector<std::string>& into,
 // The check also stores the value, so that it is parsed only once. So an option gets at most one
 // error: ours, which CLI11 passes on.
 Verb& Verb::taken(const OptionName& name, const std::string& help,
-                  std::function<base::Result<void>(const std::string&)> take) {
+                  std::function<Result<void>(const std::string&)> take) {
     last_ = app_.add_option_function<std::string>(name.name, [](const std::string&) {}, help);
     last_->type_name(name.type)->check([take = std::move(take)](const std::string& text) {
-        const base::Result<void> taken = take(text);
+        const Result<void> taken = take(text);
         return taken ? std::string() : taken.error().detail;
     });
     return *this;

@@ -24,8 +24,8 @@ namespace distkv::cli {
 
 // What is done when a verb is the last one on the line: first its check, then its action. An error
 // of either is a mistake in the command line, or in a file that it names.
-using Check = std::function<base::Result<void>()>;
-using Action = std::function<base::Result<Exit>(const Output&)>;
+using Check = std::function<Result<void>()>;
+using Action = std::function<Result<Exit>(const Output&)>;
 
 struct Actions {
     std::map<const CLI::App*, Check> checks;
@@ -79,14 +79,14 @@ public:
         return parsed(name, into, help, [range](auto& text) { return parse_span(text, range); });
     }
     Verb& parsed(const OptionName& name, auto& into, const std::string& help, auto parse) {
-        return taken(name, help, [&into, parse](const std::string& text) -> base::Result<void> {
+        return taken(name, help, [&into, parse](const std::string& text) -> Result<void> {
             into = TRY(parse(text));
             return {};
         });
     }
     // `take` stores the option's value, or says what is expected.
     Verb& taken(const OptionName& name, const std::string& help,
-                std::function<base::Result<void>(const std::string&)> take);
+                std::function<Result<void>(const std::string&)> take);
 
     // `--json=3` is a mistake.
     Verb& flag(const std::string& name, bool& into, const std::string& help);

@@ -8,8 +8,7 @@
 
 namespace distkv::cli {
 
-base::Result<std::string> read_config_file(const std::string& path) {
-    using base::Errc;
+Result<std::string> read_config_file(const std::string& path) {
     using base::limits::kConfigBytesMax;
     // A pipe or a device may never end, or never begin.
     struct stat about{};

@@ -7,6 +7,6 @@
 
 namespace distkv::cli {
 
-base::Result<std::string> read_config_file(const std::string& path);
+Result<std::string> read_config_file(const std::string& path);
 
 }  // namespace distkv::cli

@@ -7,11 +7,8 @@
 
 namespace distkv::cli {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using wire::RespValue;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -73,8 +70,8 @@ Task<Result<RespValue>> RespLink::greet(const Login& login) {
 }
 
 Task<Result<void>> RespLink::send(CommandWords words) {
-    base::Bytes request;
-    wire::append_resp_request(request, std::vector<base::ByteView>(words.begin(), words.end()));
+    Bytes request;
+    wire::append_resp_request(request, std::vector<ByteView>(words.begin(), words.end()));
     co_return co_await world::with_deadline(world_->scheduler(),
                                             world_->mono_now() + kLinkTakesWithin,
                                             stream_->write(std::move(request)));
@@ -82,7 +79,7 @@ Task<Result<void>> RespLink::send(CommandWords words) {
 
 // Does not fail, so that the caller can tell a broken connection from its own deadline.
 Task<Result<void>> RespLink::receive(std::optional<base::Error>& broken) {
-    const Result<base::Bytes> bytes = co_await stream_->read(kLinkReadBytes);
+    const Result<Bytes> bytes = co_await stream_->read(kLinkReadBytes);
     if (!bytes || bytes->empty()) {
         broken =
             bytes ? base::Error{Errc::kUnknown, "the server closed the connection"} : bytes.error();

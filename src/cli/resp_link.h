@@ -19,16 +19,16 @@ class RespLink {
 public:
     // Connects, logs in, and selects RESP3. It may ask at the terminal for a missing password, and
     // stores that in `login`. Fails with kInvalid if the server refuses the login.
-    static world::Task<base::Result<RespLink>> open(world::World& world, std::string address,
-                                                    Login& login, const Output& terminal);
+    static Task<Result<RespLink>> open(world::World& world, std::string address, Login& login,
+                                       const Output& terminal);
 
-    world::Task<base::Result<void>> send(CommandWords words);
+    Task<Result<void>> send(CommandWords words);
     // Returns the next reply or push, or nullopt if none has come within `patience`.
-    world::Task<base::Result<std::optional<wire::RespValue>>> next(time::Duration patience);
+    Task<Result<std::optional<wire::RespValue>>> next(time::Duration patience);
     // For a command that answers at once, with one reply.
-    world::Task<base::Result<wire::RespValue>> ask(CommandWords words);
+    Task<Result<wire::RespValue>> ask(CommandWords words);
     // Tells the server that nothing more comes. Replies may still arrive.
-    world::Task<base::Result<void>> finish() { return stream_->finish(); }
+    Task<Result<void>> finish() { return stream_->finish(); }
 
     [[nodiscard]] bool is_distkv() const { return is_distkv_; }
     [[nodiscard]] const std::string& region() const { return region_; }  // May be empty.
@@ -37,8 +37,8 @@ private:
     RespLink(world::World& world, std::unique_ptr<world::Stream> stream)
         : world_(&world), stream_(std::move(stream)) {}
 
-    world::Task<base::Result<wire::RespValue>> greet(const Login& login);
-    world::Task<base::Result<void>> receive(std::optional<base::Error>& broken);
+    Task<Result<wire::RespValue>> greet(const Login& login);
+    Task<Result<void>> receive(std::optional<base::Error>& broken);
 
     world::World* world_;
     std::unique_ptr<world::Stream> stream_;

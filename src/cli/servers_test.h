@@ -85,7 +85,7 @@ private:
     static bool leads(const std::string& endpoint) {
         bool found = false;
         auto node = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-        (*node)->start([&](world::World& world) -> world::Task<void> {
+        (*node)->start([&](world::World& world) -> Task<void> {
             const time::MonoTime end = world.mono_now() + std::chrono::seconds(60);
             while (!found && world.mono_now() < end) {
                 found = (co_await load::find_etcd_leader(world, {endpoint})).has_value();

@@ -10,7 +10,7 @@
 namespace distkv::node {
 
 // Returns when nothing is missing any more. `waits_for` says what is missing; empty if nothing.
-world::Task<void> announce(world::World& world, std::function<std::string()> waits_for,
-                           directory::Endpoints at);
+Task<void> announce(world::World& world, std::function<std::string()> waits_for,
+                    directory::Endpoints at);
 
 }  // namespace distkv::node

@@ -38,8 +38,6 @@ namespace distkv::node {
 
 using base::GroupId;
 using base::NodeId;
-using base::Result;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

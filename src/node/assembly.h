@@ -35,11 +35,10 @@
 
 namespace distkv::node {
 
-using OpenEngine =
-    std::function<world::Task<base::Result<std::unique_ptr<storage::Engine>>>(world::World&)>;
+using OpenEngine = std::function<Task<Result<std::unique_ptr<storage::Engine>>>(world::World&)>;
 
 // Returns a bound on the error of the machine's wall clock, or why there is none.
-using ReadClockBound = std::function<world::Task<base::Result<time::Epsilon>>(world::World&)>;
+using ReadClockBound = std::function<Task<Result<time::Epsilon>>(world::World&)>;
 
 struct AssemblyOptions {
     control::EnrolmentOptions enrolment;
@@ -117,12 +116,11 @@ struct Running {
     std::map<model::KeyspaceId, std::optional<time::Hlc>> view_marks = {};
     world::Counterparts<Running> reactors{world, *this};
 };
-using Companion = std::function<world::Task<void>(Running&)>;
+using Companion = std::function<Task<void>(Running&)>;
 
 // Call it on each reactor, with options for that reactor's share of the memory.
 // Runs the node until the world asks to stop, then leaves gracefully. Fails if the node cannot
 // start, the cluster refuses it, or the disk can no longer be trusted. The companion ends first.
-world::Task<base::Result<void>> run(world::World& world, AssemblyOptions options,
-                                    Companion companion);
+Task<Result<void>> run(world::World& world, AssemblyOptions options, Companion companion);
 
 }  // namespace distkv::node

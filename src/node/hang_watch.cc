@@ -70,7 +70,7 @@ struct PermissionWatch {
 
 }  // namespace
 
-world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
+Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
     PermissionWatch permission{running};
     bool was_removed = false;
     for (bool hung = false;; co_await running.world.sleep_for(kWatchDiskEvery)) {

@@ -20,6 +20,6 @@ namespace distkv::node {
 inline constexpr time::Duration kDiskHangsAfter = std::chrono::seconds(4);
 
 // Runs until it is cancelled.
-world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard);
+Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard);
 
 }  // namespace distkv::node

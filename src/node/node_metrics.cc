@@ -144,8 +144,7 @@ void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
     }
 }
 
-world::Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch,
-                                     MetricsText& text) {
+Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch, MetricsText& text) {
     write_backups(node, text);
     write_clocks(node, text);
     write_links(node, text);

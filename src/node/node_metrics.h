@@ -8,10 +8,10 @@
 
 namespace distkv::node {
 
-world::Task<void> write_reactor_metrics(const Running& node, metrics::MetricsText& text);
+Task<void> write_reactor_metrics(const Running& node, metrics::MetricsText& text);
 // Writes those that only the first reactor has.
-world::Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch,
-                                     metrics::MetricsText& text);
+Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch,
+                              metrics::MetricsText& text);
 
 void write_client_errors(const Running& node, metrics::MetricsText& text);
 void write_signing(const Running& node, const audit::Notary& notary, metrics::MetricsText& text);

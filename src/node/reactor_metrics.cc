@@ -234,7 +234,7 @@ void write_commit_wait(const Running& node, MetricsText& text) {
 }
 
 // Writes the disk use of every keyspace that has partitions here.
-world::Task<void> write_disk_use(const Running& node, MetricsText& text) {
+Task<void> write_disk_use(const Running& node, MetricsText& text) {
     std::vector<std::pair<partition::GroupState, storage::GroupId>> here;
     for (const auto& [group, machine] : node.store.machines()) {
         here.emplace_back(machine->now().state, machine->rows_id(machine->now().state));
@@ -331,7 +331,7 @@ void write_signing(const Running& node, const audit::Notary& notary, MetricsText
     }
 }
 
-world::Task<void> write_reactor_metrics(const Running& node, MetricsText& text) {
+Task<void> write_reactor_metrics(const Running& node, MetricsText& text) {
     const coordinator::CoordinatorCounts& asked = node.coordinator.counts();
     text.one("distkv_routed_total", Kind::kCounter, "Requests that this node routed to partitions.",
              asked.requests);

@@ -2,7 +2,6 @@
 
 namespace distkv::node {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -27,7 +27,7 @@ public:
         : world_(world), reserve_bytes_(reserve_bytes), tell_(std::move(tell)) {}
 
     // Runs until cancelled.
-    world::Task<void> run();
+    Task<void> run();
 
     void set_reserve(std::uint64_t bytes) { reserve_bytes_ = bytes; }
     [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }

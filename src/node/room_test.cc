@@ -8,7 +8,6 @@
 namespace distkv::node {
 namespace {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -32,7 +32,7 @@ inline AssemblyOptions founder(const std::string& secret) {
     options.contacts = {{.node = {1}, .replica = {}, .endpoint = "node-1:7400"}};
     options.open_engine = [](world::World& world) {
         return []([[maybe_unused]] world::World& its)
-                   -> world::Task<base::Result<std::unique_ptr<storage::Engine>>> {
+                   -> Task<Result<std::unique_ptr<storage::Engine>>> {
             co_return CO_TRY(co_await memory_engine::MemoryEngine::open(its, {}));
         }(world);
     };
@@ -42,12 +42,12 @@ inline AssemblyOptions founder(const std::string& secret) {
 }
 
 // Runs `talk` once the node is a member, and then stops the node.
-inline void beside(AssemblyOptions node, std::function<world::Task<void>(world::World&)> talk,
+inline void beside(AssemblyOptions node, std::function<Task<void>(world::World&)> talk,
                    time::Duration lasts = std::chrono::minutes(2)) {
     bool talked = false;
-    sim::Planet planet(sim::one_calm_node(lasts), [&](world::World& world) -> world::Task<void> {
+    sim::Planet planet(sim::one_calm_node(lasts), [&](world::World& world) -> Task<void> {
         world::Scope scope(world.scheduler());
-        scope.spawn("node", [](world::World& its, AssemblyOptions options) -> world::Task<void> {
+        scope.spawn("node", [](world::World& its, AssemblyOptions options) -> Task<void> {
             static_cast<void>(co_await run(its, std::move(options), nullptr));
         }(world, node));
         co_await world.sleep_for(std::chrono::seconds(10));
@@ -60,7 +60,7 @@ inline void beside(AssemblyOptions node, std::function<world::Task<void>(world::
 }
 
 inline void beside_a_node(const std::string& secret,
-                          std::function<world::Task<void>(world::World&)> talk) {
+                          std::function<Task<void>(world::World&)> talk) {
     beside(founder(secret), std::move(talk));
 }
 

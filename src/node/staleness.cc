@@ -42,7 +42,7 @@ std::map<StalenessWatch::Source, time::Duration> StalenessWatch::ages() const {
     return oldest;
 }
 
-world::Task<void> StalenessWatch::run() {
+Task<void> StalenessWatch::run() {
     for (;;) {
         while (node_.directory.state().cluster().regions.size() < 2) {
             co_await node_.directory.copy().changed();

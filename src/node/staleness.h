@@ -15,7 +15,7 @@ class StalenessWatch {
 public:
     explicit StalenessWatch(Running& node) : node_(node) {}
 
-    world::Task<void> run();
+    Task<void> run();
     void write_metrics(metrics::MetricsText& text) const;
 
 private:

@@ -22,14 +22,14 @@ public:
 
     // An error is the node's own, or says that it did not answer, or not as the operation declares.
     template <class Request, class Answer>
-    world::Task<base::Result<Answer>> ask(admin::Operation<Request, Answer> operation,
-                                          std::type_identity_t<Request> request = {}) const {
+    Task<Result<Answer>> ask(admin::Operation<Request, Answer> operation,
+                             std::type_identity_t<Request> request = {}) const {
         const admin::HttpCallResult said =
             CO_TRY(co_await send(admin::question_for(operation, std::move(request), at_)));
         co_return admin::answer_in(operation, said);
     }
     // The question may go to another node of the cluster. A refused login or right is an error.
-    world::Task<base::Result<admin::HttpCallResult>> send(admin::HttpQuestion question) const;
+    Task<Result<admin::HttpCallResult>> send(admin::HttpQuestion question) const;
 
     [[nodiscard]] Login login() const { return login_ == nullptr ? Login() : *login_; }
     [[nodiscard]] world::World& world() const { return world_; }
@@ -43,11 +43,10 @@ private:
     const Output* terminal_ = nullptr;
 };
 
-using Conversation =
-    std::function<world::Task<base::Result<void>>(const AdminClient&, const Output&)>;
+using Conversation = std::function<Task<Result<void>>(const AdminClient&, const Output&)>;
 
 // Runs `talk` until it ends. `at` is the value of --at, or empty.
-base::Result<Exit> converse(const std::string& at, const LoginOptions& options,
-                            const Output& output, const Conversation& talk);
+Result<Exit> converse(const std::string& at, const LoginOptions& options, const Output& output,
+                      const Conversation& talk);
 
 }  // namespace distkv::cli

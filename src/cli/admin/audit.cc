@@ -17,10 +17,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::uintmax_t kAnchorBytesMax = std::uintmax_t{512} << 20;
@@ -85,7 +81,7 @@ Task<Result<void>> show_trace(const AdminClient& client, const TraceOptions& opt
                               const Output& output) {
     audit::TraceKeys asked = options.asked;
     for (const auto word : std::views::split(options.cone, ',')) {
-        asked.cone.push_back(base::to_number<std::uint64_t>(base::ByteView(word)).value_or(0));
+        asked.cone.push_back(base::to_number<std::uint64_t>(ByteView(word)).value_or(0));
     }
     co_return show(CO_TRY(co_await client.ask(audit::kTraceKeys, asked)), print_trace, output);
 }

@@ -19,10 +19,7 @@
 namespace distkv::cli {
 
 using backup::Archive;
-using base::Errc;
-using base::Result;
 using wire::Json;
-using world::Task;
 
 namespace {
 

@@ -22,9 +22,6 @@ namespace distkv::cli {
 
 using admin::ClusterInfo;
 using admin::NodeInfo;
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

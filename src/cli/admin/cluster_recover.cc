@@ -17,9 +17,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -30,8 +27,7 @@ using SurvivorStates =
     std::map<std::string, node::SurvivorState>;  // By the endpoint that answered.
 
 // POST if there is a body, else GET.
-Task<Result<base::Bytes>> ask_survivor(const AdminClient& client, std::string at,
-                                       base::Bytes body) {
+Task<Result<Bytes>> ask_survivor(const AdminClient& client, std::string at, Bytes body) {
     const std::string method = body.empty() ? "GET" : "POST";
     const admin::HttpCallResult said = CO_TRY(co_await client.send({.endpoint = at,
                                                                     .method = method,
@@ -45,7 +41,7 @@ Task<Result<base::Bytes>> ask_survivor(const AdminClient& client, std::string at
 }
 
 Task<Result<node::SurvivorState>> survivor_state_at(const AdminClient& client, std::string at) {
-    const base::Bytes bytes = CO_TRY(co_await ask_survivor(client, std::move(at), {}));
+    const Bytes bytes = CO_TRY(co_await ask_survivor(client, std::move(at), {}));
     co_return node::decode_survivor_state(bytes);
 }
 

@@ -8,7 +8,7 @@
 namespace distkv::cli {
 
 // Only shows the plan, unless `confirm` is its code.
-world::Task<base::Result<void>> cluster_recover(const AdminClient& client,
-                                                const std::string& confirm, const Output& output);
+Task<Result<void>> cluster_recover(const AdminClient& client, const std::string& confirm,
+                                   const Output& output);
 
 }  // namespace distkv::cli

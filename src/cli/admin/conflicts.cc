@@ -13,8 +13,6 @@ namespace distkv::cli {
 
 using admin::ConflictInfo;
 using admin::ConflictList;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -126,7 +124,7 @@ Task<Result<void>> show_conflict(const AdminClient& client, const ConflictOption
                                  const Output& output) {
     const ConflictList list = CO_TRY(co_await client.ask(admin::kListConflicts, options.asked));
     if (list.conflicts.empty()) {
-        co_return base::fail(base::Errc::kNotFound,
+        co_return base::fail(Errc::kNotFound,
                              "there is no such conflict; see `distkv conflicts list`");
     }
     co_return show(list.conflicts.front(), print_conflict, output);

@@ -19,11 +19,8 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
 using node::CoordinationCall;
 using wire::Json;
-using world::Task;
 
 namespace {
 

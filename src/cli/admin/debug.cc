@@ -16,9 +16,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 struct BundleOptions {
@@ -96,7 +93,7 @@ struct Bundle {
         for (const BundlePart& part : parts) {
             admin::HttpQuestion question{.endpoint = at, .target = part.target};
             const auto said = co_await client.send(std::move(question));
-            if (!said && said.error().code != base::Errc::kInvalid) {
+            if (!said && said.error().code != Errc::kInvalid) {
                 missing.push_back(
                     fmt::format("{} did not answer: {}", folder, said.error().detail));
                 break;
@@ -207,7 +204,7 @@ void add_debug_verbs(AdminVerbs& verbs) {
         .check([&options] {
             std::error_code ignored;
             return std::filesystem::exists(options.file, ignored)
-                       ? base::fail(base::Errc::kInvalid,
+                       ? base::fail(Errc::kInvalid,
                                     options.file + " exists already; name a new file with --out")
                        : Result<void>();
         });

@@ -14,10 +14,7 @@
 namespace distkv::cli {
 
 using admin::Waterfall;
-using base::Errc;
-using base::Result;
 using wire::Json;
-using world::Task;
 
 namespace {
 
@@ -201,7 +198,7 @@ Result<void> check_explain(const ExplainOptions& options) {
         return base::fail(Errc::kInvalid,
                           "--keyspace takes a name that distkv keyspace list shows");
     }
-    const std::vector<base::ByteView> words(options.words.begin(), options.words.end());
+    const std::vector<ByteView> words(options.words.begin(), options.words.end());
     const resp::Command* const row = resp::command_table().row_for(words);
     if (options.all_levels &&
         (options.level || (row != nullptr && (row->flags & resp::flag::kReadonly) == 0))) {

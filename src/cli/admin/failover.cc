@@ -16,9 +16,6 @@ using admin::FailoverPlan;
 using admin::FailoverState;
 using admin::FailoverWay;
 using admin::KeyspaceFailover;
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

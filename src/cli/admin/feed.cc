@@ -10,7 +10,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
 using wire::Json;
 
 namespace {
@@ -47,8 +46,8 @@ std::string line_of_change(const Json& change) {
     return line.substr(0, line.find_last_not_of(' ') + 1);
 }
 
-world::Task<Result<void>> follow_feed(const AdminClient& client, const FeedOptions& options,
-                                      const Output& output) {
+Task<Result<void>> follow_feed(const AdminClient& client, const FeedOptions& options,
+                               const Output& output) {
     std::string from = options.from;
     for (std::uint64_t left = options.limit; left > 0 && output.out.good();) {
         admin::HttpQuestion question{.endpoint = client.at(), .target = "/v1/feeds"};
@@ -68,7 +67,7 @@ world::Task<Result<void>> follow_feed(const AdminClient& client, const FeedOptio
         const Json* const changes = page.find("changes");
         if (changes == nullptr || changes->items() == nullptr) {
             output.err << (from == options.from ? "" : "It has stopped at " + from + "\n");
-            co_return base::fail(base::Errc::kInvalid, CO_TRY(said).problem());
+            co_return base::fail(Errc::kInvalid, CO_TRY(said).problem());
         }
         for (const Json& change : *changes->items()) {
             output.out << (output.json ? change.line() : line_of_change(change)) << "\n";

@@ -17,9 +17,6 @@
 namespace distkv::cli {
 
 using admin::SafetyState;
-using base::Errc;
-using base::Result;
-using world::Task;
 
 namespace {
 

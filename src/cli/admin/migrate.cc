@@ -18,10 +18,7 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
 using wire::Json;
-using world::Task;
 
 namespace {
 
@@ -131,8 +128,8 @@ Result<void> check_import(ImportOptions& options, LoginOptions& login) {
 
 Task<Result<migrate::Imported>> import_rdb(const migrate::Import& import, std::string path) {
     std::ifstream file(path, std::ios::binary | std::ios::ate);
-    const auto read = [&](std::uint64_t offset) -> Result<base::Bytes> {
-        base::Bytes bytes(kRdbReadBytes, '\0');
+    const auto read = [&](std::uint64_t offset) -> Result<Bytes> {
+        Bytes bytes(kRdbReadBytes, '\0');
         file.clear();
         file.seekg(static_cast<std::streamoff>(offset));
         file.read(bytes.data(), std::ssize(bytes));
@@ -210,7 +207,7 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
         co_return base::fail(Errc::kInvalid,
                              "the output is for Redis; add `| redis-cli --pipe`, or `> FILE`");
     }
-    const auto write = [&output](base::ByteView commands) {
+    const auto write = [&output](ByteView commands) {
         output.out << commands << std::flush;
         return output.out ? Result<void>() : base::fail(Errc::kInvalid, "the output is closed");
     };

@@ -53,7 +53,7 @@ public:
         bool found = false;
         std::string last = "nothing";
         auto client = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-        (*client)->start([&](world::World& world) -> world::Task<void> {
+        (*client)->start([&](world::World& world) -> Task<void> {
             const time::MonoTime end = world.mono_now() + 60s;
             while (!found && world.mono_now() < end) {
                 admin::HttpQuestion asked = question;

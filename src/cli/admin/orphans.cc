@@ -9,10 +9,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 struct OrphansOptions {

@@ -12,8 +12,6 @@
 namespace distkv::cli {
 
 using admin::LagState;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -182,7 +180,7 @@ Task<Result<std::vector<admin::RegionLag>>> active_regions(const AdminClient& cl
             co_return std::move(regions);
         }
     }
-    co_return base::fail(base::Errc::kInvalid,
+    co_return base::fail(Errc::kInvalid,
                          "name an active keyspace and one of its several regions, as `distkv "
                          "region status` shows them; for one that still has a home, use `distkv "
                          "keyspace set NAME regions=...`");
@@ -210,7 +208,7 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
     const bool is_drained = regions.back().state == LagState::kDrained;
     if (!is_drained && !options.yes) {
         co_return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             fmt::format("{} is {}, and may have writes that others lack; --yes gives those up, "
                         "and keys that it has renewed but that have expired elsewhere",
                         scope.region, is_silent ? "silent" : "paused now"));
@@ -233,7 +231,7 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
 
 Result<void> check_is_no_place(const std::string& at) {
     return geo::parse_coordinates(at)
-               ? base::fail(base::Errc::kInvalid, "--at names the node to ask; use --place " + at)
+               ? base::fail(Errc::kInvalid, "--at names the node to ask; use --place " + at)
                : Result<void>();
 }
 

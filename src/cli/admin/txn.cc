@@ -12,8 +12,6 @@ namespace distkv::cli {
 using admin::TransactionInfo;
 using admin::TransactionList;
 using admin::TransactionPart;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -108,7 +106,7 @@ Task<Result<void>> txn_show(const AdminClient& client, const admin::ListTransact
                             const Output& output) {
     const TransactionList list = CO_TRY(co_await client.ask(admin::kListTransactions, request));
     if (list.transactions.empty()) {
-        co_return base::fail(base::Errc::kNotFound,
+        co_return base::fail(Errc::kNotFound,
                              "no transaction under way has that attempt; most end within a second, "
                              "and distkv txn list shows the present ones" +
                                  (list.unanswered.empty() ? "" : ". " + who_is_silent(list)));

@@ -28,8 +28,7 @@ Verb AdminVerbs::add(const char* name, const char* one_line, Conversation talk) 
         .json();
 }
 
-base::Result<void> report(const wire::Json& answer, const std::string& sentence,
-                          const Output& output) {
+Result<void> report(const wire::Json& answer, const std::string& sentence, const Output& output) {
     output.out << (output.json ? answer.line() : printable(sentence)) << "\n";
     return {};
 }

@@ -38,8 +38,7 @@ public:
 
     template <class Options>
     Verb add(const char* name, const char* one_line, const Options& options,
-             world::Task<base::Result<void>> (*run)(const AdminClient&, const Options&,
-                                                    const Output&)) {
+             Task<Result<void>> (*run)(const AdminClient&, const Options&, const Output&)) {
         return add(name, one_line,
                    [&options, run](const AdminClient& client, const Output& output) {
                        return run(client, options, output);
@@ -94,13 +93,12 @@ admin::Calls calls_by(const AdminClient& client);
 // ---- Printing
 
 // Prints a sentence or, with --json, the answer.
-base::Result<void> report(const wire::Json& answer, const std::string& sentence,
-                          const Output& output);
+Result<void> report(const wire::Json& answer, const std::string& sentence, const Output& output);
 
 // Prints an answer by `print` or, with --json, as it is.
 template <class Answer>
-base::Result<void> show(const Answer& answer, void (*print)(const Answer&, const Output&),
-                        const Output& output) {
+Result<void> show(const Answer& answer, void (*print)(const Answer&, const Output&),
+                  const Output& output) {
     if (output.json) {
         return report(admin::to_json(answer), "", output);
     }
@@ -113,7 +111,7 @@ template <class Request, class Answer>
 Conversation showing(admin::Operation<Request, Answer> operation,
                      void (*print)(const Answer&, const Output&),
                      const Request* request = nullptr) {
-    return [=](const AdminClient& client, const Output& output) -> world::Task<base::Result<void>> {
+    return [=](const AdminClient& client, const Output& output) -> Task<Result<void>> {
         const Request asked = request == nullptr ? Request() : *request;
         co_return show(CO_TRY(co_await client.ask(operation, asked)), print, output);
     };

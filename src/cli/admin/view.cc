@@ -13,8 +13,6 @@ namespace distkv::cli {
 using admin::ViewInfo;
 using admin::ViewProgress;
 using admin::ViewStage;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -89,7 +87,7 @@ Task<Result<void>> await_built(const AdminClient& client, const ViewOptions& opt
         }
         if (latest.state == ViewStage::kStopped) {
             co_return base::fail(
-                base::Errc::kInvalid,
+                Errc::kInvalid,
                 fmt::format("the build of '{0}' has stopped: {1}; mend that, and run "
                             "`distkv view rebuild {0}`",
                             name, shown(latest.trouble)));

@@ -55,11 +55,10 @@ const char* answer_if_active(std::string_view request) {
 
 }  // namespace
 
-base::Result<Matrix> matrix_for(const admin::KeyspaceInfo& keyspace,
-                                const admin::RegionList& planet) {
+Result<Matrix> matrix_for(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
     if (keyspace.regions.size() < 3 || keyspace.policy.text("failover") != "lossless" ||
         keyspace.policy.text("tags") != "none") {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "The matrix is known for three or more regions, with failover=lossless "
                           "and without tags. See docs/operate/availability.md.");
     }

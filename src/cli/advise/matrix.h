@@ -23,7 +23,6 @@ struct Matrix {
 };
 
 // Fails if the tables do not cover the keyspace.
-base::Result<Matrix> matrix_for(const admin::KeyspaceInfo& keyspace,
-                                const admin::RegionList& planet);
+Result<Matrix> matrix_for(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet);
 
 }  // namespace distkv::cli::advise

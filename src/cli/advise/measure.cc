@@ -7,9 +7,6 @@
 
 namespace distkv::cli::advise {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kProbes = 3;
@@ -24,7 +21,7 @@ Task<Result<std::string>> body_from(const AdminClient& client, admin::NodeInfo n
     question.endpoint = address_of(node.http);
     admin::HttpCallResult said = CO_TRY(co_await client.send(std::move(question)));
     if (said.status / 100 != 2 && !said.is_problem(http::Problem::kNoSuchKey)) {
-        co_return base::fail(base::Errc::kRetry,
+        co_return base::fail(Errc::kRetry,
                              fmt::format("node {} says: {}", node.node.value, said.problem()));
     }
     co_return std::move(said.body);

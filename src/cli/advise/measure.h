@@ -10,17 +10,16 @@ namespace distkv::cli::advise {
 inline constexpr std::string_view kProbeKey = "distkv:advise:probe";
 
 // Counts only the nodes that take data, so a region that is just a third voter has none.
-world::Task<base::Result<admin::RegionList>> measure_planet(const AdminClient& client);
+Task<Result<admin::RegionList>> measure_planet(const AdminClient& client);
 
 // Adds the staleness of its copies, its last failover, and its size on the disks.
-world::Task<base::Result<void>> measure_keyspace(const AdminClient& client, std::string name,
-                                                 Measured& into);
+Task<Result<void>> measure_keyspace(const AdminClient& client, std::string name, Measured& into);
 
 // Adds the median times of reads and writes of kProbeKey at a node of each region.
-world::Task<base::Result<void>> probe_keyspace(const AdminClient& client,
-                                               admin::KeyspaceInfo keyspace, Measured& into);
+Task<Result<void>> probe_keyspace(const AdminClient& client, admin::KeyspaceInfo keyspace,
+                                  Measured& into);
 
 // Leaves out the nodes that are down, or do not say what is hot.
-world::Task<base::Result<Watch>> watch_cluster(const AdminClient& client, time::Duration length);
+Task<Result<Watch>> watch_cluster(const AdminClient& client, time::Duration length);
 
 }  // namespace distkv::cli::advise

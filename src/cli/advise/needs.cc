@@ -81,7 +81,7 @@ std::span<const DataKind> data_kinds() {
     return kDataKinds;
 }
 
-base::Result<Needs> needs_of(const std::string& name, Needs stated) {
+Result<Needs> needs_of(const std::string& name, Needs stated) {
     const auto* const kind = std::ranges::find(kDataKinds, name, &DataKind::name);
     bool is_described = kind != std::end(kDataKinds);
     for (const Property& each : kProperties) {

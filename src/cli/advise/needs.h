@@ -34,7 +34,7 @@ struct DataKind {
 std::span<const DataKind> data_kinds();
 
 // Fills what is not stated from the kind of that name, if there is one.
-base::Result<Needs> needs_of(const std::string& name, Needs stated);
+Result<Needs> needs_of(const std::string& name, Needs stated);
 
 struct Choice {
     std::string level;

@@ -14,7 +14,6 @@
 namespace distkv::cli::advise {
 
 using admin::RegionInfo;
-using base::Result;
 
 namespace {
 
@@ -45,7 +44,7 @@ Result<RegionInfo> region_called(const std::string& name, const admin::RegionLis
     }
     const std::string near = base::suggestion(name, known);
     return base::fail(
-        base::Errc::kInvalid,
+        Errc::kInvalid,
         fmt::format("unknown place {}; {}", in_quotes(name),
                     near.empty() ? "name a region or a large city, like us-east or london" : near));
 }

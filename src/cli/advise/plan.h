@@ -32,7 +32,7 @@ struct Places {
 };
 
 // Returns a plan without a keyspace. `cluster` may be empty; its round trips win over distances.
-base::Result<Plan> survey(const Places& places, const admin::RegionList& cluster);
+Result<Plan> survey(const Places& places, const admin::RegionList& cluster);
 
 struct Wishes {
     std::string name;

@@ -15,10 +15,6 @@
 
 namespace distkv::cli::advise {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 enum class Topic : std::uint8_t { kClassify, kPacelc, kStorage, kCost, kMatrix };

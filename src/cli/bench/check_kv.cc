@@ -15,7 +15,6 @@ namespace distkv::cli {
 
 using workloads::KvHistory;
 using workloads::KvUsers;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

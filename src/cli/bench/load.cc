@@ -19,10 +19,7 @@
 
 namespace distkv::cli {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using world::World;
 
 namespace {
@@ -75,7 +72,7 @@ load::RunOptions run_options(const BenchLoad& options, const Login& login) {
             endpoint = login.endpoint(endpoint);
         }
         if (login.password) {
-            const base::ByteView words[] = {"AUTH", login.user, *login.password};
+            const ByteView words[] = {"AUTH", login.user, *login.password};
             wire::append_resp_request(run.login, words);
         }
         run.make_conversation = [any = options.any_replica, auth = run.login] {

@@ -42,6 +42,6 @@ struct BenchLoad {
 BenchLoad default_load(BenchLoad::Server server);
 void add_load_options(Verb verb, BenchLoad& into);
 
-base::Result<Exit> run_bench_load(const BenchLoad& options, const Output& output);
+Result<Exit> run_bench_load(const BenchLoad& options, const Output& output);
 
 }  // namespace distkv::cli

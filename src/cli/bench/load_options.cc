@@ -9,9 +9,7 @@
 
 namespace distkv::cli {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 

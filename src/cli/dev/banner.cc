@@ -145,7 +145,7 @@ void ReadyFile::remove() const {
 }
 
 // Renames a finished file into place, so that a waiting script never reads half of it.
-base::Result<void> ReadyFile::write(const DevPlan& plan) const {
+Result<void> ReadyFile::write(const DevPlan& plan) const {
     if (path_.empty()) {
         return {};
     }
@@ -160,9 +160,9 @@ base::Result<void> ReadyFile::write(const DevPlan& plan) const {
     std::error_code error;
     std::filesystem::rename(unfinished, path_, error);
     if (error) {
-        return base::fail(base::Errc::kInvalid, "--ready-file: cannot write " + path_ + ": " +
-                                                    error.message() +
-                                                    "; use a file in a directory that exists");
+        return base::fail(Errc::kInvalid, "--ready-file: cannot write " + path_ + ": " +
+                                              error.message() +
+                                              "; use a file in a directory that exists");
     }
     return {};
 }

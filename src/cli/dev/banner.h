@@ -23,7 +23,7 @@ public:
     ReadyFile(const ReadyFile&) = delete;
     ReadyFile& operator=(const ReadyFile&) = delete;
 
-    [[nodiscard]] base::Result<void> write(const DevPlan& plan) const;
+    [[nodiscard]] Result<void> write(const DevPlan& plan) const;
 
 private:
     void remove() const;

@@ -40,7 +40,7 @@ std::vector<os::Fd> announce_dev(const DevPlan& plan) {
     return sockets;
 }
 
-base::Result<std::vector<RespNode>> find_dev() {
+Result<std::vector<RespNode>> find_dev() {
     const std::string prefix = " @" + beacon_prefix();
     std::map<std::string, std::vector<RespNode>> found;  // By the address of the first node.
     std::ifstream sockets("/proc/net/unix");
@@ -55,7 +55,7 @@ base::Result<std::vector<RespNode>> find_dev() {
     }
     if (found.size() > 1) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             fmt::format("`distkv dev` runs more than once; choose with --at {} or --at {}",
                         found.begin()->first, found.rbegin()->first));
     }

@@ -21,6 +21,6 @@ struct RespNode {
 };
 // Returns the nodes in the order of their addresses; none if no `distkv dev` runs. Fails if several
 // run: a write must not go to one of them by chance.
-base::Result<std::vector<RespNode>> find_dev();
+Result<std::vector<RespNode>> find_dev();
 
 }  // namespace distkv::cli

@@ -13,9 +13,7 @@
 
 namespace distkv::cli {
 
-using base::Result;
 using wire::RespValue;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -117,11 +115,11 @@ private:
             }
         }
         if (!active.faults.empty()) {
-            co_return base::fail(base::Errc::kInvalid,
+            co_return base::fail(Errc::kInvalid,
                                  "the planet has faults; end them with `distkv planet heal`");
         }
         if (home_address_.empty() || far_address_.empty()) {
-            co_return base::fail(base::Errc::kInvalid,
+            co_return base::fail(Errc::kInvalid,
                                  "the demo needs the region asia-pac, and the home of the keyspace "
                                  "'default' in another one; a new `distkv dev` has both");
         }
@@ -132,7 +130,7 @@ private:
         CommandWords words{"SET", kDialKey, std::to_string(count_ + 1)};
         const RespValue reply = CO_TRY(co_await link.ask(std::move(words)));
         if (reply.kind == RespValue::Kind::kError) {
-            co_return base::fail(base::Errc::kRetry, "the writer got " + printable(reply.text));
+            co_return base::fail(Errc::kRetry, "the writer got " + printable(reply.text));
         }
         ++count_;
         co_return Result<void>();

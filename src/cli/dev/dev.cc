@@ -16,9 +16,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 // The data directory. If none was named, it is a temporary one that is removed at the end.

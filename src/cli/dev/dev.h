@@ -21,6 +21,6 @@ struct Dev {
     std::string ready_file;  // Empty: none.
     bool verbose = false;
 };
-base::Result<Exit> run_dev(const Dev& options, const Output& output);
+Result<Exit> run_dev(const Dev& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -107,7 +107,7 @@ Dev free_ports() {
 admin::HttpCallResult ask(const admin::HttpQuestion& question) {
     admin::HttpCallResult answer;
     auto client = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-    (*client)->start([&](world::World& world) -> world::Task<void> {
+    (*client)->start([&](world::World& world) -> Task<void> {
         auto said = co_await admin::http_call(world, question,
                                               time::Budget::starting(world.mono_now(), 40s));
         EXPECT_TRUE(said.has_value()) << question.target << ": " << said.error().detail;

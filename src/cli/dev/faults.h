@@ -49,13 +49,13 @@ public:
     // Ends and starts the nodes of a region.
     struct Power {
         std::function<void(std::string_view region)> kill;
-        std::function<base::Result<void>(std::string_view region)> revive;
+        std::function<Result<void>(std::string_view region)> revive;
     };
     explicit DevFaults(Power power) : power_(std::move(power)) {}
 
     // Returns kInvalid if the fault is malformed or would kill the last region, and kRedirect if it
     // would kill the region that answers; nothing changes then. One thread calls this at a time.
-    base::Result<void> take(const Fault& wanted, std::string_view asked_in);
+    Result<void> take(const Fault& wanted, std::string_view asked_in);
 
     [[nodiscard]] FaultList active() const;
 
@@ -75,9 +75,9 @@ private:
         std::set<Region> regions;
         time::Duration by{};
     };
-    static base::Result<Wanted> understand(const Fault& wanted);
-    base::Result<void> kill(Region region, std::string_view asked_in);
-    base::Result<void> revive(Region region);
+    static Result<Wanted> understand(const Fault& wanted);
+    Result<void> kill(Region region, std::string_view asked_in);
+    Result<void> revive(Region region);
 
     // The two ends in any order.
     [[nodiscard]] const Link& link(Region one, Region other) const {
@@ -91,7 +91,7 @@ private:
 };
 
 // Calls DevFaults::take() on a thread that may wait.
-using TakeFault = std::function<world::Task<base::Result<void>>(const Fault& wanted)>;
+using TakeFault = std::function<Task<Result<void>>(const Fault& wanted)>;
 
 // GET and POST /v1/dev/faults. With null `faults` they answer that this is no `distkv dev` planet.
 std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);

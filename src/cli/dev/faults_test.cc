@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 class Faults : public testing::Test {
 protected:
-    base::Result<void> inject(std::string_view fault) {
+    Result<void> inject(std::string_view fault) {
         return faults_.take(TRY(admin::from_json<Fault>(fault)), "asia-pac");
     }
     void take(std::string_view fault) {
@@ -31,7 +31,7 @@ protected:
 
     DevPlan plan_ = plan_of(*settle({.nodes_per_region = 3, .wan = 0.5}), "/data");
     std::string switched_;
-    base::Result<void> revival_;
+    Result<void> revival_;
     DevFaults faults_{
         {.kill = [this](std::string_view region) { switched_.append(" -").append(region); },
          .revive =
@@ -111,7 +111,7 @@ TEST_F(Faults, RegionsDieOnceAndOneStays) {
 
 TEST_F(Faults, ARegionThatCannotStartStaysDead) {
     take(R"({"fault":"kill","regions":["us-east"]})");
-    revival_ = base::fail(base::Errc::kRetry, "its port is taken");
+    revival_ = base::fail(Errc::kRetry, "its port is taken");
     refused(R"({"fault":"revive","regions":["us-east"]})", "its port is taken");
 }
 

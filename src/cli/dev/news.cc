@@ -15,8 +15,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -56,7 +54,7 @@ std::string failover_news(const admin::FailoverInfo& failover) {
 Task<Result<Facts>> facts_at(const AdminClient& client) {
     const auto failovers = CO_TRY(co_await client.ask(admin::kListFailovers));
     if (!failovers.current) {
-        co_return base::fail(base::Errc::kRetry, "the node is cut off");
+        co_return base::fail(Errc::kRetry, "the node is cut off");
     }
     const auto keyspaces = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
     const auto regions = CO_TRY(co_await client.ask(admin::kListRegions));

@@ -11,7 +11,7 @@
 namespace distkv::cli {
 
 // Prints a line for each change, until the process is asked to stop.
-base::Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::Together& together,
-                             const Output& output);
+Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::Together& together,
+                       const Output& output);
 
 }  // namespace distkv::cli

@@ -7,8 +7,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes)
@@ -129,7 +127,7 @@ Result<void> DevNodes::revive(std::string_view region) {
         }
         if (const auto started = start_node(i); !started) {
             kill(region);
-            return base::fail(base::Errc::kRetry,
+            return base::fail(Errc::kRetry,
                               std::string(region) + " stays dead: " + started.error().detail);
         }
     }

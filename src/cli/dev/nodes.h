@@ -24,26 +24,26 @@ public:
     // The arguments must outlive it. Signals must be blocked already: see os::NodeOptions.
     DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes);
 
-    base::Result<void> start();
+    Result<void> start();
     // Waits until the nodes have left. They must have been asked to stop.
-    base::Result<void> join();
+    Result<void> join();
 
     [[nodiscard]] const DevFaults& faults() const { return faults_; }
 
     // Any thread may call these, with its own world. See DevFaults::take().
-    world::Task<base::Result<void>> take(world::World& world, Fault wanted, std::string asked_in);
+    Task<Result<void>> take(world::World& world, Fault wanted, std::string asked_in);
     // Kills one node of the plan, until all faults are healed or its region is revived.
-    world::Task<base::Result<void>> crash(world::World& world, std::size_t number);
+    Task<Result<void>> crash(world::World& world, std::size_t number);
 
 private:
-    using Change = std::function<base::Result<void>()>;
-    std::future<base::Result<void>> in_turn(Change change);
-    world::Task<base::Result<void>> await_turn(world::World& world, Change change);
+    using Change = std::function<Result<void>()>;
+    std::future<Result<void>> in_turn(Change change);
+    Task<Result<void>> await_turn(world::World& world, Change change);
 
     // These run in turn.
-    base::Result<void> start_node(std::size_t number);
+    Result<void> start_node(std::size_t number);
     void kill(std::string_view region);
-    base::Result<void> revive(std::string_view region);
+    Result<void> revive(std::string_view region);
 
     const DevPlan& plan_;
     base::LogDial& dial_;

@@ -10,8 +10,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
 using node::Settings;
 using namespace std::chrono_literals;
 

@@ -21,7 +21,7 @@ inline constexpr std::array<std::string_view, 3> kDevRegions{"us-east", "eu-west
 inline constexpr const char* kDevActiveKeyspace = "shared";  // A new planet has it.
 
 // Fills in unset options from the data directory. Returns kInvalid if that has other nodes.
-base::Result<Dev> settle(Dev asked);
+Result<Dev> settle(Dev asked);
 
 struct DevPlan {
     // HTTP for all nodes together: where it is served, and where clients of this machine find it.
@@ -39,6 +39,6 @@ DevPlan plan_of(const Dev& options, const std::string& data);
 time::Duration round_trip(const DevPlan& plan, std::string_view one, std::string_view other);
 
 // Returns kInvalid if a port is taken. The error names ports that are free.
-base::Result<void> check_ports(const Dev& options);
+Result<void> check_ports(const Dev& options);
 
 }  // namespace distkv::cli

@@ -6,9 +6,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 struct PlanetOptions {

@@ -4,8 +4,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 Result<void> DevProxy::start() {

@@ -15,19 +15,19 @@ public:
     // The plan and `together` must outlive it.
     DevProxy(const DevPlan& plan, os::Together& together) : plan_(plan), together_(together) {}
 
-    base::Result<void> start();
+    Result<void> start();
     // Until this is called, /health answers 503.
     void set_ready() { is_ready_ = true; }
     // Returns when the process has been asked to stop, or an error if the port could not be opened.
-    base::Result<void> join();
+    Result<void> join();
 
 private:
-    world::Task<void> run(world::World& world);
+    Task<void> run(world::World& world);
 
     const DevPlan& plan_;
     os::Together& together_;
     std::atomic<bool> is_ready_ = false;
-    base::Result<void> outcome_;
+    Result<void> outcome_;
     std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
 };
 

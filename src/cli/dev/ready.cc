@@ -13,8 +13,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -24,7 +22,7 @@ constexpr time::Duration kReadyWithin = 3min;
 constexpr time::Duration kAskIfReadyEvery = 50ms;
 
 Result<void> expect_that(bool holds, std::string otherwise) {
-    return holds ? Result<void>() : base::fail(base::Errc::kRetry, std::move(otherwise));
+    return holds ? Result<void>() : base::fail(Errc::kRetry, std::move(otherwise));
 }
 
 // Returns the entry of the default keyspace, if there is one.
@@ -100,8 +98,8 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
         const Result<void> checked =
             co_await until_done(world, [&] { return check_node(client, shared, plan); });
         if (!checked) {
-            outcome = base::fail(base::Errc::kRetry,
-                                 node.region + " is not ready: " + checked.error().detail);
+            outcome =
+                base::fail(Errc::kRetry, node.region + " is not ready: " + checked.error().detail);
         }
     };
     world::Scope asking(world.scheduler());
@@ -147,7 +145,7 @@ Task<Result<void>> set_up_keyspaces(world::World& world, const DevPlan& plan) {
 Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new) {
     const auto client = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
-    Result<void> outcome = base::fail(base::Errc::kRetry, "it was stopped");
+    Result<void> outcome = base::fail(Errc::kRetry, "it was stopped");
     client->start([&](world::World& world) -> Task<void> {
         outcome = co_await await_nodes(world, plan);
         if (outcome && is_new) {

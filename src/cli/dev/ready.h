@@ -9,6 +9,6 @@
 namespace distkv::cli {
 
 // Polls over HTTP, as any client would. If it takes minutes, the error says what is missing.
-base::Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new);
+Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new);
 
 }  // namespace distkv::cli

@@ -18,8 +18,6 @@ using wire::Json;
 namespace {
 
 namespace fs = std::filesystem;
-using base::Errc;
-using base::Result;
 using wal::Inspection;
 
 Result<std::string> read_file(const fs::path& path) {

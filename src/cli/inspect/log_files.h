@@ -16,7 +16,7 @@ struct LogQuestion {
 };
 
 // Exit code 1 when the log is damaged, 2 when there is no log.
-base::Result<Exit> run_log_verify(const LogQuestion& question, const Output& output);
-base::Result<Exit> run_log_dump(const LogQuestion& question, const Output& output);
+Result<Exit> run_log_verify(const LogQuestion& question, const Output& output);
+Result<Exit> run_log_dump(const LogQuestion& question, const Output& output);
 
 }  // namespace distkv::cli

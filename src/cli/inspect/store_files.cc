@@ -14,7 +14,7 @@ using wire::Json;
 namespace {
 
 // Looks for any file that only a store has, so it recognizes a damaged store too.
-base::Result<void> check_is_store(const std::string& directory) {
+Result<void> check_is_store(const std::string& directory) {
     std::error_code error;
     for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
          entry.increment(error)) {
@@ -23,14 +23,14 @@ base::Result<void> check_is_store(const std::string& directory) {
             return {};
         }
     }
-    return base::fail(base::Errc::kInvalid, "there is no store in " + directory +
-                                                "; use a directory with a file CURRENT");
+    return base::fail(Errc::kInvalid, "there is no store in " + directory +
+                                          "; use a directory with a file CURRENT");
 }
 
-base::Result<storage::Inspection> inspect(const std::string& directory) {
+Result<storage::Inspection> inspect(const std::string& directory) {
     storage::Inspection inspection;
     TRY(rocks_engine::for_each_entry(
-        directory, [&](base::ByteView key, base::ByteView value) { inspection.row(key, value); }));
+        directory, [&](ByteView key, ByteView value) { inspection.row(key, value); }));
     return inspection;
 }
 
@@ -98,7 +98,7 @@ Json census_json(const storage::Inspection& inspection) {
 
 }  // namespace
 
-base::Result<Exit> run_store_verify(const StoreQuestion& question, const Output& output) {
+Result<Exit> run_store_verify(const StoreQuestion& question, const Output& output) {
     TRY(check_is_store(question.directory));
     std::vector<std::string> wrong = rocks_engine::verify(question.directory);
     if (wrong.empty()) {
@@ -123,7 +123,7 @@ base::Result<Exit> run_store_verify(const StoreQuestion& question, const Output&
     return wrong.empty() ? Exit::kFine : Exit::kRefused;
 }
 
-base::Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output) {
+Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output) {
     TRY(check_is_store(question.directory));
     const auto text = rocks_engine::describe(question.directory);
     if (!text) {

@@ -13,7 +13,7 @@ struct StoreQuestion {
 };
 
 // Exit code 1 when something is damaged, 2 when there is no store.
-base::Result<Exit> run_store_verify(const StoreQuestion& question, const Output& output);
-base::Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output);
+Result<Exit> run_store_verify(const StoreQuestion& question, const Output& output);
+Result<Exit> run_store_stats(const StoreQuestion& question, const Output& output);
 
 }  // namespace distkv::cli

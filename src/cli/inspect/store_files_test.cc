@@ -24,7 +24,7 @@ protected:
         path_ = fs::temp_directory_path() / ("distkv_store_" + std::to_string(::getpid()));
         auto node = os::Node::make({.node = {1}, .log_level = base::LogLevel::kError});
         ASSERT_TRUE(node.has_value());
-        (*node)->start([this](world::World& world) -> world::Task<void> {
+        (*node)->start([this](world::World& world) -> Task<void> {
             auto engine = co_await rocks_engine::open(world, {.directory = path_.string()});
             EXPECT_TRUE(engine.has_value());
             storage::Batch batch;
@@ -32,7 +32,7 @@ protected:
                 const crdt::Effect effect{{.tag = crdt::Tag::kRegister},
                                           {.dot = {{i + 1U}, {{1}, 0}},
                                            .kind = crdt::Kind::kValue,
-                                           .value = base::Bytes(100, 'v')}};
+                                           .value = Bytes(100, 'v')}};
                 storage::add_to(batch, {{{1}, {7}, "key" + std::to_string(i)}, {effect}, {}, {}});
             }
             if (foreign_row_) {

@@ -13,8 +13,6 @@ namespace distkv::cli {
 using wire::Json;
 namespace {
 
-using base::Result;
-
 Tone tone_of(geo::Compliance compliance) {
     switch (compliance) {
         case geo::Compliance::kCompliant:

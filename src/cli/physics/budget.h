@@ -11,6 +11,6 @@ struct PhysicsBudget {
     std::string file;
 };
 
-base::Result<Exit> run_budget(const PhysicsBudget& options, const Output& output);
+Result<Exit> run_budget(const PhysicsBudget& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -18,9 +18,7 @@
 namespace distkv::cli {
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using namespace std::chrono_literals;
 
 constexpr std::size_t kServicesMax = 10'000;

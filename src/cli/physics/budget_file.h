@@ -15,6 +15,6 @@ struct BudgetFile {
 };
 
 // Errors name the line or the service, and say what is expected.
-base::Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& name);
+Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& name);
 
 }  // namespace distkv::cli

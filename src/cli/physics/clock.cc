@@ -23,7 +23,7 @@ rest on the monotonic clock.
 
 struct ClockAnswer {
     time::SourcesVerdict verdict;
-    base::Result<time::Duration> epsilon;
+    Result<time::Duration> epsilon;
 };
 
 ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
@@ -31,11 +31,10 @@ ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
     options.limit = question.limit;
     options.declared = question.declared;
     ClockAnswer answer{time::judge_sources(machine.readings, options, machine.mono, machine.wall),
-                       base::fail(base::Errc::kRetry, "")};
-    answer.epsilon =
-        answer.verdict.epsilon
-            ? answer.verdict.epsilon->at(machine.mono)
-            : base::Result<time::Duration>(std::unexpected(answer.verdict.epsilon.error()));
+                       base::fail(Errc::kRetry, "")};
+    answer.epsilon = answer.verdict.epsilon
+                         ? answer.verdict.epsilon->at(machine.mono)
+                         : Result<time::Duration>(std::unexpected(answer.verdict.epsilon.error()));
     return answer;
 }
 

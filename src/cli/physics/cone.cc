@@ -16,9 +16,7 @@ namespace distkv::cli {
 using wire::Json;
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 struct NamedEvent {
     std::string place;
@@ -85,7 +83,7 @@ void print_cone_json(const geo::ConeVerdict& verdict, const Output& output) {
 
 }  // namespace
 
-base::Result<time::Interval> parse_moment(std::string_view text) {
+Result<time::Interval> parse_moment(std::string_view text) {
     std::size_t sign = text.find("±");
     std::size_t sign_bytes = std::string_view("±").size();
     if (sign == std::string_view::npos) {

@@ -16,8 +16,8 @@ struct PhysicsCone {
 
 // Parses "2026-11-20T10:15:00.080Z±5ms": UTC, from 1970 to 2200, with up to nine decimals. The
 // error, after ± or +-, is up to a day; without one the moment is exact.
-base::Result<time::Interval> parse_moment(std::string_view text);
+Result<time::Interval> parse_moment(std::string_view text);
 
-base::Result<Exit> run_cone(const PhysicsCone& options, const Output& output);
+Result<Exit> run_cone(const PhysicsCone& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -19,9 +19,7 @@ namespace distkv::cli {
 using wire::Json;
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 struct Region {
     std::string name;

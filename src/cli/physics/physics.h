@@ -19,6 +19,6 @@ struct Physics {
 inline constexpr std::size_t kPlacesMax = 64;
 inline constexpr double kRouteFactorMax = 100;
 
-base::Result<Exit> run_physics(const Physics& options, const Output& output);
+Result<Exit> run_physics(const Physics& options, const Output& output);
 
 }  // namespace distkv::cli

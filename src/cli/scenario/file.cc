@@ -15,7 +15,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
 using play::OwnScenario;
 using wire::Json;
 using namespace std::chrono_literals;
@@ -27,13 +26,12 @@ constexpr std::size_t kOwnBytesMax = std::size_t{64} << 10;
 constexpr std::ptrdiff_t kOwnDotsMax = 1000;
 
 Result<void> demand(bool holds, std::string otherwise) {
-    return holds ? Result<void>() : base::fail(base::Errc::kInvalid, std::move(otherwise));
+    return holds ? Result<void>() : base::fail(Errc::kInvalid, std::move(otherwise));
 }
 
 template <class T>
 Result<T> located(const std::string& where, Result<T> read) {
-    return read ? std::move(read)
-                : base::fail(base::Errc::kInvalid, where + ": " + read.error().detail);
+    return read ? std::move(read) : base::fail(Errc::kInvalid, where + ": " + read.error().detail);
 }
 
 // Refuses names that would silently be ignored. `lists` are those that the caller reads itself.
@@ -240,7 +238,7 @@ Result<play::Scenario> parse_scenario(const std::string& name, const std::string
         const toml::table file = toml::parse(text);
         json << toml::json_formatter(file);
     } catch (const toml::parse_error& error) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("{}:{}: {}; docs/guide/scenarios.md shows the format", name,
                                       error.source().begin.line, error.description()));
     }

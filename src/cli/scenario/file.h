@@ -13,6 +13,6 @@ namespace distkv::cli {
 enum class Plays : std::uint8_t { kInSimulator, kOnDev };
 
 // Without a file, returns the built-in scenario of that name.
-base::Result<play::Scenario> scenario_for(const StartScenario& wanted, Plays where);
+Result<play::Scenario> scenario_for(const StartScenario& wanted, Plays where);
 
 }  // namespace distkv::cli

@@ -5,8 +5,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -101,7 +99,7 @@ Result<void> ScenarioHost::begin(const StartScenario& wanted) {
     play::Scenario scenario = TRY(scenario_for(wanted, Plays::kOnDev));
     const std::scoped_lock lock(lock_);
     if (run_ && run_->state == ScenarioRun::State::kRunning) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           run_->name + " is running; wait for it, or use `distkv scenario stop`");
     }
     scenario_ = std::move(scenario);

@@ -20,19 +20,19 @@ public:
     std::vector<http::HttpRoute> routes(world::World& world);
 
     // A run that was requested earlier begins now. The arguments must live until join() returns.
-    base::Result<void> start(const DevPlan& plan, DevNodes& nodes, os::Together& together);
+    Result<void> start(const DevPlan& plan, DevNodes& nodes, os::Together& together);
     // Returns when the process has been asked to stop.
     void join();
 
 private:
     class DevStage;
 
-    world::Task<void> play_each(DevStage& stage);
-    world::Task<ScenarioRun::State> play_one(DevStage& stage, play::Scenario scenario);
+    Task<void> play_each(DevStage& stage);
+    Task<ScenarioRun::State> play_one(DevStage& stage, play::Scenario scenario);
 
     // Any thread may call these.
-    base::Result<void> begin(const StartScenario& wanted);
-    world::Task<void> stop(world::World& world);
+    Result<void> begin(const StartScenario& wanted);
+    Task<void> stop(world::World& world);
     void add(play::ScenarioLine line);
     [[nodiscard]] ScenarioList list() const;
     [[nodiscard]] std::optional<play::Scenario> running() const;

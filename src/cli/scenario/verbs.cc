@@ -11,9 +11,7 @@
 
 namespace distkv::cli {
 
-using base::Result;
 using play::ScenarioLine;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -62,7 +60,7 @@ Task<Result<void>> follow_scenario(const AdminClient& client, const StartScenari
     ScenarioList now = CO_TRY(co_await client.ask(kStartScenario, wanted));
     for (run.number = now.run.value_or(run).number;;) {
         if (!now.run || now.run->number != run.number) {
-            co_return base::fail(base::Errc::kInvalid, "the planet has begun another run");
+            co_return base::fail(Errc::kInvalid, "the planet has begun another run");
         }
         for (std::size_t i = 0; i < now.run->lines.size(); ++i) {
             if (now.run->dropped + i >= run.dropped + run.lines.size()) {

@@ -12,9 +12,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr std::string_view kAuthority = "ca";

@@ -18,8 +18,8 @@ struct Cert {
 };
 
 // None ever replaces a file. Only the owner can read what they write.
-base::Result<Exit> run_cert_create(const Cert& options, const Output& output);
-base::Result<Exit> run_cert_node(const Cert& options, const Output& output);
-base::Result<Exit> run_cert_client(const Cert& options, const Output& output);
+Result<Exit> run_cert_create(const Cert& options, const Output& output);
+Result<Exit> run_cert_node(const Cert& options, const Output& output);
+Result<Exit> run_cert_client(const Cert& options, const Output& output);
 
 }  // namespace distkv::cli

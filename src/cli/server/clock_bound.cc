@@ -7,8 +7,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using world::World;
 
 namespace {

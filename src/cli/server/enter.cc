@@ -15,11 +15,8 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
 using node::Identity;
 using node::Settings;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -175,12 +172,12 @@ Result<ReactorCounts> count_reactors(const ServerOptions& options, const Identit
             had = CO_TRY(co_await node::count_folders(world));
             co_return identity;
         }))) {
-        return base::fail(base::Errc::kRetry, "the node was stopped before it had started");
+        return base::fail(Errc::kRetry, "the node was stopped before it had started");
     }
     const std::size_t running = std::max(had, reactors_wanted(options.settings));
     const std::size_t wanted = options.settings.reactors == 0 ? running : options.settings.reactors;
     if (wanted < had && identity.member->seats.size() <= 1) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("node.reactors cannot be {}: this node has data on {} "
                                       "reactors, and no other node to move it to; use {} or more",
                                       wanted, had, had));

@@ -12,15 +12,14 @@ namespace distkv::cli {
 
 // Runs in small worlds of its own, because a world needs the node's id, which is not known yet.
 // Returns nullopt if it was asked to stop before it had joined. A member has its secrets on disk.
-base::Result<std::optional<node::Identity>> learn_identity(const ServerOptions& options);
+Result<std::optional<node::Identity>> learn_identity(const ServerOptions& options);
 
 struct ReactorCounts {
     std::size_t wanted = 1;
     std::size_t running = 1;  // More, while surplus ones may have replicas.
 };
 // kInvalid: a single node wants fewer than it has had.
-base::Result<ReactorCounts> count_reactors(const ServerOptions& options,
-                                           const node::Identity& identity);
+Result<ReactorCounts> count_reactors(const ServerOptions& options, const node::Identity& identity);
 
 directory::MemberInfo info_of(const node::Settings& settings);
 

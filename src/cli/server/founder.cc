@@ -6,8 +6,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -44,8 +42,8 @@ std::string claim_text(const wire::Hello& hello, const node::Settings& settings)
 Task<Result<void>> check_unclaimed(World& world, ForeignCall& call,
                                    const node::Settings& settings) {
     if (co_await is_called(world, call, kListensFor)) {
-        co_return base::fail(base::Errc::kInvalid, "this node does not found a second cluster: " +
-                                                       claim_text(*call, settings));
+        co_return base::fail(Errc::kInvalid, "this node does not found a second cluster: " +
+                                                 claim_text(*call, settings));
     }
     co_return Result<void>();
 }

@@ -20,19 +20,19 @@ inline constexpr base::NodeId kFounder{1};
 using ForeignCall = std::optional<wire::Hello>;
 
 // Listens for a second. Returns kInvalid, with what to do, if a cluster calls.
-world::Task<base::Result<void>> check_unclaimed(world::World& world, ForeignCall& call,
-                                                const node::Settings& settings);
+Task<Result<void>> check_unclaimed(world::World& world, ForeignCall& call,
+                                   const node::Settings& settings);
 
 // Returns true when another cluster claims the address of this founder, and notes that on the disk.
 // Returns false once that does not matter, because the cluster has had a second node.
-world::Task<bool> is_ever_claimed(node::Running& running, ForeignCall& call);
+Task<bool> is_ever_claimed(node::Running& running, ForeignCall& call);
 
 // Whether the disk has such a note. wait_until_unclaimed() removes it when the calls have ended.
-world::Task<bool> was_claimed(world::World& world);
-world::Task<base::Result<void>> wait_until_unclaimed(world::World& world, ForeignCall& call,
-                                                     const node::Settings& settings);
+Task<bool> was_claimed(world::World& world);
+Task<Result<void>> wait_until_unclaimed(world::World& world, ForeignCall& call,
+                                        const node::Settings& settings);
 
 // Keeps calling a founder that is removed while it is silent, since it may be started again.
-world::Task<void> call_removed_founder(node::Running& running);
+Task<void> call_removed_founder(node::Running& running);
 
 }  // namespace distkv::cli

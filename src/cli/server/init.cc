@@ -16,9 +16,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kJoinListMax = 5;
@@ -57,7 +54,7 @@ Result<std::vector<Machine>> machines_in(const std::vector<std::string>& regions
 Result<time::WallTime> time_of_this_machine() {
     const auto node = TRY(os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff}));
     time::WallTime now;
-    node->start([&now](world::World& world) -> world::Task<void> {
+    node->start([&now](world::World& world) -> Task<void> {
         now = world.wall_now();
         co_return;
     });

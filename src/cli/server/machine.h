@@ -13,7 +13,7 @@ struct Machine {
     std::string host;  // Where nodes and clients reach it.
 
     // Returns kInvalid, with what to use, unless both are valid.
-    static base::Result<Machine> named(const std::string& region, const std::string& host);
+    static Result<Machine> named(const std::string& region, const std::string& host);
 
     [[nodiscard]] std::string http() const;  // "host:8009"
 

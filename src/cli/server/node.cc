@@ -27,11 +27,8 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
 using node::Identity;
 using node::Settings;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -23,7 +23,7 @@ struct ServerOptions {
     os::Together* together = nullptr;
     // If set, SIGHUP calls it to read the settings again. Those that can change while the node runs
     // take effect, and the rest is logged. It may block.
-    std::function<base::Result<node::Settings>()> read_again;
+    std::function<Result<node::Settings>()> read_again;
     std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
     // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
     // Needs `start_again`.
@@ -44,7 +44,7 @@ public:
     // Learns the node's identity, from its directory or from the cluster that it joins (it waits
     // while that is unreachable), and starts. Returns kInvalid if the settings or the cluster
     // refuse it, and null if it was asked to stop before it had joined.
-    static base::Result<std::unique_ptr<ServerNode>> start(ServerOptions options);
+    static Result<std::unique_ptr<ServerNode>> start(ServerOptions options);
 
     // Stops and joins.
     ~ServerNode();
@@ -58,7 +58,7 @@ public:
     // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.
     void kill();
     // Returns when the node has left. Fails if its disk cannot be trusted, or it never started.
-    base::Result<void> join();
+    Result<void> join();
 
 private:
     class Parts;

@@ -10,9 +10,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-
 Result<void> make_private_folder(const std::filesystem::path& folder) {
     std::error_code error;
     if (std::filesystem::create_directories(folder, error)) {

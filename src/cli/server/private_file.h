@@ -9,12 +9,12 @@
 namespace distkv::cli {
 
 // Makes the folder and those above it. One that exists keeps its permissions.
-base::Result<void> make_private_folder(const std::filesystem::path& folder);
+Result<void> make_private_folder(const std::filesystem::path& folder);
 
 // Fails if the file exists.
-base::Result<void> write_private(const std::filesystem::path& file, const std::string& text);
+Result<void> write_private(const std::filesystem::path& file, const std::string& text);
 
 // After a crash the file has its old text or its new one.
-base::Result<void> replace_private(const std::filesystem::path& file, const std::string& text);
+Result<void> replace_private(const std::filesystem::path& file, const std::string& text);
 
 }  // namespace distkv::cli

@@ -13,9 +13,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -21,9 +21,9 @@ struct Router {
     node::ClientNetworks networks;
 };
 // Runs until it is asked to stop.
-base::Result<Exit> run_router(const Router& options, const Output& output);
+Result<Exit> run_router(const Router& options, const Output& output);
 
 // Fails if the port cannot be opened.
-world::Task<base::Result<void>> route_until_stopped(world::World& world, node::RegionProxy& proxy);
+Task<Result<void>> route_until_stopped(world::World& world, node::RegionProxy& proxy);
 
 }  // namespace distkv::cli

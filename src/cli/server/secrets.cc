@@ -13,8 +13,6 @@
 
 namespace distkv::cli {
 
-using base::Errc;
-using base::Result;
 using node::ClusterSecrets;
 using node::Settings;
 
@@ -91,7 +89,7 @@ Result<os::Credentials> read_authority(const std::string& certificate, const std
 
 std::string secret_from_authority_key(const std::string& key) {
     const wire::Digest digest = wire::digest_of("the secret of a DistKV cluster\n" + key);
-    return base::hex(base::Bytes(digest.begin(), digest.end()));
+    return base::hex(Bytes(digest.begin(), digest.end()));
 }
 
 std::optional<os::TlsOptions> tls_with_peers(const Settings& settings) {

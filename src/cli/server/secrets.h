@@ -22,8 +22,7 @@
 namespace distkv::cli {
 
 os::Credentials make_cluster_authority();
-base::Result<os::Credentials> read_authority(const std::string& certificate,
-                                             const std::string& key);
+Result<os::Credentials> read_authority(const std::string& certificate, const std::string& key);
 
 // Returns the secret that a founder has if its settings give it this key.
 std::string secret_from_authority_key(const std::string& key);
@@ -33,24 +32,24 @@ std::optional<os::TlsOptions> tls_with_peers(const node::Settings& settings);
 std::optional<os::TlsOptions> tls_with_clients(const node::Settings& settings);
 
 // Checks all that the settings give for TLS. A node that cannot use it must not become a member.
-base::Result<void> check_tls_settings(const node::Settings& settings);
+Result<void> check_tls_settings(const node::Settings& settings);
 
 // These three leave the node with all the files that it needs to listen.
-base::Result<void> make_secrets(const node::Settings& settings);  // For a founder.
-base::Result<void> save_secrets(const node::Settings& settings, const node::ClusterSecrets& secrets,
-                                base::NodeId node);
-base::Result<node::Admission> open_secrets(const node::Settings& settings,
-                                           const node::Membership& member);
+Result<void> make_secrets(const node::Settings& settings);  // For a founder.
+Result<void> save_secrets(const node::Settings& settings, const node::ClusterSecrets& secrets,
+                          base::NodeId node);
+Result<node::Admission> open_secrets(const node::Settings& settings,
+                                     const node::Membership& member);
 
 // Does nothing unless the node makes its own certificate.
-base::Result<void> renew_certificate(const node::Settings& settings,
-                                     const node::ClusterSecrets& secrets, base::NodeId node);
+Result<void> renew_certificate(const node::Settings& settings, const node::ClusterSecrets& secrets,
+                               base::NodeId node);
 
 // Empty if the settings have none.
-base::Result<std::string> join_token(const node::Settings& settings);
+Result<std::string> join_token(const node::Settings& settings);
 
 // Returns the file that has the password for a new cluster; empty if that is to be open.
 std::string first_password_file(const node::Settings& settings);
-base::Result<std::string> read_secret(const std::string& file);
+Result<std::string> read_secret(const std::string& file);
 
 }  // namespace distkv::cli

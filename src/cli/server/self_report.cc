@@ -149,11 +149,10 @@ http::HttpRoute self_report_route(const node::Settings& settings, const LogTail&
             running == nullptr ? std::vector<std::string>() : directory_lines(*running),
             log.lines()};
     };
-    return admin::route(
-        kDescribeSelf, report,
-        [](auto make, admin::NoFields, admin::Call&) -> world::Task<base::Result<SelfReport>> {
-            co_return make();
-        });
+    return admin::route(kDescribeSelf, report,
+                        [](auto make, admin::NoFields, admin::Call&) -> Task<Result<SelfReport>> {
+                            co_return make();
+                        });
 }
 
 }  // namespace distkv::cli

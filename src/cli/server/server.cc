@@ -12,7 +12,6 @@
 
 namespace distkv::cli {
 
-using base::Result;
 using node::Settings;
 
 namespace {

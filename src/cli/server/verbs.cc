@@ -24,14 +24,14 @@ constexpr std::uint64_t kCertDaysMax = 36'500;
 constexpr std::uint64_t kDevPortMax = 55'000;  // Ports for peers stand 10,000 above.
 
 // "NETWORK REGION,NETWORK REGION".
-base::Result<node::ClientNetworks> parse_networks(const std::string& text) {
+Result<node::ClientNetworks> parse_networks(const std::string& text) {
     std::vector<std::string> each;
     for (const auto part : std::views::split(text, ',')) {
         each.emplace_back(part.begin(), part.end());
     }
     auto networks = node::parse_client_networks(each);
     return networks ? std::move(networks)
-                    : base::fail(base::Errc::kInvalid,
+                    : base::fail(Errc::kInvalid,
                                  in_quotes(text) + " is not valid; use " + networks.error().detail);
 }
 
@@ -91,17 +91,17 @@ void add_dev_verb(Verb program) {
     program.add("dev", "Run three regions on this machine", help::kDev, help::kDevExamples)
         .parsed({"--nodes-per-region", "1|3"}, into.nodes_per_region,
                 "In us-east, eu-west and asia-pac (default 1, or as many as --data has)",
-                [](const std::string& text) -> base::Result<std::uint64_t> {
+                [](const std::string& text) -> Result<std::uint64_t> {
                     return text == "1" || text == "3"
-                               ? base::Result<std::uint64_t>(text == "1" ? 1 : 3)
-                               : base::fail(base::Errc::kInvalid,
+                               ? Result<std::uint64_t>(text == "1" ? 1 : 3)
+                               : base::fail(Errc::kInvalid,
                                             in_quotes(text) + " is not valid; use 1 or 3");
                 })
         .parsed(
             {"--wan", "real|none|FACTOR"}, into.wan,
             "Round trips between regions: 80, 145 and 212 ms (default), none, or a multiple of the "
             "real ones",
-            [](const std::string& text) -> base::Result<double> {
+            [](const std::string& text) -> Result<double> {
                 return text == "real"   ? 1.0
                        : text == "none" ? 0.0
                                         : parse_decimal(text, {.min = 0, .max = 10});

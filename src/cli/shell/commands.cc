@@ -17,7 +17,7 @@ using commands::upper_case;
 
 namespace {
 
-std::vector<base::ByteView> views_of(const CommandWords& words) {
+std::vector<ByteView> views_of(const CommandWords& words) {
     return {words.begin(), words.end()};
 }
 
@@ -34,7 +34,7 @@ std::size_t behind_levels(const CommandWords& words) {
     if (words.size() < 2 || lower_case(words[0]) != "with") {
         return 0;
     }
-    const std::vector<base::ByteView> views = views_of(words);
+    const std::vector<ByteView> views = views_of(words);
     wire::RespArguments rest = std::span(views).subspan(1);
     return service::take_consistency(rest) ? words.size() - rest.size() : 0;
 }
@@ -48,7 +48,7 @@ std::string usage_of(const resp::Command& row) {
 
 std::string list_of_commands() {
     constexpr std::size_t kListColumns = 78;
-    std::map<base::ByteView, std::vector<std::string>> groups;
+    std::map<ByteView, std::vector<std::string>> groups;
     for (const resp::Command& row : resp::all_commands()) {
         if (!resp::is_subcommand(row)) {
             groups[row.group].emplace_back(row.name);
@@ -70,11 +70,11 @@ std::string list_of_commands() {
 
 }  // namespace
 
-base::Result<CommandWords> words_of_line(std::string line) {
+Result<CommandWords> words_of_line(std::string line) {
     using enum wire::InlineWords::Found;
     CommandWords words;
     wire::InlineWords splitter(line);
-    for (base::ByteView word;;) {
+    for (ByteView word;;) {
         switch (splitter.next(word)) {
             case kWord:
                 words.emplace_back(word);
@@ -82,7 +82,7 @@ base::Result<CommandWords> words_of_line(std::string line) {
             case kEnd:
                 return words;
             case kUnbalancedQuotes:
-                return base::fail(base::Errc::kInvalid,
+                return base::fail(Errc::kInvalid,
                                   "a quote is not closed, or no blank follows it; write \"a b\"");
         }
     }

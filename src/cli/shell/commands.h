@@ -14,7 +14,7 @@
 namespace distkv::cli {
 
 // Splits a line by the rules of redis-cli.
-base::Result<CommandWords> words_of_line(std::string line);
+Result<CommandWords> words_of_line(std::string line);
 
 // Returns "get" or "client|setname"; for an unknown command "".
 std::string_view command_name(const CommandWords& words);

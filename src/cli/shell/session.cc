@@ -14,12 +14,9 @@
 
 namespace distkv::cli {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using wire::Json;
 using wire::RespValue;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

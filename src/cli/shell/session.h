@@ -25,23 +25,22 @@ public:
         : world_(world), options_(std::move(options)), output_(output) {}
 
     // Does nothing if it is connected. After a lost connection it says what is gone.
-    world::Task<base::Result<void>> connect();
+    Task<Result<void>> connect();
 
     // An error is the server's own, or says what became of the command. It is not printed.
-    world::Task<base::Result<void>> run(CommandWords words);
+    Task<Result<void>> run(CommandWords words);
 
     [[nodiscard]] std::string prompt() const;
     [[nodiscard]] std::string place() const;  // "127.0.0.1:7001 in us-east". Must be connected.
 
 private:
-    world::Task<base::Result<RespLink>> open(std::string address);
-    world::Task<void> catch_up();
-    base::Result<void> refuse_rest_of_transaction(std::string_view name);
-    world::Task<base::Result<void>> execute(CommandWords words);
-    world::Task<base::Result<wire::RespValue>> exchange(const CommandWords& sent,
-                                                        const CommandWords& typed);
-    world::Task<base::Result<void>> listen(CommandWords words);
-    world::Task<base::Result<void>> stop_listening(std::string command);
+    Task<Result<RespLink>> open(std::string address);
+    Task<void> catch_up();
+    Result<void> refuse_rest_of_transaction(std::string_view name);
+    Task<Result<void>> execute(CommandWords words);
+    Task<Result<wire::RespValue>> exchange(const CommandWords& sent, const CommandWords& typed);
+    Task<Result<void>> listen(CommandWords words);
+    Task<Result<void>> stop_listening(std::string command);
     [[nodiscard]] bool has_begun_after(const CommandWords& words) const;
     void note_effect(const CommandWords& words, const wire::RespValue& reply);
     std::unexpected<base::Error> lose(const std::string& why);

@@ -17,10 +17,7 @@
 
 namespace distkv::cli {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -38,7 +35,7 @@ constexpr std::string_view kShellExamples = R"(Try:
 
 Result<CommandWords> parse_level_words(const std::string& text) {
     CommandWords words = TRY(words_of_line(text));
-    const std::vector<base::ByteView> views(words.begin(), words.end());
+    const std::vector<ByteView> views(words.begin(), words.end());
     wire::RespArguments rest = views;
     if (rest.empty() || !service::take_consistency(rest) || !rest.empty()) {
         return fail(Errc::kInvalid, in_quotes(text) + " is not a level; use " +

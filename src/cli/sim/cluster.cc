@@ -134,7 +134,7 @@ Scenario cluster_scenario(const SimCluster& options) {
         .never = {sim::Fault::kReactorDelay, sim::Fault::kDiskReadError, sim::Fault::kDiskBitFlip}};
 }
 
-base::Result<Exit> run_sim_cluster(const SimCluster& options, const Output& output) {
+Result<Exit> run_sim_cluster(const SimCluster& options, const Output& output) {
     if (options.mixed && !options_of(options).empty()) {
         return complain(
             output, Exit::kBadUsage,

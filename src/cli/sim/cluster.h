@@ -26,6 +26,6 @@ struct SimCluster : SwarmOptions {
 
 Scenario cluster_scenario(const SimCluster& options);
 
-base::Result<Exit> run_sim_cluster(const SimCluster& options, const Output& output);
+Result<Exit> run_sim_cluster(const SimCluster& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -30,7 +30,7 @@ Scenario raft_scenario(const SimRaft& options) {
             .never = {sim::Fault::kReactorDelay}};
 }
 
-base::Result<Exit> run_sim_raft(const SimRaft& options, const Output& output) {
+Result<Exit> run_sim_raft(const SimRaft& options, const Output& output) {
     return run_swarm(options, raft_scenario(options), output);
 }
 

@@ -12,6 +12,6 @@ struct SimRaft : SwarmOptions {
 
 Scenario raft_scenario(const SimRaft& options);
 
-base::Result<Exit> run_sim_raft(const SimRaft& options, const Output& output);
+Result<Exit> run_sim_raft(const SimRaft& options, const Output& output);
 
 }  // namespace distkv::cli

@@ -10,8 +10,6 @@
 namespace distkv::cli {
 namespace {
 
-using base::Result;
-
 // Reads the next line without its newline. Stops once the line is too long, so that a stream
 // without newlines cannot fill the memory.
 bool next_line(std::istream& in, std::string& line) {

@@ -15,9 +15,7 @@
 namespace distkv::cli {
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     if (options.length < scenario.length_min) {

@@ -45,8 +45,7 @@ struct Scenario {
     std::vector<sim::Fault> never;  // Faults that this scenario need not show.
 };
 
-base::Result<Exit> run_swarm(const SwarmOptions& options, const Scenario& scenario,
-                             const Output& output);
+Result<Exit> run_swarm(const SwarmOptions& options, const Scenario& scenario, const Output& output);
 
 // The command that runs this seed, and only this, again.
 std::string replay_command(const SwarmOptions& options, const Scenario& scenario,

@@ -8,10 +8,6 @@
 
 namespace distkv::clock {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
@@ -19,7 +15,7 @@ constexpr std::size_t kFileBytesMax = 64;
 
 }  // namespace
 
-base::Bytes encode_ceiling(time::Hlc ceiling) {
+Bytes encode_ceiling(time::Hlc ceiling) {
     base::Encoder out;
     out.fixed(kVersion);
     ceiling.encode(out);
@@ -27,7 +23,7 @@ base::Bytes encode_ceiling(time::Hlc ceiling) {
     return std::move(out).take();
 }
 
-Result<time::Hlc> decode_ceiling(base::ByteView bytes) {
+Result<time::Hlc> decode_ceiling(ByteView bytes) {
     base::Decoder in(bytes);
     static_cast<void>(TRY(in.version(kVersion)));  // There is only one so far.
     const time::Hlc ceiling = TRY(time::Hlc::decode(in));
@@ -62,8 +58,7 @@ Task<Result<time::Hlc>> CeilingFile::load() {
 }
 
 Task<Result<time::Hlc>> CeilingFile::load_copy(std::string path) {
-    const base::Bytes bytes =
-        CO_TRY(co_await world_.disk().read_all(std::move(path), kFileBytesMax));
+    const Bytes bytes = CO_TRY(co_await world_.disk().read_all(std::move(path), kFileBytesMax));
     co_return decode_ceiling(bytes);
 }
 

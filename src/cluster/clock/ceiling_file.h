@@ -21,19 +21,19 @@ public:
 
     // Returns zero if neither copy exists. Fails with kCorrupt if neither can be read: it is then
     // unknown how far the clock had come, and the node must not stamp.
-    world::Task<base::Result<time::Hlc>> load();
+    Task<Result<time::Hlc>> load();
 
     // On an error either copy may hold either ceiling; the old one still counts.
-    world::Task<base::Result<void>> save(time::Hlc ceiling);
+    Task<Result<void>> save(time::Hlc ceiling);
 
 private:
-    world::Task<base::Result<time::Hlc>> load_copy(std::string path);
+    Task<Result<time::Hlc>> load_copy(std::string path);
 
     world::World& world_;
     std::string copies_[2];
 };
 
-base::Bytes encode_ceiling(time::Hlc ceiling);
-base::Result<time::Hlc> decode_ceiling(base::ByteView bytes);
+Bytes encode_ceiling(time::Hlc ceiling);
+Result<time::Hlc> decode_ceiling(ByteView bytes);
 
 }  // namespace distkv::clock

@@ -12,7 +12,6 @@ namespace distkv::clock {
 namespace {
 
 using sim::Planet;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -82,7 +81,7 @@ TEST(CeilingFile, WhatWasPromisedOnAFailingDiskStandsInBothCopies) {
 
 // Loads after `flips` bits were flipped at random places of the saved copies.
 void load_after_flips(std::uint64_t seed, int flips,
-                      const std::function<void(const base::Result<time::Hlc>&)>& judge) {
+                      const std::function<void(const Result<time::Hlc>&)>& judge) {
     Planet planet(sim::one_calm_node(20s, seed), [&](World& world) -> Task<void> {
         CeilingFile file(world, "clock");
         EXPECT_TRUE((co_await file.save({77})).has_value());
@@ -114,7 +113,7 @@ TEST(CeilingFile, TwoDamagedCopiesAreReportedAndNeverGuessed) {
             if (found) {
                 EXPECT_EQ(*found, time::Hlc{77});
             } else {
-                EXPECT_EQ(found.error().code, base::Errc::kCorrupt);
+                EXPECT_EQ(found.error().code, Errc::kCorrupt);
                 EXPECT_NE(found.error().detail.find("join as a new node"), std::string::npos);
                 ++refused;
             }
@@ -124,7 +123,7 @@ TEST(CeilingFile, TwoDamagedCopiesAreReportedAndNeverGuessed) {
 }
 
 TEST(CeilingBytes, GoldenAndDamaged) {
-    const base::Bytes bytes = encode_ceiling({0x0123456789abcdef});
+    const Bytes bytes = encode_ceiling({0x0123456789abcdef});
     EXPECT_EQ(base::hex(bytes),
               "01"
               "efcdab8967452301" +
@@ -133,7 +132,7 @@ TEST(CeilingBytes, GoldenAndDamaged) {
     EXPECT_EQ(base::hex(bytes.substr(9)), "42d443a6");
     EXPECT_EQ(decode_ceiling(bytes).value().word, 0x0123456789abcdefU);
     for (std::size_t i = 0; i < bytes.size() * 8; ++i) {
-        base::Bytes damaged = bytes;
+        Bytes damaged = bytes;
         damaged[i / 8] = static_cast<char>(damaged[i / 8] ^ (1 << (i % 8)));
         EXPECT_FALSE(decode_ceiling(damaged).has_value()) << "bit " << i;
     }

@@ -7,7 +7,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     if (const auto ceiling = clock::decode_ceiling(bytes)) {
         CHECK(clock::encode_ceiling(*ceiling) == bytes);
     }

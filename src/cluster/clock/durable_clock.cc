@@ -10,10 +10,7 @@
 
 namespace distkv::clock {
 
-using base::Errc;
-using base::Result;
 using world::Mark;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -33,7 +33,7 @@ public:
 
     // Waits until the time has passed every stamp that an earlier run may have made, so that stamps
     // do not run ahead of the time. Waits at most as long as a healthy wall needs for that.
-    world::Task<void> catch_up();
+    Task<void> catch_up();
 
     // Holds back stamps until the time to go by is known, and has caught up with the last ceiling.
     void ask_first();
@@ -56,25 +56,25 @@ public:
     [[nodiscard]] bool is_ahead() const { return is_ahead_; }
 
     // Runs for the life of the clock: raises the ceiling before stamps run out.
-    world::Task<void> keep();
+    Task<void> keep();
 
     // Stops stamping, and saves the last stamp as the ceiling, so that the next start need not wait
     // for stamps that were never made. keep() must be running.
-    world::Task<base::Result<void>> stop_stamping();
+    Task<Result<void>> stop_stamping();
 
     // Returns a new stamp, or kRetry while the ceiling is in the way.
-    base::Result<time::Hlc> stamp_now();
+    Result<time::Hlc> stamp_now();
     // The same for a caller that has read the time already (time_at()).
-    base::Result<time::Hlc> stamp_at(time::WallTime wall);
+    Result<time::Hlc> stamp_at(time::WallTime wall);
     // The same without a new reading of the wall clock, for the further stamps of one step.
-    base::Result<time::Hlc> stamp_again() { return stamp_at(clock_.last().physical()); }
+    Result<time::Hlc> stamp_again() { return stamp_at(clock_.last().physical()); }
 
     // Waits until the ceiling has been raised, however long the disk takes. The wall may show
     // anything by then, so repeat any check that depended on it.
     [[nodiscard]] world::Signal::Wait ceiling_raised() { return raised_.wait(); }
 
     // Waits for a new stamp. Fails with kInvalid if there will never be one.
-    world::Task<base::Result<time::Hlc>> stamp();
+    Task<Result<time::Hlc>> stamp();
 
     // Reads our two clocks at one moment. The wall is not corrected.
     time::ClockReading read_clocks();
@@ -85,11 +85,11 @@ public:
 
     // Runs `reading`, and takes its result as the bound on the error of the wall. Jumps of the wall
     // since the reading began widen it.
-    world::Task<void> read_bound(world::Task<base::Result<time::Epsilon>> reading);
+    Task<void> read_bound(Task<Result<time::Epsilon>> reading);
     // Whether a time service vouches for the wall. A declared bound does not.
     bool is_wall_measured();
     // Returns an interval that contains the true time. kRetry: there is none, and what would help.
-    base::Result<time::Interval> interval();
+    Result<time::Interval> interval();
     // Returns half the width of that interval, if there is one.
     std::optional<time::Duration> epsilon();
     // Returns a time that is certainly over: the `earliest` of the last interval that there was.
@@ -107,12 +107,12 @@ public:
 
 private:
     void watch(const time::ClockReading& reading);
-    [[nodiscard]] base::Result<time::Duration> epsilon_at(const time::ClockReading& reading) const;
+    [[nodiscard]] Result<time::Duration> epsilon_at(const time::ClockReading& reading) const;
     void settle(time::Standing standing, time::Duration ahead);
     time::Duration behind_wall();
-    world::Task<void> begin();
-    world::Task<bool> raise(time::Hlc ceiling);
-    world::Task<base::Result<void>> wait_until_wanted();
+    Task<void> begin();
+    Task<bool> raise(time::Hlc ceiling);
+    Task<Result<void>> wait_until_wanted();
 
     world::World& world_;
     CeilingFile file_;
@@ -131,8 +131,7 @@ private:
     bool lags_ = false;
     bool is_ahead_ = false;
     time::Duration strayed_{};  // How far our wall is from the agreed time.
-    base::Result<time::Epsilon> bound_ =
-        base::fail(base::Errc::kRetry, "no clock source has been read yet");
+    Result<time::Epsilon> bound_ = base::fail(Errc::kRetry, "no clock source has been read yet");
     time::Duration jumped_{};         // All jumps of the wall, of either sign, added up.
     time::Duration jumped_before_{};  // Those that `bound_` has seen.
     time::WallTime earliest_{};

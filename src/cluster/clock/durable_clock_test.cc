@@ -11,7 +11,6 @@
 namespace distkv::clock {
 namespace {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -11,11 +11,8 @@
 
 namespace distkv::control {
 
-using base::Errc;
 using base::NodeId;
-using base::Result;
 using directory::Answer;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -24,7 +21,7 @@ constexpr time::Duration kCallTimeout = 1s;  // Per node; the next one may know 
 constexpr time::Duration kAgainAfter = 60ms;
 constexpr time::Duration kRenewEvery = 500ms;
 
-Result<void> readable(const base::Bytes& command) {
+Result<void> readable(const Bytes& command) {
     const auto decoded = directory::decode_command(command);
     return decoded
                ? Result<void>()
@@ -49,7 +46,7 @@ DirectoryClient::DirectoryClient(world::World& world, multiraft::Host& host, pee
       addresses_(addresses),
       probed_(std::move(probed)) {
     calls_.serve(peer::Service::kDirectory,
-                 [this](world::Address from, base::Bytes question, time::Budget) {
+                 [this](world::Address from, Bytes question, time::Budget) {
                      return serve(from.node, std::move(question));
                  });
 }
@@ -68,7 +65,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
                                                 budget.deadline() + kCallTimeout,
                                                 reactors_.ask(world::kFirstReactor, work));
     }
-    const base::Bytes question = encode(Submit{command});
+    const Bytes question = encode(Submit{command});
     NodeId next = leader();
     for (;;) {
         if (next == NodeId{}) {
@@ -105,17 +102,16 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
     }
 }
 
-Task<Result<Reply>> DirectoryClient::ask(NodeId node, const base::Bytes& question,
-                                         time::Budget budget) {
+Task<Result<Reply>> DirectoryClient::ask(NodeId node, const Bytes& question, time::Budget budget) {
     const time::Duration timeout = std::min(kCallTimeout, budget.left(world_.mono_now()));
-    const base::Bytes answer = CO_TRY(co_await calls_.ask(
-        world::control_address(node), peer::Service::kDirectory, question, timeout));
+    const Bytes answer = CO_TRY(co_await calls_.ask(world::control_address(node),
+                                                    peer::Service::kDirectory, question, timeout));
     co_return decode_reply(answer);
 }
 
 Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
     const time::Budget budget = time::Budget::starting(world_.mono_now(), kCallTimeout);
-    const base::Bytes question = encode(std::move(probe));
+    const Bytes question = encode(std::move(probe));
     const Reply reply = CO_TRY(co_await ask(node, question, budget));
     addresses_.learn(reply.seats);
     if (!reply.clocks) {
@@ -194,7 +190,7 @@ NodeId DirectoryClient::any_node() {
 
 // ---- Answering other nodes
 
-Task<Result<base::Bytes>> DirectoryClient::serve(NodeId from, base::Bytes question) {
+Task<Result<Bytes>> DirectoryClient::serve(NodeId from, Bytes question) {
     Question asked = CO_TRY(decode_question(question));
     if (const auto* probe = std::get_if<Probe>(&asked)) {
         co_return encode(CO_TRY(serve_probe(from, *probe)));
@@ -236,7 +232,7 @@ Task<Result<Answer>> DirectoryClient::propose(directory::Command command) {
         CO_TRY(directory::check_feature_level(state(), command));
     }
     // A command that replicas cannot decode would stop all of them, so it must not reach the log.
-    const base::Bytes encoded = directory::encode(command);
+    const Bytes encoded = directory::encode(command);
     CO_TRY(readable(encoded));
     const raft::Position at = CO_TRY(co_await host_.propose(kDirectoryGroup, raft::Body(encoded)));
     const auto answer = copy_.answer_at(at.index);

@@ -31,16 +31,15 @@ public:
     // to repeat. kUnknown, kRetry: the budget is spent, and it may or may not have happened. Other
     // errors are the directory's own. The answer to a Join includes the node's replica in the
     // directory's group.
-    world::Task<base::Result<directory::Answer>> submit(directory::Command command,
-                                                        time::Budget budget);
+    Task<Result<directory::Answer>> submit(directory::Command command, time::Budget budget);
 
     // Waits until the copy is at least as new as the directory was at the call. Without a budget it
     // tries once. With one it waits for an election, and fails with kRetry when that is spent.
-    world::Task<base::Result<void>> catch_up();
-    world::Task<base::Result<void>> catch_up(time::Budget budget);
+    Task<Result<void>> catch_up();
+    Task<Result<void>> catch_up(time::Budget budget);
 
     // Keeps renewing the permission of homes (directory_copy.h), until it is cancelled.
-    world::Task<void> keep_current();
+    Task<void> keep_current();
 
     // catch_up() has succeeded since this process started, and the copy has not gone back since.
     [[nodiscard]] bool is_fresh() const { return fresh_in_life_ == copy_.life(); }
@@ -49,17 +48,16 @@ public:
     [[nodiscard]] std::uint64_t leads_in_term() const;
 
     // Sends a probe to a node, and learns the seats that it knows. Returns its clock readings.
-    world::Task<base::Result<ClockFacts>> probe(base::NodeId node, Probe probe);
+    Task<Result<ClockFacts>> probe(base::NodeId node, Probe probe);
     // Whether the node answers a call now. Probes take seconds to show a death.
-    world::Task<bool> is_answering(base::NodeId node, time::Budget budget);
+    Task<bool> is_answering(base::NodeId node, time::Budget budget);
 
 private:
-    world::Task<base::Result<base::Bytes>> serve(base::NodeId from, base::Bytes question);
-    world::Task<base::Result<Reply>> serve_submit(directory::Command command);
-    base::Result<Reply> serve_probe(base::NodeId from, const Probe& probe);
-    world::Task<base::Result<directory::Answer>> propose(directory::Command command);
-    world::Task<base::Result<Reply>> ask(base::NodeId node, const base::Bytes& question,
-                                         time::Budget budget);
+    Task<Result<Bytes>> serve(base::NodeId from, Bytes question);
+    Task<Result<Reply>> serve_submit(directory::Command command);
+    Result<Reply> serve_probe(base::NodeId from, const Probe& probe);
+    Task<Result<directory::Answer>> propose(directory::Command command);
+    Task<Result<Reply>> ask(base::NodeId node, const Bytes& question, time::Budget budget);
     [[nodiscard]] base::NodeId leader() const;
     [[nodiscard]] base::NodeId any_node();
 

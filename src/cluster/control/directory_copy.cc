@@ -14,7 +14,7 @@ constexpr std::size_t kAnswersMax = 1024;
 
 }  // namespace
 
-std::optional<base::Result<directory::Answer>> DirectoryCopy::answer_at(std::uint64_t index) const {
+std::optional<Result<directory::Answer>> DirectoryCopy::answer_at(std::uint64_t index) const {
     const auto found = answers_.find(index);
     return found == answers_.end() ? std::nullopt : std::optional(found->second);
 }

@@ -39,8 +39,7 @@ public:
     [[nodiscard]] world::Signal::Wait changed() { return changed_.wait(); }
 
     // Returns the result of the command at this index; nullopt if too old, or not applied here.
-    [[nodiscard]] std::optional<base::Result<directory::Answer>> answer_at(
-        std::uint64_t index) const;
+    [[nodiscard]] std::optional<Result<directory::Answer>> answer_at(std::uint64_t index) const;
 
     // Notes that the copy has all that the directory had decided at that moment.
     void note_current(time::MonoTime at);
@@ -61,7 +60,7 @@ private:
     directory::State state_;
     std::uint64_t life_ = 1;
     time::MonoTime permits_until_ = time::MonoTime::min();
-    std::map<std::uint64_t, base::Result<directory::Answer>> answers_;  // The last few, by index.
+    std::map<std::uint64_t, Result<directory::Answer>> answers_;  // The last few, by index.
     world::Signal changed_;
     bool is_shared_ = false;
     world::Counterparts<DirectoryCopy> others_;

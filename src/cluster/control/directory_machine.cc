@@ -4,8 +4,6 @@
 
 namespace distkv::control {
 
-using base::Result;
-
 Result<void> DirectoryMachine::apply(std::span<const raft::Entry> entries,
                                      const multiraft::Mark& after) {
     for (const raft::Entry& entry : entries) {
@@ -22,7 +20,7 @@ void DirectoryMachine::apply(const raft::Entry& entry) {
     copy_.apply(entry.index, *command);
 }
 
-Result<void> DirectoryMachine::decode(base::ByteView state) {
+Result<void> DirectoryMachine::decode(ByteView state) {
     copy_.replace(TRY(directory::State::decode(state, level_known_)));
     return {};
 }

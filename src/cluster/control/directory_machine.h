@@ -14,14 +14,13 @@ public:
 
     // kInvalid, kCorrupt: this node does not know a command. Skipping it would make this copy
     // differ from all others, so the node cannot go on.
-    base::Result<void> apply(std::span<const raft::Entry> entries,
-                             const multiraft::Mark& after) override;
+    Result<void> apply(std::span<const raft::Entry> entries, const multiraft::Mark& after) override;
 
 protected:
     void clear() override { copy_.reset(); }
     void apply(const raft::Entry& entry) override;
-    [[nodiscard]] base::Bytes encode() const override { return copy_.state().encode(); }
-    base::Result<void> decode(base::ByteView state) override;
+    [[nodiscard]] Bytes encode() const override { return copy_.state().encode(); }
+    Result<void> decode(ByteView state) override;
 
 private:
     DirectoryCopy& copy_;

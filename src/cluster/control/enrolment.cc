@@ -9,9 +9,6 @@
 
 namespace distkv::control {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -32,17 +32,17 @@ public:
 
     // Returns when the local copy of the directory knows this node, and its address is reported.
     // kInvalid: the cluster refuses this node for good.
-    world::Task<base::Result<void>> run();
+    Task<Result<void>> run();
 
     // Returns when this node's replica of the directory must be replaced, which run() does.
-    world::Task<void> await_loss();
+    Task<void> await_loss();
 
 private:
-    world::Task<base::Result<void>> found();
-    world::Task<base::Result<void>> join();
-    world::Task<base::Result<void>> update();
-    world::Task<base::Result<void>> rejoin();
-    world::Task<base::Result<void>> take_seat(raft::ReplicaId replica);
+    Task<Result<void>> found();
+    Task<Result<void>> join();
+    Task<Result<void>> update();
+    Task<Result<void>> rejoin();
+    Task<Result<void>> take_seat(raft::ReplicaId replica);
     [[nodiscard]] bool is_lost() const;
     [[nodiscard]] bool is_known() const;
 

@@ -9,7 +9,6 @@
 namespace distkv::control {
 
 using base::Like;
-using base::Result;
 
 namespace {
 
@@ -36,7 +35,7 @@ void StampsAhead::join(const StampsAhead& other) {
 }
 
 void fields(auto& f, Like<Submit> auto& submit) {
-    f.tail(submit.command, [](base::ByteView bytes) { return directory::decode_command(bytes); });
+    f.tail(submit.command, [](ByteView bytes) { return directory::decode_command(bytes); });
 }
 
 void fields(auto& f, Like<Probe> auto& probe) {
@@ -87,19 +86,19 @@ void fields(auto& f, Like<Reply> auto& reply) {
     }
 }
 
-base::Bytes encode(const Question& question) {
+Bytes encode(const Question& question) {
     return base::to_bytes(question);
 }
 
-Result<Question> decode_question(base::ByteView bytes) {
+Result<Question> decode_question(ByteView bytes) {
     return base::from_bytes<Question>(bytes);
 }
 
-base::Bytes encode(const Reply& reply) {
+Bytes encode(const Reply& reply) {
     return base::to_bytes(reply);
 }
 
-Result<Reply> decode_reply(base::ByteView bytes) {
+Result<Reply> decode_reply(ByteView bytes) {
     return base::from_bytes<Reply>(bytes);
 }
 

@@ -95,9 +95,9 @@ struct Reply {
     bool operator==(const Reply&) const = default;
 };
 
-base::Bytes encode(const Question& question);
-base::Result<Question> decode_question(base::ByteView bytes);
-base::Bytes encode(const Reply& reply);
-base::Result<Reply> decode_reply(base::ByteView bytes);
+Bytes encode(const Question& question);
+Result<Question> decode_question(ByteView bytes);
+Bytes encode(const Reply& reply);
+Result<Reply> decode_reply(ByteView bytes);
 
 }  // namespace distkv::control

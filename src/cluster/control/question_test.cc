@@ -7,8 +7,6 @@
 namespace distkv::control {
 namespace {
 
-using base::Bytes;
-
 const Question kSubmit = Submit{directory::Activate{directory::NodeId{3}}};
 const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
 const Question kWithCondition = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};

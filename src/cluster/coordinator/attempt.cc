@@ -8,11 +8,8 @@
 #include "coordinator/errand.h"
 namespace distkv::coordinator {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -178,7 +175,7 @@ Task<void> Errand::call(world::Address to, time::Duration timeout) {
         {&where_.group, only_counts(asked) ? 0U : 1U})));
 }
 
-Result<Answered> Errand::read_answer(const Result<base::Bytes>& bytes) {
+Result<Answered> Errand::read_answer(const Result<Bytes>& bytes) {
     const GroupId group = where_.group;
     if (!bytes) {
         // A busy leader says kRetry, and should be asked again. But so does a call that could not

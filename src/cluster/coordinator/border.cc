@@ -9,7 +9,6 @@
 namespace distkv::coordinator {
 
 using base::NodeId;
-using base::Result;
 using model::KeyspaceId;
 
 namespace {
@@ -78,7 +77,7 @@ Result<void> Border::check(NodeId node, KeyspaceId keyspace) const {
     const directory::State& state = directory_();
     const directory::Keyspace& its = *state.find(keyspace);
     return base::fail(
-        base::Errc::kInvalid,
+        Errc::kInvalid,
         fmt::format("PINNED keyspace '{}' stays in {}, and this node is outside; connect to {}",
                     its.name, directory::list_of(state, its.pin.regions),
                     nodes_inside(state, its)));

@@ -22,7 +22,7 @@ public:
     [[nodiscard]] bool admits(base::NodeId node, model::KeyspaceId keyspace) const;
 
     // For a client's request. kInvalid begins with PINNED, and names the nodes that serve it.
-    base::Result<void> check_here(model::KeyspaceId keyspace);
+    Result<void> check_here(model::KeyspaceId keyspace);
 
     // Counts since the node started. The region is that of the other node, or this node's own if it
     // was outside itself. A call that carries several keyspaces counts in full for each.
@@ -31,7 +31,7 @@ public:
 
 private:
     [[nodiscard]] std::vector<model::KeyspaceId> pinned_among(peer::About about) const;
-    [[nodiscard]] base::Result<void> check(base::NodeId node, model::KeyspaceId keyspace) const;
+    [[nodiscard]] Result<void> check(base::NodeId node, model::KeyspaceId keyspace) const;
     void note(base::NodeId other, peer::Service service, model::KeyspaceId keyspace,
               const peer::Traffic& more);
 

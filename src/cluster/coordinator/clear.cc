@@ -2,9 +2,6 @@
 
 namespace distkv::coordinator {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 // Half the timeout of an attempt. A longer search would begin again with each attempt.
@@ -38,7 +35,7 @@ Task<Result<model::Reply>> clear_here(partition::Partitions& partitions, base::G
     model::ScanPage page{.next = model::ScanPlace::at(request.clears.value())};
     while ((page.next || !page.keys.empty()) && !has_nothing_to_keep(replicas, group, request)) {
         if (!page.keys.empty() || replicas.world().mono_now() > due) {
-            co_return base::fail(base::Errc::kInvalid, std::string(kMayHaveCounters));
+            co_return base::fail(Errc::kInvalid, std::string(kMayHaveCounters));
         }
         search.from = *page.next;
         page = CO_TRY(co_await partitions.reads.scan(group, search));

@@ -10,8 +10,7 @@ namespace distkv::coordinator {
 inline constexpr std::string_view kMayHaveCounters =
     "ERR FLUSHDB might delete escrow counters; send it to an upgraded node";
 
-world::Task<base::Result<model::Reply>> clear_here(partition::Partitions& partitions,
-                                                   base::GroupId group,
-                                                   const model::Request& request);
+Task<Result<model::Reply>> clear_here(partition::Partitions& partitions, base::GroupId group,
+                                      const model::Request& request);
 
 }  // namespace distkv::coordinator

@@ -6,11 +6,8 @@
 
 namespace distkv::coordinator {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
-using world::Task;
 
 Coordinator::Coordinator(Parts parts)
     : parts_(std::move(parts)),
@@ -18,13 +15,13 @@ Coordinator::Coordinator(Parts parts)
           return world::replica_address(parts_.directory(), group, leader_of(group));
       }) {
     parts_.calls.serve(peer::Service::kPartitions,
-                       [this](world::Address, base::Bytes question, time::Budget) {
+                       [this](world::Address, Bytes question, time::Budget) {
                            return serve(std::move(question));
                        });
 }
 
 // Answers a question from another node's coordinator.
-Task<Result<base::Bytes>> Coordinator::serve(base::Bytes bytes) {
+Task<Result<Bytes>> Coordinator::serve(Bytes bytes) {
     model::Explanation how;
     Question question = CO_TRY(decode_question(bytes, &how));
     const GroupId group = question.group;

@@ -59,64 +59,60 @@ public:
     // not, and the budget is spent. kNotFound: there is no such keyspace. A write that has an id
     // already keeps it; any node may repeat such a write.
     // A request whose session must hear of a loss first gets model::lost_in_failover().
-    world::Task<base::Result<model::Reply>> execute(model::Request request);
+    Task<Result<model::Reply>> execute(model::Request request);
 
     // The fast path of most GETs (partition::Reads::get_now).
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
-                                            base::ByteView key);
+                                            ByteView key);
 
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
     // If an operation may touch keys beside its own, all go in one request, to keep their order.
     // In a pipeline, some operations may be left for another round (model::Done::is_left).
     // At a level with snapshots, operations that all read are as of one moment.
-    world::Task<std::vector<base::Result<model::Done>>> execute_each(
-        model::Context context, std::span<const model::Op> ops);
+    Task<std::vector<Result<model::Done>>> execute_each(model::Context context,
+                                                        std::span<const model::Op> ops);
 
     // The versions that a key has had, up to that stamp (0: up to now), newest first.
-    world::Task<base::Result<model::PastPage>> versions(const model::Context& context,
-                                                        base::Bytes key, time::Hlc until,
-                                                        std::uint64_t versions_max);
+    Task<Result<model::PastPage>> versions(const model::Context& context, Bytes key,
+                                           time::Hlc until, std::uint64_t versions_max);
 
     // Asks the branch in this node's region for events, and the home if that one lags or fails.
-    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query);
+    Task<Result<model::EventPage>> listen(model::EventQuery query);
 
     // Asks the nearest branch, and the home if that one lags, fails or lacks the changes.
-    world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query);
+    Task<Result<model::JournalPage>> read_journal(model::JournalQuery query);
 
     // The next four obey the level of the context, and ask partitions side by side.
     //
     // Returns a page of the keyspace's keys, in the order of their slots. `next` says where the
     // scan continues, and is nullopt at the end. kInvalid: no scan ever reaches `from`.
-    world::Task<base::Result<model::ScanPage>> scan(model::Context context, model::ScanPlace from,
-                                                    std::uint64_t keys_min,
-                                                    std::optional<model::Hidden> hidden = {},
-                                                    bool is_for_copy = false);
-    world::Task<base::Result<model::ScanPage>> scan(model::Scan scan);
+    Task<Result<model::ScanPage>> scan(model::Context context, model::ScanPlace from,
+                                       std::uint64_t keys_min,
+                                       std::optional<model::Hidden> hidden = {},
+                                       bool is_for_copy = false);
+    Task<Result<model::ScanPage>> scan(model::Scan scan);
     // Returns the keys from that slot on, and after the last slot from the first. No `next`.
-    world::Task<base::Result<model::ScanPage>> scan_around(model::Context context,
-                                                           model::SlotId from,
-                                                           std::uint64_t keys_min);
+    Task<Result<model::ScanPage>> scan_around(model::Context context, model::SlotId from,
+                                              std::uint64_t keys_min);
     // Gives `take` every key, perhaps twice, until it fails. Returns the latest ScanPage::at.
-    using TakeKey = std::function<base::Result<void>(base::Bytes key)>;
-    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take);
-    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context);
+    using TakeKey = std::function<Result<void>(Bytes key)>;
+    Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take);
+    Task<Result<model::KeyCount>> count_keys(model::Context context);
     // Counts the keys of one group, which may be a following branch. Asks its leader only once.
-    world::Task<base::Result<std::uint64_t>> count_keys_of(base::GroupId group,
-                                                           time::Budget budget);
+    Task<Result<std::uint64_t>> count_keys_of(base::GroupId group, time::Budget budget);
 
     // Deletes every key that exists when it begins, and returns when all are gone. It works by
     // partition, so others may see a part of it. After an error, some keys may remain.
-    world::Task<base::Result<time::Hlc>> clear(model::Context context);
+    Task<Result<time::Hlc>> clear(model::Context context);
 
     // Takes a step of a transaction at the leader of the slot's home. It retries as execute() does.
-    world::Task<base::Result<partition::TxnReply>> ask_partition(partition::TxnCall call,
-                                                                 time::Budget budget);
+    Task<Result<partition::TxnReply>> ask_partition(partition::TxnCall call, time::Budget budget);
     // Returns the slot's home, if this node leads it.
     [[nodiscard]] std::optional<base::GroupId> led_here(model::KeyspaceId keyspace,
                                                         model::SlotId slot) const;
     // Returns the slots of each partition, ascending.
-    [[nodiscard]] base::Result<std::vector<model::SlotRange>> partitions_of(
+    [[nodiscard]] Result<std::vector<model::SlotRange>> partitions_of(
         model::KeyspaceId keyspace) const;
 
     // What failovers may have lost, as this node knows it. Valid until the caller waits.
@@ -151,20 +147,19 @@ private:
     friend class Errands;
 
     // coordinator.cc
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
+    Task<Result<Bytes>> serve(Bytes question);
     [[nodiscard]] base::NodeId leader_of(base::GroupId group) const;
 
     // route.cc
-    [[nodiscard]] base::Result<Route> route(model::KeyspaceId keyspace, model::SlotId slot) const;
+    [[nodiscard]] Result<Route> route(model::KeyspaceId keyspace, model::SlotId slot) const;
     // Routes to the branch that takes this client's writes.
-    [[nodiscard]] base::Result<Route> route_write(const model::Context& context,
-                                                  model::SlotId slot) const;
-    [[nodiscard]] base::Result<Route> route_active(const model::Context& context,
-                                                   model::SlotId slot, Route first) const;
+    [[nodiscard]] Result<Route> route_write(const model::Context& context,
+                                            model::SlotId slot) const;
+    [[nodiscard]] Result<Route> route_active(const model::Context& context, model::SlotId slot,
+                                             Route first) const;
     [[nodiscard]] model::RegionId region_of(const model::Context& context) const;
     // Routes to the home or nearby, as the read's level demands.
-    [[nodiscard]] base::Result<Route> route_read(const model::Context& context,
-                                                 model::SlotId slot) const;
+    [[nodiscard]] Result<Route> route_read(const model::Context& context, model::SlotId slot) const;
     // Routes to the branch in the client's region, or in this node's if the client's is unknown. If
     // that region has no branch, routes to the nearest one.
     [[nodiscard]] Route nearby(const model::Context& context, model::SlotId slot, Route home) const;
@@ -196,7 +191,7 @@ private:
 
     // sessions.cc
     // Checks the session before an attempt. Returns the last loss that it was checked against.
-    base::Result<std::uint64_t> admit(const model::Context& context);
+    Result<std::uint64_t> admit(const model::Context& context);
     // Adds the answer of that attempt to the session. Call add_region() first: the region may have
     // been dropped since the attempt was admitted.
     void add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
@@ -214,29 +209,27 @@ private:
 
     // execute.cc
     // Refuses a request that can never succeed, and raises its level to what it needs.
-    base::Result<void> prepare(model::Request& request, model::SlotId slot, bool writes,
-                               time::MonoTime now);
+    Result<void> prepare(model::Request& request, model::SlotId slot, bool writes,
+                         time::MonoTime now);
     // Waits for a single errand: to the partition of a slot, or with one attempt at a node.
     struct OnceAt {
         base::NodeId node;
         base::GroupId group;
     };
     using Destination = std::variant<model::SlotId, OnceAt>;
-    world::Task<base::Result<Answered>> ask(Destination to, Asked asked, time::Budget budget);
+    Task<Result<Answered>> ask(Destination to, Asked asked, time::Budget budget);
     void add_heat(model::KeyspaceId keyspace, const model::Op& op);
     [[nodiscard]] bool has_strong_script(const model::Context& context,
                                          std::span<const model::Op> ops) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc
-    world::Task<base::Result<void>> remove_all(model::Context context, model::SlotId from,
-                                               time::Hlc& last);
-    world::Task<base::Result<model::ScanPage>> scan_partition(model::Scan scan);
-    world::Task<base::Result<model::ScanPage>> scan_side_by_side(
-        model::Scan first, std::vector<model::ScanPlace> starts);
-    world::Task<base::Result<void>> in_each_partition(
-        model::KeyspaceId keyspace,
-        const std::function<world::Task<base::Result<void>>(model::SlotRange)>& act);
+    Task<Result<void>> remove_all(model::Context context, model::SlotId from, time::Hlc& last);
+    Task<Result<model::ScanPage>> scan_partition(model::Scan scan);
+    Task<Result<model::ScanPage>> scan_side_by_side(model::Scan first,
+                                                    std::vector<model::ScanPlace> starts);
+    Task<Result<void>> in_each_partition(
+        model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act);
 
     Parts parts_;
     std::map<base::GroupId, base::NodeId> guesses_;

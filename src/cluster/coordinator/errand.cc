@@ -13,13 +13,10 @@
 
 namespace distkv::coordinator {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using consistency::Next;
 using time::MonoTime;
-using world::Task;
 
 namespace {
 

@@ -47,21 +47,21 @@ private:
 
     // errand.cc
     void begin();
-    world::Task<void> await_stamp();
+    Task<void> await_stamp();
     void name(time::Hlc stamp);
     void set_out();
     void attempt(time::MonoTime now);
-    base::Result<Route> route_home();
-    [[nodiscard]] base::Result<Route> route_without_level(model::KeyspaceId keyspace) const;
+    Result<Route> route_home();
+    [[nodiscard]] Result<Route> route_without_level(model::KeyspaceId keyspace) const;
     void check_home(time::MonoTime now);
     base::NodeId pick();
-    void take(base::Result<Answered>&& answer);
+    void take(Result<Answered>&& answer);
     void record(const Answered& answer) const;
-    void explain(model::Span span, const base::Result<Answered>& answer);
-    world::Task<void> try_again(time::Duration took);
+    void explain(model::Span span, const Result<Answered>& answer);
+    Task<void> try_again(time::Duration took);
     bool avoids_copying();
     void give_up();
-    void end(base::Result<Answered>&& answer);
+    void end(Result<Answered>&& answer);
 
     // attempt.cc
     void hold(std::shared_ptr<Trip> trip);
@@ -70,8 +70,8 @@ private:
     void leave_lane();
     void time_out();
     void take_local(base::NodeId leader);
-    world::Task<void> call(world::Address to, time::Duration timeout);
-    base::Result<Answered> read_answer(const base::Result<base::Bytes>& bytes);
+    Task<void> call(world::Address to, time::Duration timeout);
+    Result<Answered> read_answer(const Result<Bytes>& bytes);
 
     Errands& errands_;
     Coordinator& owner_;
@@ -111,7 +111,7 @@ private:
 
     // What the failed attempts have left.
     int failures_ = 0;
-    base::Error last_{base::Errc::kRetry, {}};
+    base::Error last_{Errc::kRetry, {}};
     std::set<base::GroupId> copying_;
     std::optional<time::MonoTime> home_asked_at_;
     std::map<base::NodeId, time::Duration> used_;  // By each node, with the pauses before.
@@ -128,7 +128,7 @@ private:
 class Errands {
 public:
     // It is called once for each errand, perhaps within submit(). It must not wait.
-    using ReplyTo = std::function<void(std::size_t number, base::Result<Answered>&&)>;
+    using ReplyTo = std::function<void(std::size_t number, Result<Answered>&&)>;
 
     // The memory for `expected` errands is allocated at once.
     Errands(Coordinator& owner, std::size_t expected, ReplyTo reply_to)
@@ -144,14 +144,14 @@ public:
 
     // Returns when all errands have ended. This function holds the timer of their attempts on this
     // node, so the caller must await it, or those attempts never time out.
-    world::Task<void> join();
+    Task<void> join();
 
 private:
     friend class Errand;
     static constexpr std::size_t kListedErrandBytes = sizeof(Errand) + (2 * sizeof(void*));
 
-    base::Result<time::Hlc> stamp();
-    world::Task<base::Result<void>> await_change();
+    Result<time::Hlc> stamp();
+    Task<Result<void>> await_change();
 
     Coordinator& owner_;
     world::World& world_ = owner_.parts_.world;

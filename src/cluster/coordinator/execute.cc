@@ -14,13 +14,10 @@
 
 namespace distkv::coordinator {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Op;
 using model::Reply;
 using model::Request;
-using world::Task;
 
 namespace {
 
@@ -75,8 +72,8 @@ Result<void> check_past_of_prefixes(const directory::State& directory, const Req
     for (auto note = texts.lower_bound(notes);
          note != texts.end() && note->first.starts_with(notes); ++note) {
         const time::Hlc dropped = TRY(time::parse_hlc(note->second));
-        const auto has_prefix = [&](base::ByteView key) {
-            return key.starts_with(base::ByteView(note->first).substr(notes.size()));
+        const auto has_prefix = [&](ByteView key) {
+            return key.starts_with(ByteView(note->first).substr(notes.size()));
         };
         for (const Op& op : request.ops) {
             if (as_of < dropped && std::ranges::any_of(commands::keys_named_by(op), has_prefix)) {
@@ -167,7 +164,7 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
 
 void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
     const directory::State& directory = parts_.directory();
-    for (const base::ByteView key : commands::keys_named_by(op)) {
+    for (const ByteView key : commands::keys_named_by(op)) {
         if (const auto group = directory.branch_of(keyspace, model::slot_of(key))) {
             heat_.add({keyspace, directory.find(*group)->slots.from}, key, model::writes(op.action),
                       parts_.world.mono_now());
@@ -175,7 +172,7 @@ void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
     }
 }
 
-Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
+Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, Bytes key,
                                                     time::Hlc until, std::uint64_t versions_max) {
     if (model::is_hidden(key)) {
         co_return model::reserved_key();
@@ -227,7 +224,7 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
 }
 
 std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,
-                                                     model::SlotId slot, base::ByteView key) {
+                                                     model::SlotId slot, ByteView key) {
     const Result<Route> where = route_read(context, slot);
     if (!where || model::is_hidden(key) ||
         (where->rules().has_peers &&
@@ -244,7 +241,7 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
         ++counts_.requests;
         ++counts_.local;
         if (heat_.samples()) {
-            add_heat(context.keyspace, {base::Bytes(key), model::Get{}});
+            add_heat(context.keyspace, {Bytes(key), model::Get{}});
         }
     }
     return value;

@@ -11,13 +11,10 @@
 #include "model/slot.h"
 namespace distkv::coordinator {
 
-using base::Errc;
-using base::Result;
 using model::Done;
 using model::Op;
 using model::Reply;
 using model::Request;
-using world::Task;
 
 struct Coordinator::Split {
     struct Place {
@@ -39,7 +36,7 @@ struct Coordinator::Split {
         }
         const commands::Command* const row =
             commands::row_for(std::get<model::Call>(op.action).words);
-        const auto is_elsewhere = [slot = model::slot_of(op.key)](base::ByteView key) {
+        const auto is_elsewhere = [slot = model::slot_of(op.key)](ByteView key) {
             return model::slot_of(key) != slot;
         };
         return row == nullptr || (row->flags & commands::flag::kAnyKeys) != 0 ||

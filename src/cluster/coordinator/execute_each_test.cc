@@ -7,7 +7,7 @@ namespace {
 const SmallCluster::Asking kPipelined{.context = {.is_pipeline = true}, .is_pipeline = true};
 constexpr std::size_t kLongPipeline = 500;
 
-std::vector<model::Op> many_times(base::ByteView line) {
+std::vector<model::Op> many_times(ByteView line) {
     return std::vector<model::Op>(kLongPipeline, ops_of(line).at(0));
 }
 

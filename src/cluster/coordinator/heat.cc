@@ -38,7 +38,7 @@ void Heat::advance(time::MonoTime now) {
 }
 
 // In a full table each key loses a count (Misra and Gries, 1982). One with 1 % of the uses stays.
-void Heat::add(const Partition& partition, base::ByteView key, bool writes, time::MonoTime now) {
+void Heat::add(const Partition& partition, ByteView key, bool writes, time::MonoTime now) {
     advance(now);
     const auto kind = writes ? &Uses::writes : &Uses::reads;
     auto& keys = present_.keys;
@@ -46,7 +46,7 @@ void Heat::add(const Partition& partition, base::ByteView key, bool writes, time
     if (rng_.below(kSampleEvery) >= weight_) {
         return;  // Each count of a key stands for kSampleEvery operations.
     }
-    ++(keys[{partition, base::Bytes(key.substr(0, kKeyBytesMax))}].*kind);
+    ++(keys[{partition, Bytes(key.substr(0, kKeyBytesMax))}].*kind);
     if (keys.size() > kHotKeysMax) {
         for (auto& [name, uses] : keys) {
             --(uses.reads > uses.writes ? uses.reads : uses.writes);

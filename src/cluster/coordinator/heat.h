@@ -22,14 +22,14 @@ public:
     using Partition = std::pair<model::KeyspaceId, model::SlotId>;  // With its first slot.
     struct Table {
         std::map<Partition, Uses> partitions;
-        std::map<std::pair<Partition, base::Bytes>, Uses> keys;  // Only frequent ones.
+        std::map<std::pair<Partition, Bytes>, Uses> keys;  // Only frequent ones.
     };
 
     explicit Heat(base::Rng rng) : rng_(rng) {}
 
     // Call this for each operation. If it returns true, add() its keys.
     bool samples() { return --until_sample_ == 0 && draw_next(); }
-    void add(const Partition& partition, base::ByteView key, bool writes, time::MonoTime now);
+    void add(const Partition& partition, ByteView key, bool writes, time::MonoTime now);
 
     // Returns estimates for each second, over the last 5 to 10 s. Those of partitions add up.
     Table rates(time::MonoTime now);

@@ -11,12 +11,9 @@
 
 namespace distkv::coordinator {
 
-using base::Errc;
-using base::Result;
 using model::ScanPage;
 using model::ScanPlace;
 using model::SlotId;
-using world::Task;
 
 namespace {
 

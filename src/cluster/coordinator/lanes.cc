@@ -5,10 +5,7 @@
 
 namespace distkv::coordinator {
 
-using base::Errc;
 using base::ReactorId;
-using base::Result;
-using world::Task;
 
 namespace {
 

@@ -52,11 +52,11 @@ private:
         std::optional<LocalAttempt> attempt = {};
     };
 
-    world::Task<void> post_all();
+    Task<void> post_all();
     void arrive(base::ReactorId from, Trips asked, Trips answered);
     void serve(base::ReactorId from, std::shared_ptr<Trip> trip);
     void let_go(std::list<Guest>::iterator guest);
-    world::Task<void> end_late_guests();
+    Task<void> end_late_guests();
     void send_back(base::ReactorId to, std::shared_ptr<Trip> trip, time::MonoTime came);
 
     world::World& world_;

@@ -8,8 +8,6 @@ namespace distkv::coordinator {
 
 using base::GroupId;
 using base::NodeId;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -32,26 +30,26 @@ constexpr auto kVoucherFields = [](auto& f, auto& vouchers) {
 
 }  // namespace
 
-base::Bytes encode_poll(const std::vector<GroupId>& groups) {
+Bytes encode_poll(const std::vector<GroupId>& groups) {
     return base::to_bytes(groups, kPollFields);
 }
 
-Result<std::vector<GroupId>> decode_poll(base::ByteView bytes) {
+Result<std::vector<GroupId>> decode_poll(ByteView bytes) {
     return base::from_bytes<std::vector<GroupId>>(bytes, "a poll", kPollFields);
 }
 
-base::Bytes encode_vouchers(const Vouchers& vouchers) {
+Bytes encode_vouchers(const Vouchers& vouchers) {
     return base::to_bytes(vouchers, kVoucherFields);
 }
 
-Result<Vouchers> decode_vouchers(base::ByteView bytes) {
+Result<Vouchers> decode_vouchers(ByteView bytes) {
     return base::from_bytes<Vouchers>(bytes, "the answer to a poll", kVoucherFields);
 }
 
 Polls::Polls(world::World& world, peer::Calls& calls, partition::Recency& recency,
              LeaderOf leader_of)
     : world_(world), calls_(calls), recency_(recency), leader_of_(std::move(leader_of)) {
-    calls_.serve(peer::Service::kPolls, [this](world::Address, base::Bytes poll, time::Budget) {
+    calls_.serve(peer::Service::kPolls, [this](world::Address, Bytes poll, time::Budget) {
         return serve(std::move(poll));
     });
     recency_.set_poller([this] { tasks_.spawn("polls", run()); });
@@ -89,7 +87,7 @@ Task<void> Polls::ask(world::Address leader, std::vector<GroupId> groups) {
     }
 }
 
-Task<Result<base::Bytes>> Polls::serve(base::Bytes poll) {
+Task<Result<Bytes>> Polls::serve(Bytes poll) {
     const std::vector<GroupId> groups = CO_TRY(decode_poll(poll));
     Vouchers vouchers;
     for (const GroupId group : groups) {

@@ -21,10 +21,10 @@ namespace distkv::coordinator {
 
 using Vouchers = std::map<base::GroupId, partition::Voucher>;
 
-base::Bytes encode_poll(const std::vector<base::GroupId>& groups);
-base::Result<std::vector<base::GroupId>> decode_poll(base::ByteView bytes);
-base::Bytes encode_vouchers(const Vouchers& vouchers);
-base::Result<Vouchers> decode_vouchers(base::ByteView bytes);
+Bytes encode_poll(const std::vector<base::GroupId>& groups);
+Result<std::vector<base::GroupId>> decode_poll(ByteView bytes);
+Bytes encode_vouchers(const Vouchers& vouchers);
+Result<Vouchers> decode_vouchers(ByteView bytes);
 
 class Polls {
 public:
@@ -38,9 +38,9 @@ public:
     [[nodiscard]] std::uint64_t sent() const { return sent_; }
 
 private:
-    world::Task<void> run();
-    world::Task<void> ask(world::Address leader, std::vector<base::GroupId> groups);
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes poll);
+    Task<void> run();
+    Task<void> ask(world::Address leader, std::vector<base::GroupId> groups);
+    Task<Result<Bytes>> serve(Bytes poll);
 
     world::World& world_;
     peer::Calls& calls_;

@@ -8,7 +8,6 @@
 namespace distkv::coordinator {
 
 using base::Like;
-using base::Result;
 
 // A query or its answer takes up the rest of the call, in its own format.
 template <class T>
@@ -18,7 +17,7 @@ void call_part(auto& f, T& part) {
         &model::decode_past_query,    &model::decode_past_page,    &model::decode_event_query,
         &model::decode_event_page,    &partition::decode_txn_call, &partition::decode_txn_reply,
         &model::decode_journal_query, &model::decode_journal_page};
-    f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(base::ByteView)>(kDecoders));
+    f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(ByteView)>(kDecoders));
 }
 
 // A question that is encoded where it lies, because its bytes may be many.
@@ -35,7 +34,7 @@ void fields(auto& f, Q& question, model::Explanation* explanation) {
     f.variant(question.asked, 1, "kind of question", [&]<class T>(auto& f, T& asked) {
         if constexpr (Like<T, model::Request>) {
             f.tail(asked,
-                   [&](base::ByteView bytes) { return model::decode_request(bytes, explanation); });
+                   [&](ByteView bytes) { return model::decode_request(bytes, explanation); });
         } else {
             call_part(f, asked);
         }
@@ -58,19 +57,19 @@ void fields(auto& f, Like<Answer> auto& answer) {
     });
 }
 
-base::Bytes encode(base::GroupId group, const Asked& asked) {
+Bytes encode(base::GroupId group, const Asked& asked) {
     return base::to_bytes(QuestionView{group, asked}, base::fields_with(nullptr));
 }
 
-Result<Question> decode_question(base::ByteView bytes, model::Explanation* explanation) {
+Result<Question> decode_question(ByteView bytes, model::Explanation* explanation) {
     return base::from_bytes<Question>(bytes, {}, base::fields_with(explanation));
 }
 
-base::Bytes encode(const Answer& answer) {
+Bytes encode(const Answer& answer) {
     return base::to_bytes(answer);
 }
 
-Result<Answer> decode_answer(base::ByteView bytes) {
+Result<Answer> decode_answer(ByteView bytes) {
     return base::from_bytes<Answer>(bytes);
 }
 

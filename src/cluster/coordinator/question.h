@@ -81,7 +81,7 @@ inline model::Choice choice_for(const consistency::Need& need, model::Mode mode)
 
 // Unwraps the outcome of a query of that type.
 template <class Query>
-base::Result<AnswerTo<Query>> answer_to(base::Result<Answered>&& outcome) {
+Result<AnswerTo<Query>> answer_to(Result<Answered>&& outcome) {
     if (!outcome) {
         return std::unexpected(std::move(outcome).error());
     }
@@ -111,11 +111,10 @@ struct Explained {
 using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained,
                             model::EventPage, partition::TxnReply, model::JournalPage>;
 
-base::Bytes encode(base::GroupId group, const Asked& asked);
+Bytes encode(base::GroupId group, const Asked& asked);
 // `explanation` is as in model::decode_request().
-base::Result<Question> decode_question(base::ByteView bytes,
-                                       model::Explanation* explanation = nullptr);
-base::Bytes encode(const Answer& answer);
-base::Result<Answer> decode_answer(base::ByteView bytes);
+Result<Question> decode_question(ByteView bytes, model::Explanation* explanation = nullptr);
+Bytes encode(const Answer& answer);
+Result<Answer> decode_answer(ByteView bytes);
 
 }  // namespace distkv::coordinator

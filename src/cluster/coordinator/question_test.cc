@@ -6,8 +6,6 @@
 namespace distkv::coordinator {
 namespace {
 
-using base::Bytes;
-
 TEST(Question, GoldenBytes) {
     const model::Request request{.context = {.keyspace = {7}},
                                  .policy_version = 1,
@@ -58,7 +56,7 @@ TEST(Question, GoldenBytesOfThePastOfEventsAndOfExplanations) {
 TEST(Question, WhatIsDamagedIsRefused) {
     const Bytes elsewhere = encode(Answer(Elsewhere{{3}, "why"}));
     for (std::size_t size = 0; size < elsewhere.size(); ++size) {
-        EXPECT_FALSE(decode_answer(base::ByteView(elsewhere).substr(0, size))) << size;
+        EXPECT_FALSE(decode_answer(ByteView(elsewhere).substr(0, size))) << size;
     }
     EXPECT_FALSE(decode_answer(elsewhere + "x"));
     EXPECT_EQ(decode_answer(Bytes("\x01\x09", 2)).error().detail, "kind of answer: 9 is above 8");

@@ -10,10 +10,8 @@
 
 namespace distkv::coordinator {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 
 namespace {
 
@@ -184,7 +182,7 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
 
 bool Coordinator::spans_partitions(const model::Request& request, model::SlotId slot) const {
     const directory::State& directory = parts_.directory();
-    const auto is_elsewhere = [&](base::ByteView key) {
+    const auto is_elsewhere = [&](ByteView key) {
         const model::SlotId other = model::slot_of(key);
         return other != slot && directory.branch_of(request.context.keyspace, other) !=
                                     directory.branch_of(request.context.keyspace, slot);

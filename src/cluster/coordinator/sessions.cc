@@ -7,8 +7,6 @@
 
 namespace distkv::coordinator {
 
-using base::Result;
-
 namespace {
 
 bool writes_elsewhere(const directory::State& directory, model::RegionId region,

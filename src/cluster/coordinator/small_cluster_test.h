@@ -26,7 +26,6 @@
 #include "sim/planet.h"
 namespace distkv::coordinator::test {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 inline constexpr model::KeyspaceId kKeyspace{2};
@@ -35,8 +34,8 @@ inline constexpr model::RegionId kFar{2};
 inline constexpr world::Address kBranches{{4}, {0}};
 inline constexpr world::Address kOutsider{{5}, {0}};
 
-inline std::vector<base::ByteView> pieces_of(base::ByteView text, base::ByteView between) {
-    std::vector<base::ByteView> pieces;
+inline std::vector<ByteView> pieces_of(ByteView text, ByteView between) {
+    std::vector<ByteView> pieces;
     for (std::size_t at = 0; at < text.size(); at += pieces.back().size() + between.size()) {
         pieces.push_back(text.substr(at, text.find(between, at) - at));
     }
@@ -44,10 +43,10 @@ inline std::vector<base::ByteView> pieces_of(base::ByteView text, base::ByteView
 }
 
 // Parses commands that are separated by a comma and a blank.
-inline std::vector<model::Op> ops_of(base::ByteView lines) {
+inline std::vector<model::Op> ops_of(ByteView lines) {
     commands::Plan plan;
-    for (const base::ByteView line : pieces_of(lines, ", ")) {
-        const std::vector<base::ByteView> words = pieces_of(line, " ");
+    for (const ByteView line : pieces_of(lines, ", ")) {
+        const std::vector<ByteView> words = pieces_of(line, " ");
         const commands::Command& row = *commands::row_for(words);
         if (const auto* const make = std::get_if<commands::MakePlan>(&row.how)) {
             EXPECT_TRUE((*make)(words, plan));
@@ -61,13 +60,13 @@ inline std::vector<model::Op> ops_of(base::ByteView lines) {
 
 // A final refusal is shown by its first word, such as "LOST".
 inline std::string text_of(const base::Error& error) {
-    return error.code == base::Errc::kUnknown ? "unknown"
-           : error.code == base::Errc::kRetry ? "not done"
-                                              : error.detail.substr(0, error.detail.find(' '));
+    return error.code == Errc::kUnknown ? "unknown"
+           : error.code == Errc::kRetry ? "not done"
+                                        : error.detail.substr(0, error.detail.find(' '));
 }
 
 // Returns the answers with blanks between them. A dash stands for no value.
-inline std::string text_of(const base::Result<model::Reply>& reply) {
+inline std::string text_of(const Result<model::Reply>& reply) {
     if (!reply || reply->watched_changed) {
         return reply ? "watched key changed" : text_of(reply.error());
     }
@@ -107,7 +106,7 @@ public:
     // It is empty until the task that it stands for has ended.
     template <class T>
     using Later = std::shared_ptr<std::optional<T>>;
-    using Sent = Later<base::Result<model::Reply>>;
+    using Sent = Later<Result<model::Reply>>;
 
     explicit SmallCluster(Options options) : options_(std::move(options)) {
         add_members();
@@ -151,12 +150,12 @@ public:
         how.context.budget = time::Budget::starting(at(from).world.mono_now(), how.timeout);
         return start(from, ask(at(from).coordinator, std::move(ops), std::move(how)));
     }
-    Sent send(base::ByteView lines) { return send(kOutsider, ops_of(lines), {}); }
+    Sent send(ByteView lines) { return send(kOutsider, ops_of(lines), {}); }
     std::string hear(const Sent& sent) { return text_of(await(sent)); }
-    std::string say(world::Address from, base::ByteView lines, Asking how) {
+    std::string say(world::Address from, ByteView lines, Asking how) {
         return hear(send(from, ops_of(lines), std::move(how)));
     }
-    std::string say(base::ByteView lines) { return hear(send(lines)); }
+    std::string say(ByteView lines) { return hear(send(lines)); }
 
     // ---- Places
 
@@ -165,21 +164,19 @@ public:
         pass_until([&] { return reactors_.contains(where); });
         return *reactors_.at(where);
     }
-    [[nodiscard]] base::GroupId group_of(base::ByteView key, model::RegionId region = kHere) const {
+    [[nodiscard]] base::GroupId group_of(ByteView key, model::RegionId region = kHere) const {
         return directory_.branch_of(kKeyspace, model::slot_of(key), region).value();
     }
     [[nodiscard]] world::Address leader_of(base::GroupId group) const {
         const directory::Replica& only = directory_.find(group)->replicas.begin()->second;
         return {only.node, only.reactor};
     }
-    [[nodiscard]] world::Address home_of(base::ByteView key) const {
-        return leader_of(group_of(key));
-    }
-    const partition::Record& record_of(base::ByteView key, model::RegionId region = kHere) {
+    [[nodiscard]] world::Address home_of(ByteView key) const { return leader_of(group_of(key)); }
+    const partition::Record& record_of(ByteView key, model::RegionId region = kHere) {
         const base::GroupId group = group_of(key, region);
         return at(leader_of(group)).partitions.replicas.store().find(group)->now();
     }
-    [[nodiscard]] const directory::Branch& branch_of(base::ByteView key) const {
+    [[nodiscard]] const directory::Branch& branch_of(ByteView key) const {
         return *directory_.find(group_of(key));
     }
     void change(const directory::Command& command) {
@@ -217,8 +214,8 @@ public:
 private:
     // The answers of a pipeline are gathered in one reply, where each may be an error. Operations
     // that were left for another round have none.
-    static Task<base::Result<model::Reply>> ask(Coordinator& coordinator,
-                                                std::vector<model::Op> ops, Asking how) {
+    static Task<Result<model::Reply>> ask(Coordinator& coordinator, std::vector<model::Op> ops,
+                                          Asking how) {
         if (!how.is_pipeline) {
             co_return co_await coordinator.execute(
                 {.context = how.context, .watched = how.watched, .ops = ops});

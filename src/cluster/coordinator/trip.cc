@@ -8,8 +8,6 @@
 namespace distkv::coordinator {
 
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 namespace {
 

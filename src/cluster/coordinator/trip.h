@@ -24,7 +24,7 @@ struct Trip {
     Errand* sender = nullptr;  // Null unless it waits for the trip to come back.
 
     // The outcome.
-    base::Result<Answered> answer;
+    Result<Answered> answer;
     base::NodeId leader;  // After kRedirect: the node that leads, or 0 if that is not known.
     model::Explanation how;
 };
@@ -33,8 +33,8 @@ struct Trip {
 bool read_at_once(partition::Partitions& partitions, Trip& trip);
 
 // Serves any question, however long that takes.
-world::Task<base::Result<Answered>> ask_here(partition::Partitions& partitions, base::GroupId group,
-                                             const Asked& asked);
+Task<Result<Answered>> ask_here(partition::Partitions& partitions, base::GroupId group,
+                                const Asked& asked);
 
 // Serves a trip that has to wait. A write joins the next batch of its partition, and needs no task.
 // The trip must outlive this. Destroying it cancels the wait, and the outcome is then unknown.
@@ -44,7 +44,7 @@ public:
     LocalAttempt(partition::Partitions& partitions, Trip& trip, std::function<void()> ended);
 
 private:
-    world::Task<void> await_answer(partition::Partitions& partitions);
+    Task<void> await_answer(partition::Partitions& partitions);
 
     Trip& trip_;
     std::function<void()> ended_;

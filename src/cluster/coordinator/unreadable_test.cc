@@ -9,11 +9,7 @@
 namespace distkv::coordinator {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using base::NodeId;
-using base::Result;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -15,7 +15,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -117,7 +116,7 @@ GroupId State::writer_for(GroupId home, NodeId node) const {
 }
 
 // Lets the branches in that region stand for their partitions. No data moves.
-base::Result<void> State::name_first_peers(KeyspaceId keyspace, RegionId region) {
+Result<void> State::name_first_peers(KeyspaceId keyspace, RegionId region) {
     const std::vector<GroupId> firsts = branches_in(keyspace, region);
     if (firsts.empty()) {
         return fail(Errc::kInvalid, "keep a region that has the keyspace, and name it first");
@@ -145,7 +144,7 @@ bool State::is_paused(const Branch& branch) const {
                                       branch.region);
 }
 
-base::Result<RegionId> State::add_region(const std::string& name) {
+Result<RegionId> State::add_region(const std::string& name) {
     std::map<RegionId, Region>& regions = contents_.cluster.regions;
     if (!is_name(name) || regions.size() >= kRegionsMax) {
         return fail(Errc::kInvalid, "there is no region '" + name + "', and it cannot be added; '" +
@@ -161,7 +160,7 @@ bool State::has_home_in(KeyspaceId keyspace, RegionId region) const {
                                [this](GroupId group) { return find(group)->is_sole_home(); });
 }
 
-base::Result<Answer> State::run(const AddRegion& command) {
+Result<Answer> State::run(const AddRegion& command) {
     if (!command.at.empty()) {
         TRY(geo::parse_coordinates(command.at));
     }
@@ -172,7 +171,7 @@ base::Result<Answer> State::run(const AddRegion& command) {
     return Answer{.changed = !known || moves};
 }
 
-base::Result<Answer> State::run(const PauseRegion& command) {
+Result<Answer> State::run(const PauseRegion& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     const auto place = std::ranges::lower_bound(keyspace.paused, command.region);
     const bool is_paused = place != keyspace.paused.end() && *place == command.region;
@@ -204,7 +203,7 @@ base::Result<Answer> State::run(const PauseRegion& command) {
     return Answer{.changed = true};
 }
 
-base::Result<void> State::check_regions(const std::vector<RegionId>& regions) const {
+Result<void> State::check_regions(const std::vector<RegionId>& regions) const {
     if (std::set(regions.begin(), regions.end()).size() != regions.size()) {
         return fail(Errc::kInvalid, "each region can be named once");
     }
@@ -228,7 +227,7 @@ base::Result<void> State::check_regions(const std::vector<RegionId>& regions) co
     return {};
 }
 
-base::Result<void> State::check_regions(const SetRegions& command, const Keyspace& keyspace) const {
+Result<void> State::check_regions(const SetRegions& command, const Keyspace& keyspace) const {
     if (command.regions.empty()) {
         return fail(Errc::kInvalid, "a keyspace needs at least one region");
     }
@@ -256,7 +255,7 @@ base::Result<void> State::check_regions(const SetRegions& command, const Keyspac
     return {};
 }
 
-base::Result<Answer> State::run(const SetRegions& command) {
+Result<Answer> State::run(const SetRegions& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     if (keyspace.is_global()) {
         return drop_branches(command, keyspace);
@@ -345,7 +344,7 @@ void State::rebuild_branch(GroupId lost, const std::vector<NodeId>& nodes) {
     }
 }
 
-base::Result<Answer> State::run(const OpenBranches& command) {
+Result<Answer> State::run(const OpenBranches& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     const std::vector<GroupId> old = branches_in(command.keyspace, command.region);
     const auto is_lost = [this](GroupId group) { return needs_rebuilding(*find(group)); };

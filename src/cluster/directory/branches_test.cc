@@ -9,7 +9,7 @@
 namespace distkv::directory::test {
 namespace {
 
-using enum base::Errc;
+using enum Errc;
 
 constexpr KeyspaceId kDefault{1};
 constexpr RegionId kHome{1};

@@ -248,16 +248,16 @@ std::uint64_t feature_level_of(const Command& command) {
     return f.version_needed();
 }
 
-base::Bytes encode(const Command& command) {
+Bytes encode(const Command& command) {
     return base::to_bytes(command, base::fields_with(feature_level_of(command)));
 }
 
-base::Result<Command> decode_command(base::ByteView bytes, std::uint64_t level_known) {
+Result<Command> decode_command(ByteView bytes, std::uint64_t level_known) {
     const std::uint64_t format = TRY(format_level(bytes, level_known));
     Command command = TRY(base::from_bytes<Command>(bytes, {}, base::fields_with(format)));
     if (format != feature_level_of(command)) {
         return base::fail(
-            base::Errc::kCorrupt,
+            Errc::kCorrupt,
             fmt::format("'{}' is not written in the format of level {}", name_of(command), format));
     }
     return command;

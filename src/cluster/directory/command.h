@@ -364,11 +364,11 @@ std::uint64_t feature_level_of(const Command& command);
 //     byte    which, from 1
 //     then its fields in order: numbers and ids as varints, texts with a length, stamps 8 bytes,
 //     flags and choices a byte, lists with a count
-base::Bytes encode(const Command& command);
+Bytes encode(const Command& command);
 
 // kInvalid: the command's level is above `level_known`.
-base::Result<Command> decode_command(base::ByteView bytes,
-                                     std::uint64_t level_known = model::kFeatureLevelMadeUp);
+Result<Command> decode_command(ByteView bytes,
+                               std::uint64_t level_known = model::kFeatureLevelMadeUp);
 
 struct Answer {
     bool changed = false;  // The command changed the directory.

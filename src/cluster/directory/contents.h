@@ -313,11 +313,11 @@ struct Contents {
 
     //     byte    feature level of the format: the cluster's
     //     then fields as encode_contents.cc lists them
-    [[nodiscard]] base::Bytes encode() const;
+    [[nodiscard]] Bytes encode() const;
 
     // Also refuses contents that fail check(). kInvalid: their level is above `level_known`.
-    static base::Result<Contents> decode(base::ByteView bytes,
-                                         std::uint64_t level_known = model::kFeatureLevelKnown);
+    static Result<Contents> decode(ByteView bytes,
+                                   std::uint64_t level_known = model::kFeatureLevelKnown);
 };
 
 }  // namespace distkv::directory

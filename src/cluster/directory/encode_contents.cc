@@ -122,22 +122,22 @@ void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
             [](auto& f, auto& all) { f.list(all, kDecisionsMax, "decision"); });
 }
 
-base::Bytes Contents::encode() const {
+Bytes Contents::encode() const {
     return base::to_bytes(*this, base::fields_with(format_of(cluster)));
 }
 
-base::Result<Contents> Contents::decode(base::ByteView bytes, std::uint64_t level_known) {
+Result<Contents> Contents::decode(ByteView bytes, std::uint64_t level_known) {
     const std::uint64_t format = TRY(format_level(bytes, level_known));
     Contents contents = TRY(base::from_bytes<Contents>(bytes, {}, base::fields_with(format)));
     if (format != format_of(contents.cluster)) {
         return base::fail(
-            base::Errc::kCorrupt,
+            Errc::kCorrupt,
             fmt::format("a directory at feature level {} is written in the format of level {}",
                         contents.cluster.feature_level, format));
     }
     const std::vector<std::string> wrong = check(contents);
     if (!wrong.empty()) {
-        return base::fail(base::Errc::kCorrupt, "a directory in which " + wrong.front());
+        return base::fail(Errc::kCorrupt, "a directory in which " + wrong.front());
     }
     return contents;
 }

@@ -215,10 +215,10 @@ TEST(DirectoryBytes, OfDrops) {
 
 TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
     const Contents contents = full_contents();
-    const base::Bytes bytes = contents.encode();
+    const Bytes bytes = contents.encode();
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         EXPECT_FALSE(Contents::decode(bytes.substr(0, size)).has_value()) << size;
-        base::Bytes flipped = bytes;
+        Bytes flipped = bytes;
         flipped[size] = static_cast<char>(flipped[size] ^ 1);
         const auto read = Contents::decode(flipped);
         EXPECT_FALSE(read && *read == contents) << size;

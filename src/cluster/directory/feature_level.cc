@@ -30,7 +30,7 @@ std::vector<NodeId> holding_back(const State& state) {
     return some_know_more ? nodes : std::vector<NodeId>{};
 }
 
-base::Result<void> check_feature_level(const State& state, const Command& command) {
+Result<void> check_feature_level(const State& state, const Command& command) {
     const std::uint64_t needed = feature_level_of(command);
     const std::uint64_t now = state.cluster().feature_level;
     if (needed <= std::max<std::uint64_t>(now, 1)) {
@@ -40,7 +40,7 @@ base::Result<void> check_feature_level(const State& state, const Command& comman
     for (const NodeId node : holding_back(state)) {
         who += (who.empty() ? "; upgrade these nodes first: " : ", ") + to_string(node);
     }
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       fmt::format("'{}' needs feature level {}, and the cluster is at {}{}",
                                   name_of(command), needed, now, who));
 }

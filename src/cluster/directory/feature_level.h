@@ -15,6 +15,6 @@ std::vector<NodeId> holding_back(const State& state);
 
 // kInvalid: the cluster's level does not allow this command yet. Also call it before the command is
 // written to the log: older programs could not read it.
-base::Result<void> check_feature_level(const State& state, const Command& command);
+Result<void> check_feature_level(const State& state, const Command& command);
 
 }  // namespace distkv::directory

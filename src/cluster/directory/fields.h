@@ -16,16 +16,15 @@ namespace distkv::directory {
 using base::Like;
 
 // Returns the level of the format of `bytes`. `known` is the highest readable level.
-inline base::Result<std::uint8_t> format_level(base::ByteView bytes, std::uint64_t known) {
+inline Result<std::uint8_t> format_level(ByteView bytes, std::uint64_t known) {
     const auto level = TRY(base::Decoder(bytes).fixed<std::uint8_t>());
     if (level == 0) {
-        return base::fail(base::Errc::kCorrupt, "no format is of feature level 0");
+        return base::fail(Errc::kCorrupt, "no format is of feature level 0");
     }
     if (level > known) {
-        return base::fail(base::Errc::kInvalid, "it needs feature level " + std::to_string(level) +
-                                                    ", and this program knows " +
-                                                    std::to_string(known) +
-                                                    ": it is too old for this cluster");
+        return base::fail(Errc::kInvalid, "it needs feature level " + std::to_string(level) +
+                                              ", and this program knows " + std::to_string(known) +
+                                              ": it is too old for this cluster");
     }
     return level;
 }

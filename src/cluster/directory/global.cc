@@ -10,7 +10,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -127,7 +126,7 @@ std::size_t changing_partitions(const State& state, KeyspaceId id) {
 
 // ---- Commands
 
-base::Result<void> State::check_span(const Policy& policy) const {
+Result<void> State::check_span(const Policy& policy) const {
     if (policy.span().size() < kSpanMin || policy.span().size() > kReplicationFactorMax) {
         return fail(Errc::kInvalid,
                     fmt::format("a global keyspace needs {} to {} regions, so that a majority "
@@ -147,7 +146,7 @@ base::Result<void> State::check_span(const Policy& policy) const {
     return {};
 }
 
-base::Result<void> State::check_new_span(const Keyspace& keyspace, const Policy& policy) const {
+Result<void> State::check_new_span(const Keyspace& keyspace, const Policy& policy) const {
     if (keyspace.strictest_mode() == Mode::kActive || policy.mode() == Mode::kActive) {
         return fail(Errc::kInvalid,
                     "a keyspace changes between active and global by way of mode=primary; set that "
@@ -164,7 +163,7 @@ base::Result<void> State::check_new_span(const Keyspace& keyspace, const Policy&
     if (!keyspace.is_global() && policy.span() != keyspace.regions) {
         return fail(Errc::kInvalid, "a keyspace becomes global in the regions that it has");
     }
-    return keyspace.is_global() ? base::Result<void>() : check_new_mode(keyspace);
+    return keyspace.is_global() ? Result<void>() : check_new_mode(keyspace);
 }
 
 // The planner then opens the other branches.
@@ -177,7 +176,7 @@ void State::give_regions(KeyspaceId id, std::vector<RegionId> regions) {
     contents_.keyspaces.at(id).regions = std::move(regions);
 }
 
-base::Result<Answer> State::drop_branches(const SetRegions& command, Keyspace& keyspace) {
+Result<Answer> State::drop_branches(const SetRegions& command, Keyspace& keyspace) {
     if (!command.regions.empty()) {
         return fail(Errc::kInvalid, "'" + keyspace.name + "' is global, and gets no branches");
     }
@@ -204,7 +203,7 @@ base::Result<Answer> State::drop_branches(const SetRegions& command, Keyspace& k
     return Answer{.changed = true, .number = ++keyspace.policy_version};
 }
 
-base::Result<void> State::check_place(const PlaceAll& command, const Branch& branch) const {
+Result<void> State::check_place(const PlaceAll& command, const Branch& branch) const {
     const auto refuse = [&command](std::string_view why) {
         return fail(Errc::kInvalid, fmt::format("partition {} {}: plan again", command.group, why));
     };
@@ -239,7 +238,7 @@ bool State::needs_outliers(GroupId group) const {
            find(branch.keyspace)->regions.size() > 1 && !MUTANT(directory_gathers_early);
 }
 
-base::Result<Answer> State::run(const PlaceAll& command) {
+Result<Answer> State::run(const PlaceAll& command) {
     Branch& branch = *TRY(active_branch(command.group));
     if (std::ranges::is_permutation(command.nodes, wanted_nodes(branch))) {
         return Answer{.number = branch.change};

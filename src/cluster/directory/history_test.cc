@@ -15,7 +15,7 @@ void History::complain(const std::string& what) {
     violations_.push_back("at revision " + std::to_string(state_.revision()) + ": " + what);
 }
 
-base::Result<Answer> History::apply(const Command& command) {
+Result<Answer> History::apply(const Command& command) {
     const std::string name(name_of(command));
     const auto answer = state_.apply(command);
     const auto twins = twin_.apply(command);
@@ -187,7 +187,7 @@ void done_once(State& state, const Command& command) {
     unchanged(state, command);
 }
 
-void refused(State& state, const Command& command, base::Errc code, std::string_view text) {
+void refused(State& state, const Command& command, Errc code, std::string_view text) {
     const Contents before = state.contents();
     const auto answer = state.apply(command);
     ASSERT_FALSE(answer.has_value()) << name_of(command) << " should say: " << text;

@@ -20,7 +20,7 @@ public:
     History();
 
     // Applies a command that changes something twice. The second time must change nothing.
-    base::Result<Answer> apply(const Command& command);
+    Result<Answer> apply(const Command& command);
 
     [[nodiscard]] const State& now() const { return *versions_.back(); }
 
@@ -75,6 +75,6 @@ void unchanged(State& state, const Command& command);
 // It changes something, and nothing when it is repeated.
 void done_once(State& state, const Command& command);
 // It is refused with `text` in its error, and changes nothing.
-void refused(State& state, const Command& command, base::Errc code, std::string_view text);
+void refused(State& state, const Command& command, Errc code, std::string_view text);
 
 }  // namespace distkv::directory::test

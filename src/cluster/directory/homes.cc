@@ -12,7 +12,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -130,7 +129,7 @@ bool State::may_lose(const Branch& home) const {
             find(home.keyspace)->protection.failover == FailoverRule::kAlways);
 }
 
-base::Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
+Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
     Branch* const home = TRY(active_branch(group));
     if (!home->is_home() || home->epoch != epoch) {
         return fail(Errc::kInvalid,
@@ -141,8 +140,8 @@ base::Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
 }
 
 // Each must be named once, and be a branch of the home's partition other than `but`.
-base::Result<void> State::check_branches(GroupId home, GroupId but,
-                                         const std::vector<GroupId>& named) const {
+Result<void> State::check_branches(GroupId home, GroupId but,
+                                   const std::vector<GroupId>& named) const {
     for (const GroupId group : named) {
         if (group == but || std::ranges::count(named, group) > 1 ||
             (group != home && !followers_of(home).contains(group))) {
@@ -171,7 +170,7 @@ void State::begin_epoch(GroupId home, GroupId next) {
     }
 }
 
-base::Result<Answer> State::run(const MoveHome& command) {
+Result<Answer> State::run(const MoveHome& command) {
     Branch& next = *TRY(active_branch(command.to));
     if (next.is_home() && next.epoch == command.epoch + 1 && next.deposed == Deposed::kNo) {
         return Answer{};
@@ -211,7 +210,7 @@ base::Result<Answer> State::run(const MoveHome& command) {
 
 // A branch leaves `confirmed` here before the home stops waiting for it, and enters only after the
 // home has begun to wait. The version check refuses the outdated view of an earlier leader.
-base::Result<Answer> State::run(const SetStandbys& command) {
+Result<Answer> State::run(const SetStandbys& command) {
     Branch& home = *TRY(home_at(command.group, command.epoch));
     Standbys& now = home.standbys;
     if (home.deposed != Deposed::kNo ||
@@ -241,7 +240,7 @@ base::Result<Answer> State::run(const SetStandbys& command) {
     return Answer{.changed = std::exchange(now, next) != next};
 }
 
-base::Result<Answer> State::run(const FailOver& command) {
+Result<Answer> State::run(const FailOver& command) {
     Answer answer;
     for (const auto& [group, epoch] : command.homes) {
         if (command.forgotten_from != time::Hlc{}) {
@@ -257,7 +256,7 @@ base::Result<Answer> State::run(const FailOver& command) {
     return answer;
 }
 
-base::Result<Answer> State::run(const GiveUpCut& command) {
+Result<Answer> State::run(const GiveUpCut& command) {
     Answer answer;
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     for (Failover& failover : keyspace.failovers) {

@@ -8,7 +8,7 @@
 namespace distkv::directory::test {
 namespace {
 
-using enum base::Errc;
+using enum Errc;
 
 constexpr KeyspaceId kMoving{1};
 constexpr RegionId kFirstHome{1};

@@ -16,12 +16,11 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
 
-base::Result<void> check_factor(std::uint64_t factor) {
+Result<void> check_factor(std::uint64_t factor) {
     if (factor < 1 || factor > kReplicationFactorMax) {
         return fail(Errc::kInvalid,
                     "a replication factor must be 1 to 7, not " + std::to_string(factor));
@@ -30,7 +29,7 @@ base::Result<void> check_factor(std::uint64_t factor) {
 }
 
 // Refuses the settings that the policy's mode does not have.
-base::Result<void> check_mode(const Policy& policy) {
+Result<void> check_mode(const Policy& policy) {
     if (policy.is_global() &&
         (policy.versions_behind > 0 ||
          policy.protection != Protection{.acknowledge = Acknowledge::kSync})) {
@@ -68,7 +67,7 @@ base::Result<void> check_mode(const Policy& policy) {
     return {};
 }
 
-base::Result<void> check_journal_users(const Policy& policy) {
+Result<void> check_journal_users(const Policy& policy) {
     if (policy.is_audited && policy.journal_ms == 0) {
         return fail(Errc::kInvalid, "the audit needs a journal; set journal=30d, or audit=off");
     }
@@ -83,7 +82,7 @@ base::Result<void> check_journal_users(const Policy& policy) {
     return {};
 }
 
-base::Result<void> check_level(model::Level level) {
+Result<void> check_level(model::Level level) {
     if (level == model::Level::kBounded) {
         return fail(Errc::kInvalid,
                     "bounded needs a limit, which only a request can give; use session");
@@ -93,7 +92,7 @@ base::Result<void> check_level(model::Level level) {
 
 }  // namespace
 
-base::Result<void> State::check_room(std::size_t partitions) const {
+Result<void> State::check_room(std::size_t partitions) const {
     const std::size_t others = contents_.branches.size();
     if (others + partitions > kPartitionsMax) {
         return fail(
@@ -106,8 +105,8 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 }
 
 // What must hold of a policy in these regions, now and at its goal.
-base::Result<void> State::check_policy(const Policy& policy, const std::vector<RegionId>& places,
-                                       std::uint64_t partitions) const {
+Result<void> State::check_policy(const Policy& policy, const std::vector<RegionId>& places,
+                                 std::uint64_t partitions) const {
     TRY(check_mode(policy));
     TRY(check_journal_users(policy));
     TRY(check_pin(policy.pin, places));
@@ -117,11 +116,11 @@ base::Result<void> State::check_policy(const Policy& policy, const std::vector<R
         return {};
     }
     const Policy last = at_its_goal(policy, places);
-    TRY(last.is_global() ? check_span(last) : base::Result<void>());
+    TRY(last.is_global() ? check_span(last) : Result<void>());
     return check_policy(last, places, partitions);
 }
 
-base::Result<void> State::check_new(const CreateKeyspace& command) const {
+Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_new_child(command.policy));
     const auto is_view = [](const auto& each) {
         return !each.second.view.empty() && each.second.state == KeyspaceState::kActive;
@@ -166,7 +165,7 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
         TRY(check_placement(command.placement, kReplicationFactorMax, {}));
         const auto spans = [this](const auto& nodes) { return survives_any_region(*this, nodes); };
         return command.regions.empty() && std::ranges::all_of(command.placement, spans)
-                   ? base::Result<void>()
+                   ? Result<void>()
                    : fail(Errc::kInvalid, "a global keyspace needs voters that span its regions");
     }
     if (command.regions.empty()) {
@@ -177,8 +176,8 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
                            command.regions.front());
 }
 
-base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>& placement,
-                                          std::uint64_t replication_factor, RegionId region) const {
+Result<void> State::check_placement(const std::vector<std::vector<NodeId>>& placement,
+                                    std::uint64_t replication_factor, RegionId region) const {
     for (const std::vector<NodeId>& nodes : placement) {
         if (nodes.empty() || nodes.size() > replication_factor ||
             std::set(nodes.begin(), nodes.end()).size() != nodes.size()) {
@@ -202,7 +201,7 @@ base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>
     return {};
 }
 
-base::Result<Answer> State::run(const CreateKeyspace& command) {
+Result<Answer> State::run(const CreateKeyspace& command) {
     TRY(check_level(command.policy.level));
     if (const auto there = keyspace_named(command.name)) {
         const Keyspace& keyspace = *find(*there);
@@ -281,11 +280,11 @@ GroupId State::add_branch(Branch branch, const std::vector<NodeId>& nodes) {
     return group;
 }
 
-base::Result<Answer> State::run(const DropKeyspace& command) {
+Result<Answer> State::run(const DropKeyspace& command) {
     const auto found = contents_.keyspaces.find(command.keyspace);
     if (found == contents_.keyspaces.end()) {
         return command.keyspace < cluster().next_keyspace && command.keyspace != KeyspaceId{}
-                   ? base::Result<Answer>(Answer{})  // It was dropped earlier.
+                   ? Result<Answer>(Answer{})  // It was dropped earlier.
                    : fail(Errc::kNotFound, "there is no keyspace " + to_string(command.keyspace));
     }
     if (found->second.state == KeyspaceState::kDropping) {
@@ -318,7 +317,7 @@ base::Result<Answer> State::run(const DropKeyspace& command) {
     return Answer{.changed = true};
 }
 
-base::Result<Answer> State::run(const SetPolicy& command) {
+Result<Answer> State::run(const SetPolicy& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
@@ -371,7 +370,7 @@ base::Result<Answer> State::run(const SetPolicy& command) {
                   .number = keyspace.policy_version};
 }
 
-base::Result<Answer> State::run(const ReplaceView& command) {
+Result<Answer> State::run(const ReplaceView& command) {
     Keyspace& old = *TRY(keyspace_at(command.old));
     Keyspace& rebuilt = *TRY(keyspace_at(command.rebuilt));
     if (old.name == name_when_replaced(command.old)) {
@@ -385,8 +384,8 @@ base::Result<Answer> State::run(const ReplaceView& command) {
     return Answer{.changed = true};
 }
 
-base::Result<void> State::check_standby(const Protection& protection,
-                                        const std::vector<RegionId>& regions) const {
+Result<void> State::check_standby(const Protection& protection,
+                                  const std::vector<RegionId>& regions) const {
     const RegionId standby = protection.standby;
     if (standby == RegionId{} || std::ranges::find(regions, standby) != regions.end()) {
         return {};
@@ -399,7 +398,7 @@ base::Result<void> State::check_standby(const Protection& protection,
                     " is not");
 }
 
-base::Result<Keyspace*> State::keyspace_at(KeyspaceId id) {
+Result<Keyspace*> State::keyspace_at(KeyspaceId id) {
     const auto found = contents_.keyspaces.find(id);
     if (found == contents_.keyspaces.end() || found->second.state == KeyspaceState::kDropping) {
         return fail(Errc::kNotFound, "there is no keyspace " + to_string(id) + " (any more)");
@@ -407,7 +406,7 @@ base::Result<Keyspace*> State::keyspace_at(KeyspaceId id) {
     return &found->second;
 }
 
-base::Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t expected) {
+Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t expected) {
     if (keyspace.policy_version == expected) {
         return {};
     }

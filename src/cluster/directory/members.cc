@@ -11,10 +11,9 @@
 namespace distkv::directory {
 namespace {
 
-using base::Errc;
 using base::fail;
 
-base::Result<void> check_bootstrap(const Bootstrap& command) {
+Result<void> check_bootstrap(const Bootstrap& command) {
     if (command.cluster == ClusterId{} || command.incarnation == Incarnation{}) {
         return fail(Errc::kInvalid, "a cluster and a data directory need ids that are not zero");
     }
@@ -46,7 +45,7 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
 
 }  // namespace
 
-base::Result<Answer> State::run(const Bootstrap& command) {
+Result<Answer> State::run(const Bootstrap& command) {
     if (exists()) {
         const Member* first = find(NodeId{1});
         if (command.cluster == cluster().id && first != nullptr &&
@@ -82,7 +81,7 @@ base::Result<Answer> State::run(const Bootstrap& command) {
     return Answer{.changed = true, .node = node, .keyspace = keyspace};
 }
 
-base::Result<Answer> State::run(const SetFeatureLevel& command) {
+Result<Answer> State::run(const SetFeatureLevel& command) {
     if (command.level < cluster().feature_level) {
         return fail(Errc::kInvalid, "the feature level is " +
                                         std::to_string(cluster().feature_level) +
@@ -100,7 +99,7 @@ base::Result<Answer> State::run(const SetFeatureLevel& command) {
     return Answer{.changed = changed};
 }
 
-base::Result<void> State::check_joiner(const Join& command) const {
+Result<void> State::check_joiner(const Join& command) const {
     if (command.incarnation == Incarnation{}) {
         return fail(Errc::kInvalid, "a data directory needs an id that is not zero");
     }
@@ -123,7 +122,7 @@ base::Result<void> State::check_joiner(const Join& command) const {
     return {};
 }
 
-base::Result<Answer> State::run(const Join& command) {
+Result<Answer> State::run(const Join& command) {
     for (const auto& [node, member] : contents_.members) {
         if (member.incarnation == command.incarnation) {
             if (member.is_removed()) {
@@ -153,7 +152,7 @@ NodeId State::add_member(const Join& command, RegionId region) {
     return node;
 }
 
-base::Result<Member*> State::member_at(NodeId node) {
+Result<Member*> State::member_at(NodeId node) {
     const auto found = contents_.members.find(node);
     if (found == contents_.members.end()) {
         return fail(Errc::kNotFound, "there is no node " + to_string(node));
@@ -164,7 +163,7 @@ base::Result<Member*> State::member_at(NodeId node) {
     return &found->second;
 }
 
-base::Result<Answer> State::run(const UpdateMember& command) {
+Result<Answer> State::run(const UpdateMember& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.incarnation != command.incarnation) {
         return fail(
@@ -196,7 +195,7 @@ base::Result<Answer> State::run(const UpdateMember& command) {
     return Answer{.changed = true, .node = command.node};
 }
 
-base::Result<Answer> State::run(const Activate& command) {
+Result<Answer> State::run(const Activate& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kDraining) {
         return fail(Errc::kInvalid,
@@ -206,7 +205,7 @@ base::Result<Answer> State::run(const Activate& command) {
     return Answer{.changed = before != member.state};
 }
 
-base::Result<Answer> State::run(const Drain& command) {
+Result<Answer> State::run(const Drain& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kJoining) {
         return fail(Errc::kInvalid,
@@ -216,7 +215,7 @@ base::Result<Answer> State::run(const Drain& command) {
     return Answer{.changed = before != member.state};
 }
 
-base::Result<Answer> State::run(const Undrain& command) {
+Result<Answer> State::run(const Undrain& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kJoining) {
         return fail(Errc::kInvalid,
@@ -226,7 +225,7 @@ base::Result<Answer> State::run(const Undrain& command) {
     return Answer{.changed = before != member.state};
 }
 
-base::Result<Answer> State::run(const SetDirectoryVoters& command) {
+Result<Answer> State::run(const SetDirectoryVoters& command) {
     if (command.nodes.empty() || command.nodes.size() > kDirectoryVotersMax) {
         return fail(Errc::kInvalid,
                     "the directory has 1 to " + std::to_string(kDirectoryVotersMax) + " voters");

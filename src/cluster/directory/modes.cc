@@ -6,7 +6,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 std::uint64_t State::policy_version_of(const Branch& branch) const {
@@ -20,7 +19,7 @@ std::vector<GroupId> State::others_of(GroupId home) const {
     return others;
 }
 
-base::Result<void> State::check_new_mode(const Keyspace& keyspace) {
+Result<void> State::check_new_mode(const Keyspace& keyspace) {
     if (keyspace.regions.empty()) {
         return fail(Errc::kInvalid, "an active keyspace needs regions; set 'regions' first");
     }
@@ -33,7 +32,7 @@ base::Result<void> State::check_new_mode(const Keyspace& keyspace) {
     return {};
 }
 
-base::Result<Branch*> State::changing_home(GroupId group, std::uint64_t epoch) {
+Result<Branch*> State::changing_home(GroupId group, std::uint64_t epoch) {
     Branch* const home = TRY(home_at(group, epoch));
     if (home->mode == find(home->keyspace)->branch_mode() || home->deposed != Deposed::kNo) {
         return fail(Errc::kInvalid,
@@ -43,7 +42,7 @@ base::Result<Branch*> State::changing_home(GroupId group, std::uint64_t epoch) {
     return home;
 }
 
-base::Result<Answer> State::run(const SealPartition& command) {
+Result<Answer> State::run(const SealPartition& command) {
     Branch& home = *TRY(changing_home(command.group, command.epoch));
     for (const GroupId peer : peers_of(command.group)) {
         contents_.branches.at(peer).is_sealed = true;
@@ -51,7 +50,7 @@ base::Result<Answer> State::run(const SealPartition& command) {
     return Answer{.changed = !std::exchange(home.is_sealed, true)};
 }
 
-base::Result<Answer> State::run(const ChangeMode& command) {
+Result<Answer> State::run(const ChangeMode& command) {
     Branch& home = *TRY(changing_home(command.group, command.epoch));
     std::vector<GroupId> all = others_of(command.group);
     if (!home.is_sealed || command.level != all) {

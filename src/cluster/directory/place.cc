@@ -9,7 +9,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -54,8 +53,8 @@ bool is_repair(const Place& command, const Branch& branch, std::uint64_t factor)
            (found->second.role == Role::kNone || found->second.role == Role::kLearner);
 }
 
-base::Result<void> check_numbers(const Place& command, const Branch& branch, std::uint64_t factor,
-                                 const std::string& name) {
+Result<void> check_numbers(const Place& command, const Branch& branch, std::uint64_t factor,
+                           const std::string& name) {
     const std::size_t before = wanted_voters(branch);
     const std::size_t after =
         before + (command.add == kNoNode ? 0 : 1) - (command.remove == raft::kNobody ? 0 : 1);
@@ -79,7 +78,7 @@ base::Result<void> check_numbers(const Place& command, const Branch& branch, std
 
 }  // namespace
 
-base::Result<Branch*> State::active_branch(GroupId group) {
+Result<Branch*> State::active_branch(GroupId group) {
     const auto found = contents_.branches.find(group);
     if (found == contents_.branches.end()) {
         return fail(Errc::kNotFound, "there is no partition " + to_string(group));
@@ -90,7 +89,7 @@ base::Result<Branch*> State::active_branch(GroupId group) {
     return &found->second;
 }
 
-base::Result<void> State::check_place(const Place& command, const Branch& branch) const {
+Result<void> State::check_place(const Place& command, const Branch& branch) const {
     const std::string name = name_of_branch(*this, branch);
     const std::uint64_t factor = replicas_wanted(branch);
     if (branch.change != command.expected_change) {
@@ -148,7 +147,7 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
     return check_numbers(command, branch, factor, name);
 }
 
-base::Result<Answer> State::run(const Place& command) {
+Result<Answer> State::run(const Place& command) {
     Branch& branch = *TRY(active_branch(command.group));
     if (is_repeated(command, branch)) {
         return Answer{
@@ -166,7 +165,7 @@ base::Result<Answer> State::run(const Place& command) {
     return answer;
 }
 
-base::Result<Answer> State::run(const PreferLeader& command) {
+Result<Answer> State::run(const PreferLeader& command) {
     Branch& branch = *TRY(active_branch(command.group));
     const auto found = branch.replicas.find(command.replica);
     if (command.replica != raft::kNobody &&

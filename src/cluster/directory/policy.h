@@ -60,12 +60,12 @@ struct Policy {
     std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
     ModeSetting mode_setting = {};      // Branch::mode says which partitions have it already.
     // For its strings. Empty: the last writer wins. Else "siblings", or "lua:" and the code.
-    base::Bytes merge = {};
-    base::Bytes compensation = {};  // The Lua script of OrphanRule::kSaga.
-    std::uint64_t journal_ms = 0;   // How long the journal reaches back. 0: there is none.
+    Bytes merge = {};
+    Bytes compensation = {};       // The Lua script of OrphanRule::kSaga.
+    std::uint64_t journal_ms = 0;  // How long the journal reaches back. 0: there is none.
     model::Access access = model::Access::kReadWrite;
     bool is_audited = false;  // Nodes sign the journal.
-    base::Bytes view = {};    // If not empty, what fills the keyspace (views.h). It never changes.
+    Bytes view = {};          // If not empty, what fills the keyspace (views.h). It never changes.
     Pin pin = {};
     // If not 0, this view or list of orphans has data of that keyspace, and so has its pin.
     model::KeyspaceId source = {};
@@ -73,7 +73,7 @@ struct Policy {
     Sun sun = {};
     // If not 0, it has the keys of that keyspace that begin with `prefix`. Neither ever changes.
     model::KeyspaceId parent = {};
-    base::Bytes prefix = {};
+    Bytes prefix = {};
 
     [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }
     [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode()); }

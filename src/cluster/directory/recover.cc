@@ -23,8 +23,8 @@ void distrust(Contents& last) {
 
 }  // namespace
 
-base::Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
-                                 time::Hlc now) {
+Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
+                           time::Hlc now) {
     last.cluster.id = id;
     distrust(last);
     bool has_voter = false;
@@ -34,7 +34,7 @@ base::Result<Contents> recovered(Contents last, const std::set<NodeId>& survivor
         has_voter = has_voter || member.directory_voter;
     }
     if (!has_voter) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "no survivor had finished joining, so none has data to recover");
     }
     State state = TRY(State::decode(last.encode()));

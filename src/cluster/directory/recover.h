@@ -13,7 +13,7 @@ inline constexpr std::uint64_t kRecoveryGap = 1'000'000;
 
 // Removes all other nodes, and makes one survivor the only voter; the planner adds more. Deposes
 // each home that has lost its majority, if it has a branch that has not.
-base::Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
-                                 time::Hlc now);
+Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
+                           time::Hlc now);
 
 }  // namespace distkv::directory

@@ -14,7 +14,7 @@ std::string region_name(std::string_view text) {
     return text.size() <= kNameBytesMax && is_name(name) && !is_reserved ? name : "";
 }
 
-base::Result<RegionId> find_region(const State& state, std::string_view text) {
+Result<RegionId> find_region(const State& state, std::string_view text) {
     const std::string name = geo::spelled(text);
     if (const auto exactly = state.region_named(name)) {
         return *exactly;
@@ -29,12 +29,12 @@ base::Result<RegionId> find_region(const State& state, std::string_view text) {
         list += (list.empty() ? "" : ", ") + region.name;
     }
     const std::string near = base::suggestion(name, names);
-    return base::fail(base::Errc::kInvalid, "there is no region '" + name + "'; " +
-                                                (near.empty() ? "there are " + list : near));
+    return base::fail(Errc::kInvalid, "there is no region '" + name + "'; " +
+                                          (near.empty() ? "there are " + list : near));
 }
 
-base::Result<RegionId> nearest_region(const State& state, std::string_view text) {
-    base::Result<RegionId> found = find_region(state, text);
+Result<RegionId> nearest_region(const State& state, std::string_view text) {
+    Result<RegionId> found = find_region(state, text);
     const auto here = geo::locate(text);
     if (found || !here) {
         return found;

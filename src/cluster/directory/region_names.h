@@ -20,10 +20,10 @@ namespace distkv::directory {
 std::string region_name(std::string_view text);
 
 // "US-EAST", "us-east-1" and "virginia" are the region us-east. The error names the nearest one.
-base::Result<RegionId> find_region(const State& state, std::string_view text);
+Result<RegionId> find_region(const State& state, std::string_view text);
 
 // Like find_region(), but maps any other place (a name, or "50.11,8.68") to its nearest region.
-base::Result<RegionId> nearest_region(const State& state, std::string_view text);
+Result<RegionId> nearest_region(const State& state, std::string_view text);
 
 struct RegionPlace {
     std::string city;  // "Dublin, Ireland"; empty: not known.

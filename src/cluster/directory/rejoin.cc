@@ -60,7 +60,7 @@ Rejoin Rejoin::of(NodeId node, const Contents& known) {
     return command;
 }
 
-base::Result<Answer> State::run(const Rejoin& command) {
+Result<Answer> State::run(const Rejoin& command) {
     Member& member = *TRY(member_at(command.node));
     if (std::ranges::count(contents_.decisions, command.last_decision) == 0) {
         return Answer{.changed = !std::exchange(member.knows_more, true)};

@@ -7,15 +7,14 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
-base::Result<Answer> State::run(const Remove& command) {
+Result<Answer> State::run(const Remove& command) {
     const auto found = contents_.members.find(command.node);
     if (found == contents_.members.end()) {
         // If the node ever existed, its tombstone has been dropped.
         return command.node < cluster().next_node && command.node != kNoNode
-                   ? base::Result<Answer>(Answer{})
+                   ? Result<Answer>(Answer{})
                    : fail(Errc::kNotFound, "there is no node " + to_string(command.node));
     }
     Member& member = found->second;

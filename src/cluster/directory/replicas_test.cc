@@ -8,7 +8,6 @@
 namespace distkv::directory::test {
 namespace {
 
-using base::Errc;
 using Roles = std::map<ReplicaId, Role>;
 
 constexpr GroupId kGroup{3};

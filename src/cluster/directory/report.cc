@@ -9,7 +9,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -27,7 +26,7 @@ std::string name_of_replica(ReplicaId replica, GroupId group) {
 
 // Answers a report about an id that is not in the directory: erased long ago, or never issued.
 template <class Tag>
-base::Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::string& name) {
+Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::string& name) {
     if (id.value == 0 || id >= next) {
         return fail(Errc::kNotFound, name + " never existed");
     }
@@ -36,7 +35,7 @@ base::Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::str
 
 }  // namespace
 
-base::Result<void> State::check_report(const ReportMembers& command, const Branch& branch) const {
+Result<void> State::check_report(const ReportMembers& command, const Branch& branch) const {
     const std::string name = "the report of partition " + to_string(command.group);
     if (command.change > branch.change) {
         return fail(Errc::kInvalid, fmt::format("{} knows change {}, and there have been only {}",
@@ -70,7 +69,7 @@ base::Result<void> State::check_report(const ReportMembers& command, const Branc
     return {};
 }
 
-base::Result<Answer> State::run(const ReportMembers& command) {
+Result<Answer> State::run(const ReportMembers& command) {
     const auto found = contents_.branches.find(command.group);
     if (found == contents_.branches.end()) {
         return absent(command.group, cluster().next_group, "partition " + to_string(command.group));
@@ -91,7 +90,7 @@ base::Result<Answer> State::run(const ReportMembers& command) {
     return Answer{.changed = true};
 }
 
-base::Result<Answer> State::run(const ReplicaGone& command) {
+Result<Answer> State::run(const ReplicaGone& command) {
     const auto found = contents_.branches.find(command.group);
     if (found == contents_.branches.end()) {
         return absent(command.group, cluster().next_group, "partition " + to_string(command.group));
@@ -125,7 +124,7 @@ base::Result<Answer> State::run(const ReplicaGone& command) {
     return Answer{.changed = true};
 }
 
-base::Result<Answer> State::run(const ReplicaLost& command) {
+Result<Answer> State::run(const ReplicaLost& command) {
     if (command.group == kDirectoryGroup) {
         return lose_of_directory(command);
     }
@@ -166,7 +165,7 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
 }
 
 // The commit of this command proves that the directory has a majority without the lost replica.
-base::Result<Answer> State::lose_of_directory(const ReplicaLost& command) {
+Result<Answer> State::lose_of_directory(const ReplicaLost& command) {
     Member& member = *TRY(member_at(command.node));
     if (command.replica > member.directory_replica) {
         return fail(Errc::kNotFound, name_of_replica(command.replica, command.group) +

@@ -16,9 +16,9 @@ auto find_in(const Table& table, const Key& key) {
 
 }  // namespace
 
-base::Result<Answer> State::apply(const Command& command) {
+Result<Answer> State::apply(const Command& command) {
     if (!exists() && !std::holds_alternative<Bootstrap>(command)) {
-        return base::fail(base::Errc::kInvalid, "there is no cluster yet: bootstrap it first");
+        return base::fail(Errc::kInvalid, "there is no cluster yet: bootstrap it first");
     }
     TRY(check_feature_level(*this, command));
     const Answer answer = TRY(std::visit([&](const auto& which) { return run(which); }, command));
@@ -29,7 +29,7 @@ base::Result<Answer> State::apply(const Command& command) {
     return answer;
 }
 
-base::Result<State> State::decode(base::ByteView bytes, std::uint64_t level_known) {
+Result<State> State::decode(ByteView bytes, std::uint64_t level_known) {
     State state;
     state.contents_ = TRY(Contents::decode(bytes, level_known));
     state.index();

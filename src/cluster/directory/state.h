@@ -24,11 +24,11 @@ class State {
 public:
     State() = default;
 
-    base::Result<Answer> apply(const Command& command);
+    Result<Answer> apply(const Command& command);
 
-    [[nodiscard]] base::Bytes encode() const { return contents_.encode(); }
-    static base::Result<State> decode(base::ByteView bytes,
-                                      std::uint64_t level_known = model::kFeatureLevelKnown);
+    [[nodiscard]] Bytes encode() const { return contents_.encode(); }
+    static Result<State> decode(ByteView bytes,
+                                std::uint64_t level_known = model::kFeatureLevelKnown);
 
     [[nodiscard]] const Contents& contents() const { return contents_; }
     [[nodiscard]] const Cluster& cluster() const { return contents_.cluster; }
@@ -79,7 +79,7 @@ public:
     // Returns the keys that the keyspace takes, of those of its parent or its own.
     [[nodiscard]] model::Prefixes prefixes_of(const Keyspace& keyspace) const;
     // Returns the child that has the key, or else the keyspace itself.
-    [[nodiscard]] KeyspaceId holder_of(KeyspaceId keyspace, base::ByteView key) const;
+    [[nodiscard]] KeyspaceId holder_of(KeyspaceId keyspace, ByteView key) const;
 
     // Whether it is deposed, and its successor may lack acknowledged writes.
     [[nodiscard]] bool may_lose(const Branch& home) const;
@@ -90,7 +90,7 @@ public:
     [[nodiscard]] bool needs_rebuilding(const Branch& branch) const;
 
     // Fails if no keyspace could be global in the regions that the policy names.
-    [[nodiscard]] base::Result<void> check_span(const Policy& policy) const;
+    [[nodiscard]] Result<void> check_span(const Policy& policy) const;
     // Whether the branch must keep its voters in other regions, because it has no standby yet.
     [[nodiscard]] bool needs_outliers(GroupId group) const;
 
@@ -107,24 +107,24 @@ public:
 
 private:
     // members.cc
-    base::Result<Answer> run(const Bootstrap& command);
-    base::Result<Answer> run(const SetFeatureLevel& command);
-    base::Result<Answer> run(const Join& command);
-    base::Result<Answer> run(const UpdateMember& command);
-    base::Result<Answer> run(const Activate& command);
-    base::Result<Answer> run(const Drain& command);
-    base::Result<Answer> run(const Undrain& command);
-    static base::Result<Answer> run(const Rehearse& /*command*/) { return Answer{}; }
-    base::Result<Answer> run(const SetDirectoryVoters& command);
-    base::Result<Member*> member_at(NodeId node);
-    [[nodiscard]] base::Result<void> check_joiner(const Join& command) const;
+    Result<Answer> run(const Bootstrap& command);
+    Result<Answer> run(const SetFeatureLevel& command);
+    Result<Answer> run(const Join& command);
+    Result<Answer> run(const UpdateMember& command);
+    Result<Answer> run(const Activate& command);
+    Result<Answer> run(const Drain& command);
+    Result<Answer> run(const Undrain& command);
+    static Result<Answer> run(const Rehearse& /*command*/) { return Answer{}; }
+    Result<Answer> run(const SetDirectoryVoters& command);
+    Result<Member*> member_at(NodeId node);
+    [[nodiscard]] Result<void> check_joiner(const Join& command) const;
     NodeId add_member(const Join& command, RegionId region);
 
     // settings.cc
-    base::Result<Answer> run(const ChangeSettings& command);
+    Result<Answer> run(const ChangeSettings& command);
 
     // remove.cc
-    base::Result<Answer> run(const Remove& command);
+    Result<Answer> run(const Remove& command);
     void give_up(NodeId node);
     [[nodiscard]] bool is_forgettable(NodeId node, const Member& member) const;
     [[nodiscard]] std::size_t tombstones() const;
@@ -132,105 +132,101 @@ private:
     void drop_tombstone();
 
     // keyspaces.cc
-    base::Result<Answer> run(const CreateKeyspace& command);
-    base::Result<Answer> run(const DropKeyspace& command);
-    base::Result<Answer> run(const SetPolicy& command);
-    base::Result<Answer> run(const ReplaceView& command);
-    [[nodiscard]] base::Result<void> check_policy(const Policy& policy,
-                                                  const std::vector<RegionId>& places,
-                                                  std::uint64_t partitions) const;
-    [[nodiscard]] base::Result<void> check_standby(const Protection& protection,
-                                                   const std::vector<RegionId>& regions) const;
-    base::Result<Keyspace*> keyspace_at(KeyspaceId keyspace);
-    static base::Result<void> check_version(const Keyspace& keyspace, std::uint64_t expected);
-    [[nodiscard]] base::Result<void> check_room(std::size_t partitions) const;
-    [[nodiscard]] base::Result<void> check_new(const CreateKeyspace& command) const;
-    [[nodiscard]] base::Result<void> check_placement(
-        const std::vector<std::vector<NodeId>>& placement, std::uint64_t replication_factor,
-        RegionId region) const;
+    Result<Answer> run(const CreateKeyspace& command);
+    Result<Answer> run(const DropKeyspace& command);
+    Result<Answer> run(const SetPolicy& command);
+    Result<Answer> run(const ReplaceView& command);
+    [[nodiscard]] Result<void> check_policy(const Policy& policy,
+                                            const std::vector<RegionId>& places,
+                                            std::uint64_t partitions) const;
+    [[nodiscard]] Result<void> check_standby(const Protection& protection,
+                                             const std::vector<RegionId>& regions) const;
+    Result<Keyspace*> keyspace_at(KeyspaceId keyspace);
+    static Result<void> check_version(const Keyspace& keyspace, std::uint64_t expected);
+    [[nodiscard]] Result<void> check_room(std::size_t partitions) const;
+    [[nodiscard]] Result<void> check_new(const CreateKeyspace& command) const;
+    [[nodiscard]] Result<void> check_placement(const std::vector<std::vector<NodeId>>& placement,
+                                               std::uint64_t replication_factor,
+                                               RegionId region) const;
     KeyspaceId add_keyspace(const CreateKeyspace& command);
     GroupId add_branch(Branch branch, const std::vector<NodeId>& nodes);
 
     // branches.cc
-    base::Result<Answer> run(const SetRegions& command);
-    base::Result<Answer> run(const OpenBranches& command);
-    base::Result<Answer> run(const AddRegion& command);
-    base::Result<Answer> run(const PauseRegion& command);
+    Result<Answer> run(const SetRegions& command);
+    Result<Answer> run(const OpenBranches& command);
+    Result<Answer> run(const AddRegion& command);
+    Result<Answer> run(const PauseRegion& command);
     GroupId open_branch(GroupId home, RegionId region, const std::vector<NodeId>& nodes);
     void rebuild_branch(GroupId lost, const std::vector<NodeId>& nodes);
     [[nodiscard]] bool has_home_in(KeyspaceId keyspace, RegionId region) const;
-    base::Result<RegionId> add_region(const std::string& name);
-    base::Result<void> name_first_peers(KeyspaceId keyspace, RegionId region);
-    [[nodiscard]] base::Result<void> check_regions(const std::vector<RegionId>& regions) const;
-    [[nodiscard]] base::Result<void> check_regions(const SetRegions& command,
-                                                   const Keyspace& keyspace) const;
+    Result<RegionId> add_region(const std::string& name);
+    Result<void> name_first_peers(KeyspaceId keyspace, RegionId region);
+    [[nodiscard]] Result<void> check_regions(const std::vector<RegionId>& regions) const;
+    [[nodiscard]] Result<void> check_regions(const SetRegions& command,
+                                             const Keyspace& keyspace) const;
 
     // homes.cc
-    base::Result<Answer> run(const MoveHome& command);
-    base::Result<Answer> run(const SetStandbys& command);
-    base::Result<Answer> run(const FailOver& command);
-    base::Result<Answer> run(const GiveUpCut& command);
-    base::Result<Branch*> home_at(GroupId group, std::uint64_t epoch);
-    [[nodiscard]] base::Result<void> check_branches(GroupId home, GroupId but,
-                                                    const std::vector<GroupId>& named) const;
+    Result<Answer> run(const MoveHome& command);
+    Result<Answer> run(const SetStandbys& command);
+    Result<Answer> run(const FailOver& command);
+    Result<Answer> run(const GiveUpCut& command);
+    Result<Branch*> home_at(GroupId group, std::uint64_t epoch);
+    [[nodiscard]] Result<void> check_branches(GroupId home, GroupId but,
+                                              const std::vector<GroupId>& named) const;
     void begin_epoch(GroupId home, GroupId next);
     bool fail_over(GroupId group, const FailOver& command);
 
     // modes.cc
-    base::Result<Answer> run(const SealPartition& command);
-    base::Result<Answer> run(const ChangeMode& command);
-    base::Result<Branch*> changing_home(GroupId group, std::uint64_t epoch);
-    static base::Result<void> check_new_mode(const Keyspace& keyspace);
+    Result<Answer> run(const SealPartition& command);
+    Result<Answer> run(const ChangeMode& command);
+    Result<Branch*> changing_home(GroupId group, std::uint64_t epoch);
+    static Result<void> check_new_mode(const Keyspace& keyspace);
 
     // global.cc
-    base::Result<Answer> run(const PlaceAll& command);
-    base::Result<Answer> drop_branches(const SetRegions& command, Keyspace& keyspace);
+    Result<Answer> run(const PlaceAll& command);
+    Result<Answer> drop_branches(const SetRegions& command, Keyspace& keyspace);
     void give_regions(KeyspaceId id, std::vector<RegionId> regions);
-    [[nodiscard]] base::Result<void> check_new_span(const Keyspace& keyspace,
-                                                    const Policy& policy) const;
-    [[nodiscard]] base::Result<void> check_place(const PlaceAll& command,
-                                                 const Branch& branch) const;
+    [[nodiscard]] Result<void> check_new_span(const Keyspace& keyspace, const Policy& policy) const;
+    [[nodiscard]] Result<void> check_place(const PlaceAll& command, const Branch& branch) const;
 
     // places/pins.cc
-    base::Result<Answer> run(const ConfirmPin& command);
-    [[nodiscard]] base::Result<void> check_pin(const Pin& pin,
-                                               const std::vector<RegionId>& places) const;
-    [[nodiscard]] base::Result<void> check_new_pin(KeyspaceId id, const Pin& pin) const;
+    Result<Answer> run(const ConfirmPin& command);
+    [[nodiscard]] Result<void> check_pin(const Pin& pin, const std::vector<RegionId>& places) const;
+    [[nodiscard]] Result<void> check_new_pin(KeyspaceId id, const Pin& pin) const;
     [[nodiscard]] Pin pin_for(const Policy& policy) const;
     void note_pin(KeyspaceId id, const Pin& before);
 
     // places/children.cc
-    base::Result<Answer> run(const OpenChild& command);
-    [[nodiscard]] base::Result<void> check_new_child(const Policy& policy) const;
-    [[nodiscard]] base::Result<void> check_family(const Keyspace& keyspace,
-                                                  const Policy& policy) const;
+    Result<Answer> run(const OpenChild& command);
+    [[nodiscard]] Result<void> check_new_child(const Policy& policy) const;
+    [[nodiscard]] Result<void> check_family(const Keyspace& keyspace, const Policy& policy) const;
     void add_child(KeyspaceId id);
     void remove_child(KeyspaceId id);
 
     // places/wanted_homes.cc
-    base::Result<Answer> run(const FollowSun& command);
-    [[nodiscard]] base::Result<void> check_homes(const Policy& policy,
-                                                 const std::vector<RegionId>& places,
-                                                 std::uint64_t partitions) const;
+    Result<Answer> run(const FollowSun& command);
+    [[nodiscard]] Result<void> check_homes(const Policy& policy,
+                                           const std::vector<RegionId>& places,
+                                           std::uint64_t partitions) const;
     void want_home(const Branch& home, RegionId region);
     static void make_first(RegionId region, Keyspace& keyspace);
 
     // place.cc
-    base::Result<Answer> run(const Place& command);
-    base::Result<Answer> run(const PreferLeader& command);
-    base::Result<Branch*> active_branch(GroupId group);
-    [[nodiscard]] base::Result<void> check_place(const Place& command, const Branch& branch) const;
+    Result<Answer> run(const Place& command);
+    Result<Answer> run(const PreferLeader& command);
+    Result<Branch*> active_branch(GroupId group);
+    [[nodiscard]] Result<void> check_place(const Place& command, const Branch& branch) const;
 
     // report.cc: reports from groups and nodes
-    base::Result<Answer> run(const ReportMembers& command);
-    base::Result<Answer> run(const ReplicaGone& command);
-    base::Result<Answer> run(const ReplicaLost& command);
-    base::Result<Answer> lose_of_directory(const ReplicaLost& command);
-    [[nodiscard]] base::Result<void> check_report(const ReportMembers& command,
-                                                  const Branch& branch) const;
+    Result<Answer> run(const ReportMembers& command);
+    Result<Answer> run(const ReplicaGone& command);
+    Result<Answer> run(const ReplicaLost& command);
+    Result<Answer> lose_of_directory(const ReplicaLost& command);
+    [[nodiscard]] Result<void> check_report(const ReportMembers& command,
+                                            const Branch& branch) const;
 
     // rejoin.cc
-    base::Result<Answer> run(const Rejoin& command);
+    Result<Answer> run(const Rejoin& command);
     void note_decision(const Command& command);
 
     // replicas.cc

@@ -12,8 +12,6 @@
 namespace distkv::directory::test {
 namespace {
 
-using base::Errc;
-
 // ---- The cluster --------------------------------------------------------------------------------
 
 TEST(DirectoryState, NothingGoesBeforeBootstrap) {

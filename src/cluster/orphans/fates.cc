@@ -7,12 +7,9 @@
 
 namespace distkv::orphans {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using partition::Fate;
 using partition::LostWrite;
-using world::Task;
 
 namespace {
 
@@ -30,7 +27,7 @@ auto fields_of(auto& write) {
                       &write.cutoff.word};
 }
 
-Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::Bytes question) {
+Task<Result<Bytes>> answer_fates(partition::Partitions& partitions, Bytes question) {
     base::Decoder in(question);
     static_cast<void>(CO_TRY(in.version(kQuestionVersion)));
     const GroupId home{CO_TRY(in.varint())};
@@ -43,7 +40,7 @@ Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::
     CO_TRY(in.finish());
     const std::vector<Fate> fates =
         CO_TRY(co_await partitions.writes.judge(home, std::move(writes)));
-    base::Bytes answer;
+    Bytes answer;
     for (const Fate fate : fates) {
         answer += static_cast<char>(fate);
     }
@@ -52,7 +49,7 @@ Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::
 
 // A status counts once this branch has all writes in it. So when all peers have fenced a region,
 // the branch has all that any of them will ever have of it.
-Task<Result<base::Bytes>> answer_kept(partition::LocalReplicas& replicas, base::Bytes question) {
+Task<Result<Bytes>> answer_kept(partition::LocalReplicas& replicas, Bytes question) {
     base::Decoder in(question);
     static_cast<void>(CO_TRY(in.version(kQuestionVersion)));
     const GroupId home{CO_TRY(in.varint())};
@@ -72,8 +69,8 @@ Task<Result<base::Bytes>> answer_kept(partition::LocalReplicas& replicas, base::
     co_return std::move(out).take();
 }
 
-Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, peer::Service service,
-                                   base::Bytes question) {
+Task<Result<Bytes>> ask_home(const Parts& parts, GroupId home, peer::Service service,
+                             Bytes question) {
     const base::NodeId leader = parts.probes.leader_of(home);
     if (leader == base::NodeId{}) {
         co_return base::fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
@@ -94,7 +91,7 @@ Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, peer::Servi
     }
 }
 
-Task<Result<base::Bytes>> ask_for_history(const Parts& parts, GroupId home) {
+Task<Result<Bytes>> ask_for_history(const Parts& parts, GroupId home) {
     const directory::State& directory = parts.directory.state();
     base::Encoder out;
     out.fixed(kQuestionVersion);
@@ -106,25 +103,25 @@ Task<Result<base::Bytes>> ask_for_history(const Parts& parts, GroupId home) {
 }  // namespace
 
 void serve_fates(const Parts& parts) {
-    parts.calls.serve(peer::Service::kFates, [&partitions = parts.partitions](
-                                                 world::Address, base::Bytes asked, time::Budget) {
-        return answer_fates(partitions, std::move(asked));
-    });
-    parts.calls.serve(peer::Service::kKept, [&partitions = parts.partitions](
-                                                world::Address, base::Bytes asked, time::Budget) {
-        return answer_kept(partitions.replicas, std::move(asked));
-    });
+    parts.calls.serve(peer::Service::kFates,
+                      [&partitions = parts.partitions](world::Address, Bytes asked, time::Budget) {
+                          return answer_fates(partitions, std::move(asked));
+                      });
+    parts.calls.serve(peer::Service::kKept,
+                      [&partitions = parts.partitions](world::Address, Bytes asked, time::Budget) {
+                          return answer_kept(partitions.replicas, std::move(asked));
+                      });
 }
 
 Task<Result<model::VersionVector>> ask_kept(const Parts& parts, GroupId home) {
-    const base::Bytes answer = CO_TRY(co_await ask_for_history(parts, home));
+    const Bytes answer = CO_TRY(co_await ask_for_history(parts, home));
     base::Decoder in(answer);
     co_return model::VersionVector::decode(in);
 }
 
 Task<Result<partition::Loss>> ask_loss(const Parts& parts, GroupId group) {
     const directory::Branch& branch = *parts.directory.state().find(group);
-    const base::Bytes answer =
+    const Bytes answer =
         CO_TRY(co_await ask_for_history(parts, branch.is_home() ? group : branch.follows));
     base::Decoder in(answer);
     const model::VersionVector seen = CO_TRY(model::VersionVector::decode(in));

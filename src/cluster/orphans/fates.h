@@ -23,14 +23,13 @@ namespace distkv::orphans {
 void serve_fates(const Parts& parts);
 
 // After this, a retry of a request that is not present has no effect.
-world::Task<base::Result<std::vector<partition::Fate>>> ask_fates(const Parts& parts,
-                                                                  model::KeyspaceId keyspace,
-                                                                  std::span<const Orphan> orphans);
+Task<Result<std::vector<partition::Fate>>> ask_fates(const Parts& parts, model::KeyspaceId keyspace,
+                                                     std::span<const Orphan> orphans);
 
 // Returns the writes that the home's partition has. For dropped origins the answer is final.
-world::Task<base::Result<model::VersionVector>> ask_kept(const Parts& parts, base::GroupId home);
+Task<Result<model::VersionVector>> ask_kept(const Parts& parts, base::GroupId home);
 
 // Returns what the replica on this node has and its group's leader lacks.
-world::Task<base::Result<partition::Loss>> ask_loss(const Parts& parts, base::GroupId group);
+Task<Result<partition::Loss>> ask_loss(const Parts& parts, base::GroupId group);
 
 }  // namespace distkv::orphans

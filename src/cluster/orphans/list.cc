@@ -10,11 +10,8 @@
 
 namespace distkv::orphans {
 
-using base::Errc;
-using base::Result;
 using model::KeyspaceId;
 using model::Op;
-using world::Task;
 
 namespace {
 
@@ -22,15 +19,15 @@ constexpr std::string_view kListPrefix = "_orphans.";
 constexpr const char* kValuePrefix = "value:";
 constexpr std::size_t kBatchBytes = std::size_t{256} << 10;
 
-Op put_if_absent(base::Bytes key, base::Bytes value) {
+Op put_if_absent(Bytes key, Bytes value) {
     return {std::move(key),
             model::Set{.value = std::move(value), .when = model::Set::When::kAbsent}};
 }
 
 // One branch may have found a write in its store, and another one in its log, which says more.
 void drop_twins(std::vector<Listed>& all) {
-    std::set<std::pair<time::Hlc, base::Bytes>> logged;
-    std::set<std::pair<time::Hlc, base::Bytes>> handled;
+    std::set<std::pair<time::Hlc, Bytes>> logged;
+    std::set<std::pair<time::Hlc, Bytes>> handled;
     for (const Listed& one : all) {
         if (one.has_request() || one.state != State::kOpen) {
             (one.has_request() ? logged : handled).emplace(one.write.at, one.key);
@@ -173,7 +170,7 @@ Task<Result<void>> List::read_into(std::span<const Op> gets, std::vector<Listed>
 
 Task<Result<std::vector<Listed>>> List::read() const {
     std::vector<Listed> all;
-    std::set<base::Bytes> seen;  // A scan may repeat keys.
+    std::set<Bytes> seen;  // A scan may repeat keys.
     for (std::optional<model::ScanPlace> from = model::ScanPlace{}; from;) {
         const model::Context context{.keyspace = own_, .budget = parts_->budget()};
         const model::ScanPage page =
@@ -196,7 +193,7 @@ Task<Result<std::vector<Listed>>> List::read() const {
     co_return all;
 }
 
-Task<Result<base::Bytes>> List::whole_value(const Orphan& orphan) const {
+Task<Result<Bytes>> List::whole_value(const Orphan& orphan) const {
     if (orphan.value_bytes <= orphan.value.size()) {
         co_return orphan.value;
     }

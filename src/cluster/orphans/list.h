@@ -33,31 +33,30 @@ public:
     static std::vector<List> all(const Parts& parts);
     // A new list gets its home where that branch has its home. If the branch is about to become the
     // home, changes must not be strong: no second region may be left.
-    static world::Task<base::Result<List>> find_or_make(const Parts& parts, base::GroupId branch,
-                                                        bool is_strong);
+    static Task<Result<List>> find_or_make(const Parts& parts, base::GroupId branch,
+                                           bool is_strong);
 
     [[nodiscard]] model::KeyspaceId keyspace() const { return keyspace_; }
     [[nodiscard]] model::KeyspaceId own_keyspace() const { return own_; }
 
     // Leaves entries that exist as they are.
-    world::Task<base::Result<void>> add(std::span<const Orphan> orphans) const;
+    Task<Result<void>> add(std::span<const Orphan> orphans) const;
     // Returns the orphans, oldest first.
-    world::Task<base::Result<std::vector<Listed>>> read() const;
-    world::Task<base::Result<base::Bytes>> whole_value(const Orphan& orphan) const;
+    Task<Result<std::vector<Listed>>> read() const;
+    Task<Result<Bytes>> whole_value(const Orphan& orphan) const;
     // Changes all entries or none. Returns false if one has changed since it was read.
-    world::Task<base::Result<bool>> save(std::span<Listed> orphans) const;
-    world::Task<base::Result<void>> remove(std::span<const Listed> orphans) const;
+    Task<Result<bool>> save(std::span<Listed> orphans) const;
+    Task<Result<void>> remove(std::span<const Listed> orphans) const;
 
 private:
     List(const Parts& parts, model::KeyspaceId keyspace, model::KeyspaceId own,
          bool is_strong = true)
         : parts_(&parts), keyspace_(keyspace), own_(own), is_strong_(is_strong) {}
 
-    world::Task<base::Result<model::Reply>> ask(std::vector<model::Op> ops,
-                                                std::vector<model::Watched> watched) const;
-    world::Task<base::Result<void>> write_in_batches(std::vector<model::Op> ops) const;
-    world::Task<base::Result<void>> read_into(std::span<const model::Op> gets,
-                                              std::vector<Listed>& all) const;
+    Task<Result<model::Reply>> ask(std::vector<model::Op> ops,
+                                   std::vector<model::Watched> watched) const;
+    Task<Result<void>> write_in_batches(std::vector<model::Op> ops) const;
+    Task<Result<void>> read_into(std::span<const model::Op> gets, std::vector<Listed>& all) const;
 
     const Parts* parts_;
     model::KeyspaceId keyspace_;
@@ -66,6 +65,6 @@ private:
 };
 
 // Returns the orphans of all keyspaces, resolved ones too.
-world::Task<base::Result<std::vector<Listed>>> list_all(Parts parts);
+Task<Result<std::vector<Listed>>> list_all(Parts parts);
 
 }  // namespace distkv::orphans

@@ -77,11 +77,11 @@ void fields(auto& f, base::Like<Orphan> auto& orphan) {
     }
 }
 
-base::Bytes encode(const Orphan& orphan) {
+Bytes encode(const Orphan& orphan) {
     return base::to_bytes(orphan);
 }
 
-base::Result<Orphan> decode_orphan(base::ByteView bytes) {
+Result<Orphan> decode_orphan(ByteView bytes) {
     return base::from_bytes<Orphan>(bytes);
 }
 

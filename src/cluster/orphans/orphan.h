@@ -58,8 +58,8 @@ struct Repair {
 struct Orphan {
     Kind kind = Kind::kSet;
     model::SlotId slot;
-    base::Bytes key;
-    base::Bytes value;  // The value after the write. A list entry has only the start of a long one.
+    Bytes key;
+    Bytes value;  // The value after the write. A list entry has only the start of a long one.
     std::uint64_t value_bytes = 0;
     std::int64_t by = 0;  // The amount of a kIncrement, if the request is known.
     model::Lifetime lifetime{.kind = model::Lifetime::Kind::kKeeps};
@@ -90,7 +90,7 @@ struct Orphan {
     bool operator==(const Orphan&) const = default;
 };
 
-base::Bytes encode(const Orphan& orphan);
-base::Result<Orphan> decode_orphan(base::ByteView bytes);
+Bytes encode(const Orphan& orphan);
+Result<Orphan> decode_orphan(ByteView bytes);
 
 }  // namespace distkv::orphans

@@ -20,7 +20,7 @@ TEST(Orphan, KeepsItsBytesAndItsId) {
                         .note = "n",
                         .repair = {.id = {3, 2, 1}, .kind = Kind::kIncrement, .by = 4},
                         .repaired_at = {7}};
-    const base::Bytes bytes =
+    const Bytes bytes =
         "\1\2\3\1\4\1\0\0\1\2\3\4\6\5\0\7\0\0\2\3\2\1\2\4\0\0\0\0\0\0\7\1k\0019\1c\1n\0"s;
     EXPECT_EQ(encode(orphan), bytes);
     EXPECT_EQ(decode_orphan(bytes).value(), orphan);
@@ -55,10 +55,10 @@ TEST(Orphan, GoldenBytesOfEveryField) {
         .repair =
             {{14, 15, 16}, Kind::kExpire, 17, {Life::kUntil, 18}, {{19}, {{20}, 21}}, {22}, {27}},
         .repaired_at = {23}};
-    const base::Bytes bytes = "\1\1\2\3" + base::Bytes(9, '\xff') +
-                              "\1\2\5\1\6\7\x08\x09\x0a\x0b\x0c\x0d\1\0\1"
-                              "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0\3\x18\x19\x1a"
-                              "\1\x1b"s;
+    const Bytes bytes = "\1\1\2\3" + Bytes(9, '\xff') +
+                        "\1\2\5\1\6\7\x08\x09\x0a\x0b\x0c\x0d\1\0\1"
+                        "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0\3\x18\x19\x1a"
+                        "\1\x1b"s;
     EXPECT_EQ(encode(orphan), bytes);
     EXPECT_EQ(decode_orphan(bytes).value(), orphan);
 }

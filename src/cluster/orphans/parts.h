@@ -20,7 +20,7 @@ struct Parts {
     const control::Probes& probes;
     coordinator::Coordinator& coordinator;
     // Plans a keyspace of one partition with that name, regions and replication.
-    std::function<base::Result<directory::CreateKeyspace>(const directory::Keyspace&)> plan;
+    std::function<Result<directory::CreateKeyspace>(const directory::Keyspace&)> plan;
 
     // The timeout of one request. It is shorter than the wait before a failover with loss, which
     // could bring back an orphan while its repair is under way.

@@ -17,10 +17,6 @@
 
 namespace distkv::orphans {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kKeysAtOnce = 32;
@@ -45,8 +41,8 @@ Task<Result<void>> in_parallel(world::World& world, auto goes_on, auto work) {
     co_return outcome;
 }
 
-std::map<base::ByteView, std::vector<Orphan*>> by_key(std::span<Orphan* const> orphans) {
-    std::map<base::ByteView, std::vector<Orphan*>> keys;
+std::map<ByteView, std::vector<Orphan*>> by_key(std::span<Orphan* const> orphans) {
+    std::map<ByteView, std::vector<Orphan*>> keys;
     for (Orphan* one : orphans) {
         keys[one->key].push_back(one);
     }
@@ -148,7 +144,7 @@ private:
     // next call.
     void sort_into_groups(std::vector<Listed> orphans) {
         KeySets tied;
-        std::map<model::ProposalId, base::Bytes> first_keys;
+        std::map<model::ProposalId, Bytes> first_keys;
         for (const Listed& one : orphans) {
             const bool has_repair = one.state == State::kResolving;
             if (has_repair || are_of_one_request(one, one)) {
@@ -156,8 +152,8 @@ private:
                 tied.join(one.key, first_keys.try_emplace(tie, one.key).first->second);
             }
         }
-        std::map<base::Bytes, Group> groups;
-        for (const base::Bytes& key : keys_) {
+        std::map<Bytes, Group> groups;
+        for (const Bytes& key : keys_) {
             groups.try_emplace(key);
         }
         const bool gives_up = order_.discards && !order_.id.empty();
@@ -177,7 +173,7 @@ private:
             CO_TRY(co_await finish(some));
         }
         const std::vector<Orphan*> open = pointers_to(group.open);
-        std::set<base::ByteView> in_transactions;
+        std::set<ByteView> in_transactions;
         for (const Orphan* one : open) {
             if (one->part != Part::kNone) {
                 in_transactions.insert(one->key);
@@ -218,7 +214,7 @@ private:
     // Decides on the last `count` orphans. Their writes rest on the earlier ones, so they stay open
     // if one of those has.
     Task<Result<void>> decide_on(std::span<Orphan* const> so_far, std::size_t count,
-                                 const std::set<base::ByteView>& in_transactions) {
+                                 const std::set<ByteView>& in_transactions) {
         const std::span<Orphan* const> orphans = so_far.last(count);
         if (order_.discards) {
             for (Orphan* one : orphans) {
@@ -296,8 +292,7 @@ private:
     // The saga has the orphan's name, so it begins once, however often this is tried. The leader of
     // its partition runs it.
     Task<Result<void>> begin_saga(Orphan& one) {
-        constexpr base::ByteView kKinds[] = {"set", "delete", "increment", "expire",
-                                             "",    "",       "elements"};
+        constexpr ByteView kKinds[] = {"set", "delete", "increment", "expire", "", "", "elements"};
         const directory::Keyspace* const keyspace = parts_.directory.state().find(list_.keyspace());
         if (keyspace == nullptr || keyspace->compensation.empty()) {
             co_return base::fail(Errc::kInvalid,
@@ -305,10 +300,9 @@ private:
         }
         // A child takes only names that begin with its prefix.
         const std::string name = keyspace->prefix + "orphan:" + one.id();
-        const base::Bytes what = one.kind == Kind::kIncrement ? std::to_string(one.by) : one.value;
-        const base::ByteView keys[] = {one.key};
-        const base::ByteView arguments[] = {kKinds[std::to_underlying(one.kind)], what,
-                                            one.client.name};
+        const Bytes what = one.kind == Kind::kIncrement ? std::to_string(one.by) : one.value;
+        const ByteView keys[] = {one.key};
+        const ByteView arguments[] = {kKinds[std::to_underlying(one.kind)], what, one.client.name};
         const lua::Script script{
             .code = keyspace->compensation, .keys = keys, .arguments = arguments};
         model::Request request{
@@ -342,7 +336,7 @@ private:
             if (source == orphans.end()) {
                 co_return base::fail(Errc::kRetry, "the orphan is being resolved with a later one");
             }
-            base::Bytes value = CO_TRY(co_await list_.whole_value(**source));
+            Bytes value = CO_TRY(co_await list_.whole_value(**source));
             op.action = model::Set{.value = std::move(value), .lifetime = repair.lifetime};
         } else if (repair.kind == Kind::kExpire) {
             op.action = model::Expire{.lifetime = repair.lifetime};
@@ -418,7 +412,7 @@ private:
     Order order_;
     directory::OrphanRule rule_;
     std::uint64_t changes_;
-    std::set<base::Bytes> keys_;  // All of the list, if the order is for all orphans.
+    std::set<Bytes> keys_;  // All of the list, if the order is for all orphans.
     std::vector<Group> groups_;
     Repaired repaired_;
     Resolved resolved_;

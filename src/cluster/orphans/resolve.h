@@ -35,7 +35,7 @@ struct Resolved {
 
 // Under any rule it finishes interrupted repairs, and removes orphans that a second failover has
 // brought back. After an error some keys may be resolved; it is safe to call it again.
-world::Task<base::Result<Resolved>> resolve(const Parts& parts, List list, Order order);
+Task<Result<Resolved>> resolve(const Parts& parts, List list, Order order);
 
 // Returns a number that grows when a home of the keyspace, its policy or the level changes.
 std::uint64_t changes_of(const directory::State& state, model::KeyspaceId keyspace);

@@ -38,7 +38,7 @@ private:
         // Only for increments: the count at the old home. Their repair does not watch the key.
         model::MaybeBytes count = {};
     };
-    std::map<std::pair<base::Bytes, time::Hlc>, Written> versions_;
+    std::map<std::pair<Bytes, time::Hlc>, Written> versions_;
 };
 
 // Sets state, note and repair (without its id) of open orphans, which come oldest first. All that

@@ -20,7 +20,6 @@
 
 namespace distkv::orphans {
 
-using base::Result;
 using crdt::Tag;
 using Lasts = model::Lifetime::Kind;
 
@@ -47,7 +46,7 @@ bool has_put(const crdt::Effect& effect) {
 
 // Returns a line for each element: `hash: set "name" "Ada"`.
 std::string tell_elements(const crdt::Effects& effects) {
-    std::set<base::ByteView> put;
+    std::set<ByteView> put;
     for (const crdt::Effect& effect : effects | std::views::filter(has_put)) {
         put.insert(effect.field.element);
     }
@@ -229,8 +228,8 @@ Result<void> Search::add_intents(const partition::Transactions& transactions) {
 
 // ---- The log
 
-Result<void> Search::add_entry(base::ByteView bytes) {
-    for (const base::ByteView one : TRY(partition::unbundle(bytes))) {
+Result<void> Search::add_entry(ByteView bytes) {
+    for (const ByteView one : TRY(partition::unbundle(bytes))) {
         TRY(add_decoded(TRY(partition::decode_entry(one, state_.space()))));
     }
     return {};
@@ -241,7 +240,7 @@ Result<void> Search::add_decoded(const partition::Entry& entry) {
     const model::EntryHeader& header = entry.header;
     const base::Overloaded by_kind{
         [&](const Followed& followed) -> Result<void> {
-            for (const base::Bytes& inner : followed.entries) {
+            for (const Bytes& inner : followed.entries) {
                 TRY(add_entry(inner));
             }
             return {};
@@ -291,8 +290,8 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
     if (part >= Part::kFinished && !may_have_lost(failovers_, at)) {
         return;  // The new home has every intent of an acknowledged transaction, and finishes it.
     }
-    std::map<base::ByteView, std::uint64_t> numbers;
-    std::set<base::ByteView> replaced;
+    std::map<ByteView, std::uint64_t> numbers;
+    std::set<ByteView> replaced;
     auto increment = outcome.hints.increments.begin();
     const bool is_for_review = rests_on_hidden_keys(outcome);
     const std::size_t first = found_.size();
@@ -375,7 +374,7 @@ Result<void> Search::add_row(const partition::Copied::Row& row) {
         row.value);
 }
 
-Result<void> Search::add_cell(storage::VersionKey name, base::ByteView bytes) {
+Result<void> Search::add_cell(storage::VersionKey name, ByteView bytes) {
     if (name.is_summary()) {
         return {};
     }

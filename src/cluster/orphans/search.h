@@ -33,16 +33,16 @@ public:
     Search(partition::GroupState active, model::Dot cutoff, time::Hlc newest);
 
     // Takes the intents that the branch has neither finished nor aborted, however old they are.
-    base::Result<void> add_intents(const partition::Transactions& transactions);
+    Result<void> add_intents(const partition::Transactions& transactions);
 
     // Takes the entries of the log in their order.
-    base::Result<void> add_entry(base::ByteView bytes);
+    Result<void> add_entry(ByteView bytes);
     // Returns whether the log has gaps.
     bool end_log();
 
     // Takes the rows of the store in their order.
-    base::Result<void> add_row(const partition::Copied::Row& row);
-    base::Result<void> add_cell(storage::VersionKey name, base::ByteView bytes);
+    Result<void> add_row(const partition::Copied::Row& row);
+    Result<void> add_cell(storage::VersionKey name, ByteView bytes);
     void end_key();
 
     // Returns what was found since the last call.
@@ -50,7 +50,7 @@ public:
     [[nodiscard]] std::size_t bytes_found() const { return bytes_; }
 
 private:
-    base::Result<void> add_decoded(const partition::Entry& entry);
+    Result<void> add_decoded(const partition::Entry& entry);
     bool reach(const model::EntryHeader& header);
     void add_outcome(const partition::Outcome& outcome, time::Hlc at, Part part,
                      const partition::AttemptId& transaction);
@@ -68,7 +68,7 @@ private:
     time::Hlc reached_;
     std::map<time::Hlc, time::Hlc> gaps_;  // Each gap's last stamp, to the stamp before the gap.
     // Rows that are stamped within a gap, although the log has their entry.
-    std::set<std::pair<time::Hlc, base::Bytes>> logged_;
+    std::set<std::pair<time::Hlc, Bytes>> logged_;
 
     model::KeyName key_;                        // The key whose rows are being read.
     crdt::KeyState present_;                    // Its newest cells.

@@ -19,30 +19,30 @@ partition::Outcome set_at(std::uint64_t stamp, const char* key = "k") {
 }
 
 // Entries are stamped 10, 20, 30, ...
-base::Bytes entry_at(std::uint64_t stamp, const partition::Outcome& outcome) {
+Bytes entry_at(std::uint64_t stamp, const partition::Outcome& outcome) {
     partition::Entry entry{.header = {.hlc = {stamp}, .origin = kOrigin},
                            .what = partition::Changes{{outcome}}};
     entry.header.dependencies.raise({{stamp - 10}, kOrigin});
     return encode(entry);
 }
 
-base::Bytes write_at(std::uint64_t stamp) {
+Bytes write_at(std::uint64_t stamp) {
     return entry_at(stamp, set_at(stamp));
 }
 
-Search searched(const std::vector<base::Bytes>& log, time::Hlc cutoff,
+Search searched(const std::vector<Bytes>& log, time::Hlc cutoff,
                 std::vector<directory::Failover> failovers = {}) {
     partition::Record branch{.state = {.keyspace = {1}}};
     branch.seen.raise({{50}, kOrigin});
     Search search(branch, cutoff, std::move(failovers));
-    for (const base::Bytes& entry : log) {
+    for (const Bytes& entry : log) {
         EXPECT_TRUE(search.add_entry(entry).has_value());
     }
     search.end_log();
     return search;
 }
 
-std::vector<Orphan> found_in(const std::vector<base::Bytes>& log, time::Hlc cutoff) {
+std::vector<Orphan> found_in(const std::vector<Bytes>& log, time::Hlc cutoff) {
     return searched(log, cutoff).take();
 }
 
@@ -72,9 +72,8 @@ std::string parts_in(Search& search) {
 }
 
 TEST(Search, BranchesWithDifferentCutoffsNameAWriteAlike) {
-    const std::vector<base::Bytes> log{write_at(30), write_at(40), write_at(50)};
-    const base::Bytes followed =
-        encode(partition::Entry{.what = partition::Followed{{1}, 1, 4, log}});
+    const std::vector<Bytes> log{write_at(30), write_at(40), write_at(50)};
+    const Bytes followed = encode(partition::Entry{.what = partition::Followed{{1}, 1, 4, log}});
     const auto at_home = found_in(log, {40});
     const auto elsewhere = found_in({followed, followed}, {20});
     ASSERT_EQ(at_home.size(), 1U);
@@ -96,10 +95,9 @@ TEST(Search, FindsEveryPartOfATransactionThatWasNotAborted) {
     const partition::Intent aborted = intent_for("aborted", 1, 20);
     partition::Outcome finish = set_at(2, "b");
     finish.steps = {{.removes = true, .what = intent_for("b", 2, 5).without_changes()}};
-    const std::vector<base::Bytes> log{
-        entry_at(20, {.steps = {{.what = aborted}}}),
-        entry_at(30, {.steps = {{.removes = true, .what = aborted}}}), entry_at(40, finish),
-        entry_at(50, decision_for("a", 3))};
+    const std::vector<Bytes> log{entry_at(20, {.steps = {{.what = aborted}}}),
+                                 entry_at(30, {.steps = {{.removes = true, .what = aborted}}}),
+                                 entry_at(40, finish), entry_at(50, decision_for("a", 3))};
     partition::Transactions open;
     open.apply({.what = intent_for("c", 4, 10)}, {10});
     const auto listed = [&](std::uint64_t lossy) {
@@ -116,7 +114,7 @@ TEST(Search, TheStoreRepeatsNoTransactionOfTheLog) {
     for (const char* key : {"a", "b"}) {
         const storage::KeyChange change = set_at(35, key).set.keys.front();
         const crdt::Effect& effect = change.effects.front();
-        const base::Bytes name = storage::version_key(change.name, effect.field, effect.cell.dot);
+        const Bytes name = storage::version_key(change.name, effect.field, effect.cell.dot);
         EXPECT_TRUE(search.add_row({.name = name.substr(storage::space_prefix({1}).size()),
                                     .value = crdt::encode_cell(effect.cell)}));
     }

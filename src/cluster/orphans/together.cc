@@ -15,15 +15,15 @@ constexpr std::size_t kListEntryBytesMax = 2048;  // Without its key.
 
 }  // namespace
 
-void KeySets::join(const base::Bytes& one, const base::Bytes& other) {
+void KeySets::join(const Bytes& one, const Bytes& other) {
     const auto [least, greater] = std::minmax({least_with(one), least_with(other)});
     if (least != greater) {
         lesser_[greater] = least;
     }
 }
 
-base::Bytes KeySets::least_with(const base::Bytes& key) {
-    base::Bytes least = key;
+Bytes KeySets::least_with(const Bytes& key) {
+    Bytes least = key;
     for (auto at = lesser_.find(least); at != lesser_.end(); at = lesser_.find(least)) {
         least = at->second;
     }
@@ -40,7 +40,7 @@ bool are_of_one_request(const Orphan& one, const Orphan& other) {
 
 std::size_t count_of_step(std::span<Orphan* const> orphans) {
     CHECK(!orphans.empty());
-    std::map<base::ByteView, std::size_t> largest;  // A repair writes one value for each key.
+    std::map<ByteView, std::size_t> largest;  // A repair writes one value for each key.
     std::size_t list_bytes = 0;
     std::size_t repair_bytes = 0;
     std::size_t in_whole_requests = 0;

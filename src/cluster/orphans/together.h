@@ -27,11 +27,11 @@ std::vector<Orphan*> pointers_to(auto&& orphans) {
 // Joins keys into sets. The least key of a set stands for it.
 class KeySets {
 public:
-    void join(const base::Bytes& one, const base::Bytes& other);
-    base::Bytes least_with(const base::Bytes& key);
+    void join(const Bytes& one, const Bytes& other);
+    Bytes least_with(const Bytes& key);
 
 private:
-    std::map<base::Bytes, base::Bytes> lesser_;
+    std::map<Bytes, Bytes> lesser_;
 };
 
 // Whether one request to one partition made both, and it was no pipeline. The parts of a

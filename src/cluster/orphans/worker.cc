@@ -13,11 +13,8 @@
 
 namespace distkv::orphans {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using partition::Loss;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

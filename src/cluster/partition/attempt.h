@@ -25,7 +25,7 @@ struct AwaitCeiling {  // The ceiling must reach this, so no later leader reads 
     time::Hlc moment;
 };
 struct AwaitLock {  // A transaction must free this key.
-    base::Bytes key;
+    Bytes key;
     AttemptId holder = {};
     time::Hlc age = {};  // Of the waiter, if it is a transaction too.
 };

@@ -6,8 +6,6 @@
 
 namespace distkv::partition {
 
-using base::Result;
-
 std::unexpected<base::Error> CommitWait::refuse(const base::Error& why) {
     ++counts_.refusals;
     return std::unexpected(why);
@@ -27,7 +25,7 @@ time::Hlc CommitWait::passed() {
 }
 
 // The bound may grow and the wall may jump meanwhile, so the clock is asked again after each sleep.
-world::Task<Result<void>> CommitWait::await(time::Hlc stamp) {
+Task<Result<void>> CommitWait::await(time::Hlc stamp) {
     for (bool is_first = true; stamp > passed() && !MUTANT(txn_skips_commit_wait);
          is_first = false) {
         const Result<time::Interval> now = clock_.interval();

@@ -20,7 +20,7 @@ public:
     CommitWait(world::World& world, clock::DurableClock& clock) : world_(world), clock_(clock) {}
 
     // Rule 1: returns the stamp that a write must be above. kRetry: the clock has no bound.
-    base::Result<time::Hlc> floor();
+    Result<time::Hlc> floor();
 
     // Rule 2. An eventual read promises nothing, and does not wait.
     [[nodiscard]] static bool holds_back(const GroupState& state, const consistency::Need& need) {
@@ -29,7 +29,7 @@ public:
     // Returns a stamp that true time has passed. It stands still while the clock has no bound.
     [[nodiscard]] time::Hlc passed();
     // Waits until true time has passed the stamp. kRetry: the clock has no bound.
-    world::Task<base::Result<void>> await(time::Hlc stamp);
+    Task<Result<void>> await(time::Hlc stamp);
 
     // A commit interval lasts from the append of a write to the end of its wait.
     class Interval {

@@ -214,7 +214,7 @@ TEST(Partitions, ARequestMayNeedManyKeysThatAreNotInMemory) {
         constexpr int kKeys = 1100;
         co_await lead(world, [](Leader& leader) -> Task<void> {
             for (int i = 0; i < kKeys; ++i) {
-                const Set set{.value = base::Bytes(std::size_t{64} << 10, 'v')};
+                const Set set{.value = Bytes(std::size_t{64} << 10, 'v')};
                 co_await serve_op(leader, {.key = "k" + std::to_string(i), .action = set});
             }
         });

@@ -14,16 +14,13 @@
 
 namespace distkv::partition::test {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Get;
 using model::Increment;
 using model::MaybeBytes;
 using model::Reply;
 using model::Request;
 using model::Set;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -154,7 +151,7 @@ T first_answer(const Reply& reply) {
 
 // Parses a command as a person would type it.
 inline model::Op op_of(const std::string& line) {
-    std::vector<base::ByteView> words;
+    std::vector<ByteView> words;
     for (const auto word : std::views::split(line, ' ')) {
         words.emplace_back(word.begin(), word.end());
     }

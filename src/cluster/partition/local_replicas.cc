@@ -12,10 +12,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -265,7 +262,7 @@ void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceilin
 // ---- Transactions
 
 std::optional<AttemptId> LocalReplicas::holder_of(GroupId id, Leading& leading,
-                                                  const Record& record, base::ByteView key) {
+                                                  const Record& record, ByteView key) {
     while (!leading.locks.holders_of(key).empty()) {
         const Locks::Holder* const holder =
             leading.locks.find(leading.locks.holders_of(key).front());
@@ -280,7 +277,7 @@ std::optional<AttemptId> LocalReplicas::holder_of(GroupId id, Leading& leading,
 }
 
 std::optional<AttemptId> LocalReplicas::writer_of(GroupId id, Leading& leading,
-                                                  const Record& record, base::ByteView key) {
+                                                  const Record& record, ByteView key) {
     const std::optional<AttemptId> attempt = holder_of(id, leading, record, key);
     const Locks::Holder* const holder = attempt ? leading.locks.find(*attempt) : nullptr;
     return holder != nullptr && holder->is_shared ? std::nullopt : attempt;
@@ -290,8 +287,8 @@ void LocalReplicas::unlock(GroupId id, Leading& leading, const AttemptId& attemp
     wake(id, leading.locks.remove(attempt));
 }
 
-void LocalReplicas::wake(GroupId id, const std::vector<base::Bytes>& keys) {
-    for (const base::Bytes& key : keys) {
+void LocalReplicas::wake(GroupId id, const std::vector<Bytes>& keys) {
+    for (const Bytes& key : keys) {
         store_.key_waits().wake(id, key);
     }
 }
@@ -404,7 +401,7 @@ void LocalReplicas::explain(GroupId id, const model::Context& context, time::Mon
 
 // ---- Eviction's record of use
 
-void LocalReplicas::note_read(Leading& leading, const Record& record, base::ByteView key) {
+void LocalReplicas::note_read(Leading& leading, const Record& record, ByteView key) {
     const model::Eviction by = record.state.limit.eviction;
     if (model::goes_by_use(by)) {
         leading.cache.uses.note(key, by, expiry_time(leading), record.counts.keys);

@@ -46,7 +46,7 @@ struct PartitionOptions {
     std::function<bool(base::GroupId)> has_other_leader = [](base::GroupId) { return false; };
 
     // The letters of notify-keyspace-events. The view is valid until the caller waits.
-    std::function<base::ByteView()> notified = [] { return base::ByteView(); };
+    std::function<ByteView()> notified = [] { return ByteView(); };
 
     // Whether the directory has lately named that group as the home of that epoch.
     std::function<bool(base::GroupId, std::uint64_t epoch)> directory_permits =
@@ -77,11 +77,11 @@ public:
                   clock::DurableClock& clock, PartitionOptions options);
 
     // kRedirect: the group has no replica here. kRetry: the replica is receiving its state.
-    [[nodiscard]] base::Result<LocalReplica> here(base::GroupId id) const;
+    [[nodiscard]] Result<LocalReplica> here(base::GroupId id) const;
 
     // kRedirect: another replica leads. kRetry: this one leads, but is not ready yet.
-    base::Result<Leading*> lead(base::GroupId id, const LocalReplica& here);
-    base::Result<Leading*> lead_now(base::GroupId id);
+    Result<Leading*> lead(base::GroupId id, const LocalReplica& here);
+    Result<Leading*> lead_now(base::GroupId id);
 
     // Returns what lead() last returned, which may be out of date; null if there is nothing.
     [[nodiscard]] Leading* last_led(base::GroupId id) { return leading_.find(id); }
@@ -94,11 +94,10 @@ public:
     [[nodiscard]] std::optional<time::Duration> age_of(base::GroupId id) const;
 
     // Copies a home that is led here, for a branch that follows it.
-    world::Task<base::Result<StoreMachine::Copy>> copy(base::GroupId id,
-                                                       const StoreMachine::TakeRow& take);
+    Task<Result<StoreMachine::Copy>> copy(base::GroupId id, const StoreMachine::TakeRow& take);
 
     // Appends an entry that no client has asked for, and that has no stamp.
-    base::Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
+    Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
 
     [[nodiscard]] time::Hlc expiry_time(Leading& leading, const time::ClockReading& reading);
     [[nodiscard]] time::Hlc expiry_time(Leading& leading) {
@@ -118,13 +117,13 @@ public:
     }
     // Returns an attempt that has a lock or an intent on the key. A lapsed lock is freed first.
     std::optional<AttemptId> holder_of(base::GroupId id, Leading& leading, const Record& record,
-                                       base::ByteView key);
+                                       ByteView key);
     // The same for a reader, which passes shared locks.
     std::optional<AttemptId> writer_of(base::GroupId id, Leading& leading, const Record& record,
-                                       base::ByteView key);
+                                       ByteView key);
     // Frees the attempt's locks. wake() lets the requests go on that wait for these keys.
     void unlock(base::GroupId id, Leading& leading, const AttemptId& attempt);
-    void wake(base::GroupId id, const std::vector<base::Bytes>& keys);
+    void wake(base::GroupId id, const std::vector<Bytes>& keys);
 
     // The driver runs a request as a transaction, with this group as its primary.
     struct Drive {
@@ -134,11 +133,10 @@ public:
         // happened, and the result is nullopt. Otherwise the listing gets an error.
         bool may_return = false;
     };
-    using Driven = base::Result<std::optional<model::Reply>>;
-    using Driver =
-        std::function<world::Task<Driven>(base::GroupId id, const model::Request&, Drive)>;
+    using Driven = Result<std::optional<model::Reply>>;
+    using Driver = std::function<Task<Driven>(base::GroupId id, const model::Request&, Drive)>;
     void set_driver(Driver driver) { driver_ = std::move(driver); }
-    world::Task<Driven> drive(base::GroupId id, const model::Request& request, Drive how);
+    Task<Driven> drive(base::GroupId id, const model::Request& request, Drive how);
     // Returns the work after which the request goes to the driver; UINT64_MAX if it cannot.
     [[nodiscard]] std::uint64_t work_at_once(const GroupState& state, const model::Request& request,
                                              const LockWaits& waits) const;
@@ -150,17 +148,16 @@ public:
     [[nodiscard]] const LockCounts& lock_counts() const { return lock_counts_; }
 
     // Waits for what the attempt needs before the next one.
-    world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
-                                         const model::Context& context);
+    Task<Result<void>> wait(base::GroupId id, Attempt& attempt, const model::Context& context);
     // Commit-wait for an answer that shows the writes up to that stamp.
-    world::Task<base::Result<void>> await_true_time(base::GroupId id, const model::Context& context,
-                                                    time::Hlc stamp);
+    Task<Result<void>> await_true_time(base::GroupId id, const model::Context& context,
+                                       time::Hlc stamp);
     // Adds a step to the explanation, if the client asked for one.
     void explain(base::GroupId id, const model::Context& context, time::MonoTime began,
                  model::Step step) const;
 
     // Under a memory limit: notes that keys were used, so that eviction spares them.
-    void note_read(Leading& leading, const Record& record, base::ByteView key);
+    void note_read(Leading& leading, const Record& record, ByteView key);
     void note_read(Leading& leading, const Record& record, Evaluation& evaluation);
 
     [[nodiscard]] world::World& world() const { return world_; }
@@ -175,8 +172,7 @@ private:
 
     void compare_with_peers(base::GroupId id, ActiveLead& lead, const Record& record);
     void begin_tenure(Leading& leading, const LocalReplica& here);
-    world::Task<base::Result<void>> load_rows_once(base::GroupId id,
-                                                   std::vector<storage::Range> rows);
+    Task<Result<void>> load_rows_once(base::GroupId id, std::vector<storage::Range> rows);
 
     world::World& world_;
     multiraft::Host& host_;
@@ -200,7 +196,7 @@ public:
     Attempts(LocalReplicas& replicas, base::GroupId group) : replicas_(replicas), group_(group) {}
 
     // Waits for what the attempt needs before the next one. kRetry: there were too many.
-    world::Task<base::Result<void>> wait(Attempt& attempt, const model::Context& context = {});
+    Task<Result<void>> wait(Attempt& attempt, const model::Context& context = {});
 
     [[nodiscard]] int failed() const { return failed_; }
     // For work in several steps: one is done, so the count begins again.

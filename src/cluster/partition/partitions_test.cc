@@ -8,8 +8,6 @@
 namespace distkv::partition::test {
 namespace {
 
-using base::Bytes;
-
 TEST(Partitions, ARequestThatOnlyReadsHeedsWhatItWatches) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const Request set = request_of({{.key = "k", .action = model::Set{.value = "v"}}});

@@ -11,8 +11,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
 using model::Request;
 
 Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
@@ -71,7 +69,7 @@ Result<void> check_slot(const GroupState& state, model::SlotId slot) {
                : base::fail(Errc::kRedirect, "slot " + to_string(slot) + " is not in this group");
 }
 
-Result<void> check_prefix(const GroupState& state, base::ByteView key) {
+Result<void> check_prefix(const GroupState& state, ByteView key) {
     return state.prefixes.is_set() && !MUTANT(partition_takes_ceded_keys)
                ? state.prefixes.check(key)
                : Result<void>();
@@ -94,10 +92,10 @@ Result<void> check_route(const GroupState& state, const Request& request) {
     if (obeys_prefixes(state, request)) {
         for (const model::Op& op : request.ops) {
             if (model::is_wide(op) || !has_key_for_slot(op)) {  // An evaluation checks the others.
-                for (const base::ByteView key : commands::keys_named_by(op)) {
+                for (const ByteView key : commands::keys_named_by(op)) {
                     TRY(check_prefix(state, key));
                 }
-                for (const base::Bytes& key : commands::keys_of_saga_steps(op)) {
+                for (const Bytes& key : commands::keys_of_saga_steps(op)) {
                     TRY(check_prefix(state, key));
                 }
             }

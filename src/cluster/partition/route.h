@@ -10,13 +10,13 @@
 
 namespace distkv::partition {
 
-base::Result<void> check_route(const GroupState& state, const model::Request& request);
-base::Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
-                               std::uint64_t policy_version);
-base::Result<void> check_access(const GroupState& state, const model::Request& request);
-base::Result<void> check_slot(const GroupState& state, model::SlotId slot);
+Result<void> check_route(const GroupState& state, const model::Request& request);
+Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
+                         std::uint64_t policy_version);
+Result<void> check_access(const GroupState& state, const model::Request& request);
+Result<void> check_slot(const GroupState& state, model::SlotId slot);
 // kInvalid: the key belongs to the parent or to a child of the keyspace (model/prefixes.h).
-base::Result<void> check_prefix(const GroupState& state, base::ByteView key);
+Result<void> check_prefix(const GroupState& state, ByteView key);
 // Whether the request must obey that. Upkeep removes expired keys that a parent has from before.
 [[nodiscard]] inline bool obeys_prefixes(const GroupState& state, const model::Request& request) {
     return state.prefixes.is_set() && (request.id.sequence != 0 || !request.writes());
@@ -25,9 +25,9 @@ base::Result<void> check_prefix(const GroupState& state, base::ByteView key);
 [[nodiscard]] bool has_key_for_slot(const model::Op& op);
 
 // Fails if a home after that epoch has the branch's data now (model::Request::epoch).
-base::Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch);
+Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch);
 
 // Fails unless the group is the home, and not sealed for another branch to take over.
-base::Result<void> check_takes_writes(const GroupState& state);
+Result<void> check_takes_writes(const GroupState& state);
 
 }  // namespace distkv::partition

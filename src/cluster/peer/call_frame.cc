@@ -8,9 +8,7 @@
 
 namespace distkv::peer {
 
-using base::Errc;
 using base::Like;
-using base::Result;
 
 namespace {
 
@@ -49,7 +47,7 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
     const std::uint64_t number = TRY(in.varint());
     const std::uint8_t error = TRY(in.fixed<std::uint8_t>());
     if (error == 0) {
-        return Answer{number, base::Bytes(in.rest())};
+        return Answer{number, Bytes(in.rest())};
     }
     const Errc code = TRY(code_of(error));
     if (in.rest().size() > kDetailBytesMax) {
@@ -77,13 +75,13 @@ void fields(auto& f, Like<RelayedCall> auto& relayed) {
     f.rest(relayed.body);
 }
 
-base::Bytes encode(const Question& question) {
+Bytes encode(const Question& question) {
     base::Encoder out = begin(Kind::kQuestion);
     base::write_fields(out, question);
     return std::move(out).take();
 }
 
-base::Bytes encode(const Answer& answer) {
+Bytes encode(const Answer& answer) {
     base::Encoder out = begin(Kind::kAnswer);
     out.varint(answer.number);
     if (answer.outcome) {
@@ -91,20 +89,20 @@ base::Bytes encode(const Answer& answer) {
         out.raw(*answer.outcome);
     } else {
         out.fixed(number_of(answer.outcome.error().code));
-        out.raw(base::ByteView(answer.outcome.error().detail).substr(0, kDetailBytesMax));
+        out.raw(ByteView(answer.outcome.error().detail).substr(0, kDetailBytesMax));
     }
     return std::move(out).take();
 }
 
-base::Bytes encode(const RelayedCall& relayed) {
+Bytes encode(const RelayedCall& relayed) {
     return base::to_bytes(relayed);
 }
 
-Result<RelayedCall> decode_relayed_call(base::ByteView body) {
+Result<RelayedCall> decode_relayed_call(ByteView body) {
     return base::from_bytes<RelayedCall>(body);
 }
 
-Result<CallFrame> decode_call(base::ByteView frame) {
+Result<CallFrame> decode_call(ByteView frame) {
     base::Decoder in(frame);
     const std::uint8_t format = TRY(in.fixed<std::uint8_t>());
     if (format != static_cast<std::uint8_t>(world::FrameFormat::kCalls)) {

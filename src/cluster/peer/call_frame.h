@@ -6,7 +6,7 @@
 //       varint number, byte service, varint timeout in microseconds, the question: the rest
 //     byte    2: an answer
 //       varint number, byte 0, the answer: the rest
-//       varint number, byte code of an error (base::Errc + 1), the detail: the rest
+//       varint number, byte code of an error (Errc + 1), the detail: the rest
 //
 // The body of a question that is relayed by a third node (kPassOn, kForAnother):
 //     varint node, varint reactor, byte service, the question: the rest
@@ -50,31 +50,31 @@ struct Question {
     std::uint64_t number = 0;
     Service service = Service::kPartitions;
     time::Duration timeout{};
-    base::Bytes body;
+    Bytes body;
 
     bool operator==(const Question&) const = default;
 };
 
 struct Answer {
     std::uint64_t number = 0;
-    base::Result<base::Bytes> outcome;
+    Result<Bytes> outcome;
 };
 
 // A question relayed by a third node. `other` is the target in kPassOn, the asker in kForAnother.
 struct RelayedCall {
     world::Address other;
     Service service = Service::kPartitions;
-    base::Bytes body;
+    Bytes body;
 
     bool operator==(const RelayedCall&) const = default;
 };
 
 using CallFrame = std::variant<Question, Answer>;
 
-base::Bytes encode(const Question& question);
-base::Bytes encode(const Answer& answer);
-base::Bytes encode(const RelayedCall& relayed);
-base::Result<RelayedCall> decode_relayed_call(base::ByteView body);
-base::Result<CallFrame> decode_call(base::ByteView frame);
+Bytes encode(const Question& question);
+Bytes encode(const Answer& answer);
+Bytes encode(const RelayedCall& relayed);
+Result<RelayedCall> decode_relayed_call(ByteView body);
+Result<CallFrame> decode_call(ByteView frame);
 
 }  // namespace distkv::peer

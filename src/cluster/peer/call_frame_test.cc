@@ -6,8 +6,6 @@
 namespace distkv::peer {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using namespace std::chrono_literals;
 
 const Question kQuestion{

@@ -7,10 +7,9 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     if (const auto call = peer::decode_call(bytes)) {
-        const base::Bytes again =
-            std::visit([](const auto& what) { return peer::encode(what); }, *call);
+        const Bytes again = std::visit([](const auto& what) { return peer::encode(what); }, *call);
         CHECK(again == bytes);
     }
     return 0;

@@ -10,11 +10,7 @@
 
 namespace distkv::peer {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using world::Address;
-using world::Task;
 
 namespace {
 

@@ -50,15 +50,15 @@ struct Traffic {
 struct Guard {
     // If it returns false, the other two are not called.
     std::function<bool(About)> applies = [](About) { return false; };
-    std::function<base::Result<void>(base::NodeId, About)> check = {};  // Whether it may see them.
+    std::function<Result<void>(base::NodeId, About)> check = {};  // Whether it may see them.
     std::function<void(base::NodeId other, Service, About, const Traffic&)> note = {};
 };
 
 class Calls {
 public:
     // A handler is cancelled at the asker's timeout. An error's code and detail go to the asker.
-    using Handler = std::function<world::Task<base::Result<base::Bytes>>(
-        world::Address from, base::Bytes question, time::Budget budget)>;
+    using Handler = std::function<Task<Result<Bytes>>(world::Address from, Bytes question,
+                                                      time::Budget budget)>;
 
     Calls(world::World& world, world::Switchboard& switchboard);
 
@@ -78,18 +78,18 @@ public:
     // left this node, and with kRedirect if the target is unreachable or about to stop, and has
     // done nothing. If the guard refuses this node, the error is the guard's. Any other error is
     // the answer. `to` may be this node itself. `about` need not outlive this function.
-    world::Task<base::Result<base::Bytes>> ask(world::Address to, Service service, base::Bytes body,
-                                               time::Duration timeout, About about = {});
+    Task<Result<Bytes>> ask(world::Address to, Service service, Bytes body, time::Duration timeout,
+                            About about = {});
     // The same without a detour. It is for an answer that depends on who may see it.
-    world::Task<base::Result<base::Bytes>> ask_directly(world::Address to, Service service,
-                                                        base::Bytes body, time::Duration timeout);
+    Task<Result<Bytes>> ask_directly(world::Address to, Service service, Bytes body,
+                                     time::Duration timeout);
 
     // Call when a reactor has fallen silent. All calls that wait for it fail at once with kUnknown.
     // A first reactor stands for its whole node.
     void give_up(world::Address silent);
 
     // Refuses new questions (kRedirect), and returns when the earlier ones are answered.
-    world::Task<base::Result<void>> finish();
+    Task<Result<void>> finish();
 
     // Its destructor cancels the calls that are being served. Destroy it before their handlers.
     class Serving {
@@ -108,20 +108,19 @@ public:
 private:
     struct Waiting;
 
-    world::Task<base::Result<base::Bytes>> ask_by(std::optional<world::Address> third,
-                                                  RelayedCall call, time::Duration timeout);
-    world::Task<base::Result<base::Bytes>> ask_guarded(RelayedCall call, time::Duration timeout,
-                                                       std::vector<base::GroupId> about);
-    world::Task<base::Result<base::Bytes>> pass_on(world::Address from, base::Bytes body,
-                                                   time::Budget budget);
-    world::Task<base::Result<base::Bytes>> serve_another(base::Bytes body, time::Budget budget);
+    Task<Result<Bytes>> ask_by(std::optional<world::Address> third, RelayedCall call,
+                               time::Duration timeout);
+    Task<Result<Bytes>> ask_guarded(RelayedCall call, time::Duration timeout,
+                                    std::vector<base::GroupId> about);
+    Task<Result<Bytes>> pass_on(world::Address from, Bytes body, time::Budget budget);
+    Task<Result<Bytes>> serve_another(Bytes body, time::Budget budget);
 
     void receive(const world::Frame& frame);
     void take(world::Address from, Question& question);
     void take(world::Address from, Answer& answer);
     void send(world::Address to, const Answer& answer);
-    base::Result<void> send(world::Address to, base::Bytes frame);
-    world::Task<void> answer(world::Address from, Question question);
+    Result<void> send(world::Address to, Bytes frame);
+    Task<void> answer(world::Address from, Question question);
 
     world::World& world_;
     Detour detour_ = [](world::Address, const MayRelay&) { return std::nullopt; };

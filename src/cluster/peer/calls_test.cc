@@ -13,11 +13,7 @@
 namespace distkv::peer {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using world::Address;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -6,11 +6,7 @@
 
 namespace distkv::replication {
 
-using base::Bytes;
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -21,7 +21,7 @@ public:
     explicit AntiEntropy(const Parts& parts) : parts_(parts), sums_(parts) {}
 
     // Runs until it is cancelled. Each partition has its turn about once in `every`.
-    world::Task<void> run(time::Duration every);
+    Task<void> run(time::Duration every);
 
     struct Counts {
         std::uint64_t equal = 0;  // Rounds.
@@ -35,10 +35,10 @@ public:
 private:
     struct Round;
     [[nodiscard]] std::vector<base::GroupId> branches_of(base::GroupId first) const;
-    world::Task<base::Result<void>> compare(base::GroupId first);
-    world::Task<base::Result<base::Bytes>> ask(base::GroupId group, Inquiry inquiry);
-    world::Task<base::Result<std::set<SumName>>> find_unequal(Round& round);
-    world::Task<base::Result<void>> repair(const Round& round, SumName name);
+    Task<Result<void>> compare(base::GroupId first);
+    Task<Result<Bytes>> ask(base::GroupId group, Inquiry inquiry);
+    Task<Result<std::set<SumName>>> find_unequal(Round& round);
+    Task<Result<void>> repair(const Round& round, SumName name);
 
     const Parts& parts_;
     RegionSums sums_;

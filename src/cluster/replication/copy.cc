@@ -6,11 +6,8 @@
 
 namespace distkv::replication {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -102,7 +99,7 @@ Task<Result<std::uint64_t>> Replicator::copy_all(GroupId follower, const Target&
     };
     const partition::StoreMachine::Copy copy =
         CO_TRY(co_await parts_.partitions.replicas.copy(source, take));
-    base::Bytes record = partition::encode(copy.record);
+    Bytes record = partition::encode(copy.record);
     CHECK(!record.empty());  // The record marks the last piece.
     if (bytes + record.size() > kPieceBytes && !piece.rows.empty()) {
         CO_TRY(co_await pass_on());
@@ -120,7 +117,7 @@ Task<Result<void>> Replicator::send(Piece piece) {
     if (leader == NodeId{}) {
         co_return base::fail(Errc::kRetry, "the branch has no known leader");
     }
-    const base::Bytes bytes = encode(piece);
+    const Bytes bytes = encode(piece);
     const auto size = static_cast<std::int64_t>(std::min(bytes.size(), kPieceBytes));
     const time::Duration timeout =
         kPieceTimeout + kTimeForFullPiece * size / static_cast<std::int64_t>(kPieceBytes);

@@ -7,11 +7,6 @@
 
 namespace distkv::replication {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr char kAsItWas = 0;

@@ -22,10 +22,10 @@ public:
     Packer& operator=(const Packer&) = delete;
 
     // Leaves the bytes uncompressed if they are short, or would not shrink.
-    base::Bytes pack(base::ByteView bytes);
+    Bytes pack(ByteView bytes);
 
     // kCorrupt: the bytes are malformed, or unpack to more than a frame may hold.
-    base::Result<base::Bytes> unpack(base::ByteView packed);
+    Result<Bytes> unpack(ByteView packed);
 
 private:
     struct End {

@@ -7,8 +7,6 @@
 namespace distkv::replication {
 namespace {
 
-using base::Bytes;
-
 TEST(Packer, WhatRepeatsBecomesSmallerAndItselfAgain) {
     Packer packer;
     Bytes text;

@@ -6,9 +6,7 @@
 
 namespace distkv::replication {
 
-using base::Errc;
 using base::Like;
-using base::Result;
 using partition::BranchStatus;
 
 namespace {
@@ -26,11 +24,11 @@ std::uint8_t status_of(const Taken& taken) {
     return std::visit(by_kind, taken);
 }
 
-base::Bytes encode_copied(const partition::Copied& copied) {
+Bytes encode_copied(const partition::Copied& copied) {
     return partition::encode(partition::Entry{.header = {}, .what = copied});
 }
 
-Result<partition::Copied> decode_copied(base::ByteView bytes) {
+Result<partition::Copied> decode_copied(ByteView bytes) {
     partition::Entry entry = TRY(partition::decode_entry(bytes, {}));
     auto* const copied = std::get_if<partition::Copied>(&entry.what);
     if (copied == nullptr) {
@@ -43,7 +41,7 @@ Result<partition::Copied> decode_copied(base::ByteView bytes) {
 
 std::size_t bytes_of(const Part& part) {
     std::size_t bytes = 0;
-    for (const base::Bytes& entry : part.what.entries) {
+    for (const Bytes& entry : part.what.entries) {
         bytes += entry.size();
     }
     return bytes;
@@ -109,27 +107,27 @@ void fields(auto& f, Like<ParcelReply> auto& receipt) {
     f.list(receipt.parts, base::limits::kGroupsMax, "part");
 }
 
-base::Bytes encode(const Piece& piece) {
+Bytes encode(const Piece& piece) {
     return base::to_bytes(piece);
 }
 
-Result<Piece> decode_piece(base::ByteView bytes) {
+Result<Piece> decode_piece(ByteView bytes) {
     return base::from_bytes<Piece>(bytes);
 }
 
-base::Bytes encode(const Parcel& parcel) {
+Bytes encode(const Parcel& parcel) {
     return base::to_bytes(parcel);
 }
 
-Result<Parcel> decode_parcel(base::ByteView bytes) {
+Result<Parcel> decode_parcel(ByteView bytes) {
     return base::from_bytes<Parcel>(bytes);
 }
 
-base::Bytes encode(const ParcelReply& receipt) {
+Bytes encode(const ParcelReply& receipt) {
     return base::to_bytes(receipt);
 }
 
-Result<ParcelReply> decode_parcel_reply(base::ByteView bytes) {
+Result<ParcelReply> decode_parcel_reply(ByteView bytes) {
     return base::from_bytes<ParcelReply>(bytes);
 }
 

@@ -101,11 +101,11 @@ struct Piece {
     bool operator==(const Piece&) const = default;
 };
 
-base::Bytes encode(const Piece& piece);
-base::Result<Piece> decode_piece(base::ByteView bytes);
-base::Bytes encode(const Parcel& parcel);
-base::Result<Parcel> decode_parcel(base::ByteView bytes);
-base::Bytes encode(const ParcelReply& receipt);
-base::Result<ParcelReply> decode_parcel_reply(base::ByteView bytes);
+Bytes encode(const Piece& piece);
+Result<Piece> decode_piece(ByteView bytes);
+Bytes encode(const Parcel& parcel);
+Result<Parcel> decode_parcel(ByteView bytes);
+Bytes encode(const ParcelReply& receipt);
+Result<ParcelReply> decode_parcel_reply(ByteView bytes);
 
 }  // namespace distkv::replication

@@ -5,8 +5,6 @@
 namespace distkv::replication {
 namespace {
 
-using base::Bytes;
-
 Parcel parcel() {
     return {.echo = {.life = 5, .at = time::MonoTime(time::Duration(300))},
             .parts = {
@@ -65,7 +63,7 @@ TEST(Parcel, GoldenBytes) {
 TEST(Parcel, WhatIsCutOrLongerIsRefused) {
     const auto expect_refused = [](const Bytes& whole, const auto& read) {
         for (std::size_t size = 0; size < whole.size(); ++size) {
-            EXPECT_FALSE(read(base::ByteView(whole).substr(0, size)).has_value()) << size;
+            EXPECT_FALSE(read(ByteView(whole).substr(0, size)).has_value()) << size;
         }
         EXPECT_FALSE(read(whole + "x").has_value());
     };

@@ -7,11 +7,9 @@
 namespace distkv::replication {
 
 using base::GroupId;
-using base::Result;
 using partition::BranchStatus;
-using world::Task;
 
-Task<Result<base::Bytes>> Replicator::serve(base::Bytes bytes) {
+Task<Result<Bytes>> Replicator::serve(Bytes bytes) {
     Parcel parcel = CO_TRY(decode_parcel(CO_TRY(packer_.unpack(bytes))));
     const std::uint64_t life = parts_.clock.incarnation();
     ParcelReply receipt;
@@ -62,11 +60,11 @@ NotTaken Replicator::not_taken(GroupId id) const {
                : NotTaken{directory::node_of(*branch, group->core.leader())};
 }
 
-Task<Result<base::Bytes>> Replicator::serve_copy(base::Bytes bytes) {
+Task<Result<Bytes>> Replicator::serve_copy(Bytes bytes) {
     Piece piece = CO_TRY(decode_piece(CO_TRY(packer_.unpack(bytes))));
     CO_TRY(co_await parts_.partitions.follower.take_copy(piece.group, piece.epoch,
                                                          std::move(piece.what)));
-    co_return base::Bytes();
+    co_return Bytes();
 }
 
 }  // namespace distkv::replication

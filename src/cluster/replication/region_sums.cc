@@ -8,11 +8,7 @@
 
 namespace distkv::replication {
 
-using base::Bytes;
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -46,11 +42,11 @@ Bytes encode(const Inquiry& inquiry) {
     return base::to_bytes(inquiry);
 }
 
-Result<Inquiry> decode_inquiry(base::ByteView bytes) {
+Result<Inquiry> decode_inquiry(ByteView bytes) {
     return base::from_bytes<Inquiry>(bytes);
 }
 
-Result<NamedSums> decode_named_sums(base::ByteView bytes) {
+Result<NamedSums> decode_named_sums(ByteView bytes) {
     const SumList list = TRY(base::from_bytes<SumList>(bytes, {}, kSumListFields));
     return NamedSums(list.begin(), list.end());
 }
@@ -159,7 +155,7 @@ Task<Result<Bytes>> RegionSums::sum(partition::CellRange cells, bool by_key) {
             sums.emplace_back(name, one.low);
         }
     };
-    const auto each = [&](const storage::VersionKey& row, base::ByteView value) -> Result<void> {
+    const auto each = [&](const storage::VersionKey& row, ByteView value) -> Result<void> {
         if (row.name.slot != name.first || (by_key && row.name.key != name.second)) {
             end_sum();
             name = {row.name.slot, by_key ? row.name.key : ""};

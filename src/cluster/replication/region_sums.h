@@ -24,22 +24,22 @@ struct Inquiry {
     std::uint64_t policy_version = 0;
     time::Hlc at = {};
     model::SlotId slot = {};
-    base::Bytes key = {};
+    Bytes key = {};
 
     bool operator==(const Inquiry&) const = default;
 };
-base::Bytes encode(const Inquiry& inquiry);
-base::Result<Inquiry> decode_inquiry(base::ByteView bytes);
+Bytes encode(const Inquiry& inquiry);
+Result<Inquiry> decode_inquiry(ByteView bytes);
 
 // A slot and a key, which is empty in the sum of a whole slot. A sum of nothing is left out.
-using SumName = std::pair<model::SlotId, base::Bytes>;
+using SumName = std::pair<model::SlotId, Bytes>;
 using NamedSums = std::map<SumName, std::uint64_t>;
-base::Result<NamedSums> decode_named_sums(base::ByteView bytes);
+Result<NamedSums> decode_named_sums(ByteView bytes);
 
 class RegionSums {
 public:
     explicit RegionSums(const Parts& parts);
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes bytes);
+    Task<Result<Bytes>> serve(Bytes bytes);
 
 private:
     struct Round {
@@ -47,15 +47,15 @@ private:
         time::MonoTime asked_at = {};
         partition::CellRange cells = {};
         model::SpaceId space = {};
-        base::Result<base::Bytes> slots = {};
+        Result<Bytes> slots = {};
     };
 
-    base::Result<partition::Leading*> lead(const Inquiry& asked);
-    world::Task<void> keep(Round& round);
-    world::Task<base::Result<void>> take_snapshot(Round& round);
-    world::Task<base::Result<base::Bytes>> sum(partition::CellRange cells, bool by_key);
-    world::Task<base::Result<base::Bytes>> dump(Inquiry asked);
-    world::Task<base::Result<base::Bytes>> log(Inquiry asked);
+    Result<partition::Leading*> lead(const Inquiry& asked);
+    Task<void> keep(Round& round);
+    Task<Result<void>> take_snapshot(Round& round);
+    Task<Result<Bytes>> sum(partition::CellRange cells, bool by_key);
+    Task<Result<Bytes>> dump(Inquiry asked);
+    Task<Result<Bytes>> log(Inquiry asked);
 
     const Parts& parts_;
     std::map<base::GroupId, Round> rounds_;  // Only keep() removes one.

@@ -11,12 +11,9 @@
 
 namespace distkv::replication {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using partition::Followed;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -40,7 +37,7 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
                 break;  // Entries after a gap are useless.
             }
             for (std::uint64_t at = to.until - next->after; at < next->entries.size(); ++at) {
-                const base::Bytes& one = next->entries[static_cast<std::size_t>(at)];
+                const Bytes& one = next->entries[static_cast<std::size_t>(at)];
                 if (bytes > 0 && bytes + one.size() > bytes_max) {
                     return index;
                 }
@@ -71,32 +68,32 @@ void fields(auto& f, base::Like<Relayed> auto& relayed) {
             "the numbers of parts and ages differ");
 }
 
-base::Bytes encode(const std::vector<CatchUpRequest>& lacking) {
+Bytes encode(const std::vector<CatchUpRequest>& lacking) {
     return base::to_bytes(lacking);
 }
 
-Result<std::vector<CatchUpRequest>> decode_catch_up_requests(base::ByteView bytes) {
+Result<std::vector<CatchUpRequest>> decode_catch_up_requests(ByteView bytes) {
     return base::from_bytes<std::vector<CatchUpRequest>>(bytes);
 }
 
-base::Bytes encode(const Relayed& relayed) {
+Bytes encode(const Relayed& relayed) {
     return base::to_bytes(relayed);
 }
 
-Result<Relayed> decode_relayed(base::ByteView bytes) {
+Result<Relayed> decode_relayed(ByteView bytes) {
     return base::from_bytes<Relayed>(bytes);
 }
 
 Relay::Relay(Parts parts) : parts_(std::move(parts)), under_way_(parts_.world.scheduler()) {
     parts_.calls.serve(peer::Service::kRelays,
-                       [this](world::Address, base::Bytes question, time::Budget) {
+                       [this](world::Address, Bytes question, time::Budget) {
                            return serve(std::move(question));
                        });
 }
 
 // ---- Answering
 
-Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
+Task<Result<Bytes>> Relay::serve(Bytes question) {
     const std::vector<CatchUpRequest> lacking = CO_TRY(decode_catch_up_requests(question));
     Relayed relayed;
     std::size_t bytes = 0;
@@ -299,7 +296,7 @@ Task<void> Relay::ask(world::Address at, std::vector<CatchUpRequest> lacking) {
 }
 
 // Returns whether there is more than fitted into the answer.
-Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
+Task<Result<bool>> Relay::take(Bytes answer, time::MonoTime asked_at,
                                const std::vector<CatchUpRequest>& lacking) {
     Relayed relayed = CO_TRY(decode_relayed(CO_TRY(packer_.unpack(answer))));
     bool more = false;

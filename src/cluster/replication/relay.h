@@ -41,8 +41,8 @@ struct CatchUpRequest {
 
     bool operator==(const CatchUpRequest&) const = default;
 };
-base::Bytes encode(const std::vector<CatchUpRequest>& lacking);
-base::Result<std::vector<CatchUpRequest>> decode_catch_up_requests(base::ByteView bytes);
+Bytes encode(const std::vector<CatchUpRequest>& lacking);
+Result<std::vector<CatchUpRequest>> decode_catch_up_requests(ByteView bytes);
 
 struct Relayed {
     std::vector<time::Duration> ages;  // One per part; meaningful only if the part is_all.
@@ -50,15 +50,15 @@ struct Relayed {
 
     bool operator==(const Relayed&) const = default;
 };
-base::Bytes encode(const Relayed& relayed);
-base::Result<Relayed> decode_relayed(base::ByteView bytes);
+Bytes encode(const Relayed& relayed);
+Result<Relayed> decode_relayed(ByteView bytes);
 
 class Relay {
 public:
     explicit Relay(Parts parts);
 
     // Runs until it is cancelled.
-    world::Task<void> run();
+    Task<void> run();
 
 private:
     // Caches where a branch's own log continues after a position of the home's log.
@@ -76,18 +76,17 @@ private:
         time::Hlc newest;  // The last write up to `next`.
     };
 
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
-    world::Task<base::Result<Part>> entries_after(const CatchUpRequest& lacking, base::GroupId mine,
-                                                  std::size_t bytes_max);
-    world::Task<base::Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source,
-                                                  std::uint64_t after);
+    Task<Result<Bytes>> serve(Bytes question);
+    Task<Result<Part>> entries_after(const CatchUpRequest& lacking, base::GroupId mine,
+                                     std::size_t bytes_max);
+    Task<Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source, std::uint64_t after);
 
     [[nodiscard]] std::map<world::Address, std::vector<CatchUpRequest>> silent_ones();
     void ask_all();
     void keep_logs();
-    world::Task<void> ask(world::Address at, std::vector<CatchUpRequest> lacking);
-    world::Task<base::Result<bool>> take(base::Bytes answer, time::MonoTime asked_at,
-                                         const std::vector<CatchUpRequest>& lacking);
+    Task<void> ask(world::Address at, std::vector<CatchUpRequest> lacking);
+    Task<Result<bool>> take(Bytes answer, time::MonoTime asked_at,
+                            const std::vector<CatchUpRequest>& lacking);
 
     Parts parts_;
     Packer packer_;

@@ -5,7 +5,6 @@
 namespace distkv::replication {
 namespace {
 
-using base::Bytes;
 using namespace std::chrono_literals;
 
 std::vector<CatchUpRequest> lacking() {
@@ -31,7 +30,7 @@ TEST(Relay, GoldenBytes) {
 TEST(Relay, WhatIsCutOrLongerIsRefused) {
     const auto expect_refused = [](const Bytes& whole, const auto& read) {
         for (std::size_t size = 0; size < whole.size(); ++size) {
-            EXPECT_FALSE(read(base::ByteView(whole).substr(0, size)).has_value()) << size;
+            EXPECT_FALSE(read(ByteView(whole).substr(0, size)).has_value()) << size;
         }
         EXPECT_FALSE(read(whole + "x").has_value());
     };

@@ -9,12 +9,9 @@
 
 namespace distkv::replication {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using partition::BranchStatus;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -38,14 +35,12 @@ Replicator::Replicator(Parts parts)
       history_(parts_),
       relay_(parts_),
       under_way_(parts_.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kParcels,
-                       [this](world::Address, base::Bytes parcel, time::Budget) {
-                           return serve(std::move(parcel));
-                       });
-    parts_.calls.serve(peer::Service::kCopies,
-                       [this](world::Address, base::Bytes piece, time::Budget) {
-                           return serve_copy(std::move(piece));
-                       });
+    parts_.calls.serve(peer::Service::kParcels, [this](world::Address, Bytes parcel, time::Budget) {
+        return serve(std::move(parcel));
+    });
+    parts_.calls.serve(peer::Service::kCopies, [this](world::Address, Bytes piece, time::Budget) {
+        return serve_copy(std::move(piece));
+    });
 }
 
 Task<void> Replicator::run() {

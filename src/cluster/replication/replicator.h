@@ -34,7 +34,7 @@ public:
     explicit Replicator(Parts parts);
 
     // Runs until it is cancelled. Also runs the relay for branches whose home is silent (relay.h).
-    world::Task<void> run();
+    Task<void> run();
 
     // Returns the progress of a branch whose home is led here; nullopt for any other.
     [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower) const;
@@ -92,14 +92,14 @@ private:
     };
 
     // receive.cc
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes parcel);
-    world::Task<base::Result<partition::BranchStatus>> take_part(Part part, Moment echo);
+    Task<Result<Bytes>> serve(Bytes parcel);
+    Task<Result<partition::BranchStatus>> take_part(Part part, Moment echo);
     [[nodiscard]] NotTaken not_taken(base::GroupId group) const;
-    world::Task<base::Result<base::Bytes>> serve_copy(base::Bytes piece);
+    Task<Result<Bytes>> serve_copy(Bytes piece);
 
     // replicator.cc
-    world::Task<bool> round();
-    world::Task<base::Result<void>> something_new();
+    Task<bool> round();
+    Task<Result<void>> something_new();
     void wake();
     [[nodiscard]] std::map<world::Address, std::vector<base::GroupId>> due();
     void find_leader(base::GroupId follower, Target& target) const;
@@ -108,11 +108,10 @@ private:
         std::vector<Sent> sent;  // One for each part.
         std::size_t bytes = 0;
     };
-    world::Task<std::vector<Packed>> pack(world::Address at,
-                                          const std::vector<base::GroupId>& followers);
-    world::Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
+    Task<std::vector<Packed>> pack(world::Address at, const std::vector<base::GroupId>& followers);
+    Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
     [[nodiscard]] std::optional<time::Hlc> add_promises(Part& part);
-    world::Task<void> deliver(world::Address at, Packed packed);
+    Task<void> deliver(world::Address at, Packed packed);
     void take(const Sent& sent, const Taken& taken);
     void note_progress(const Sent& sent, const partition::BranchStatus& standing, Target& target);
     void rewind(const Sent& sent, const NotTaken& why, Target& target);
@@ -120,9 +119,9 @@ private:
 
     // copy.cc
     void begin_copies();
-    world::Task<void> copy(base::GroupId follower, Target began);
-    world::Task<base::Result<std::uint64_t>> copy_all(base::GroupId follower, const Target& began);
-    world::Task<base::Result<void>> send(Piece piece);
+    Task<void> copy(base::GroupId follower, Target began);
+    Task<Result<std::uint64_t>> copy_all(base::GroupId follower, const Target& began);
+    Task<Result<void>> send(Piece piece);
 
     Parts parts_;
     std::map<base::GroupId, Target> targets_;             // By the group that follows.

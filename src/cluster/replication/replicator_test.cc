@@ -15,12 +15,12 @@ public:
     explicit TwoRegions(Branches branches, multiraft::HostOptions host = {})
         : SmallCluster({.branches = branches, .host = std::move(host), .companion = replicate}) {}
 
-    std::string say_at_home(base::ByteView lines, model::WriteLevel level = {}) {
+    std::string say_at_home(ByteView lines, model::WriteLevel level = {}) {
         return say(
             home, lines,
             {.context = {.level = model::Level::kSession, .write_level = level}, .timeout = 500ms});
     }
-    std::string say_far(base::ByteView lines) {
+    std::string say_far(ByteView lines) {
         return say(kBranches, lines, {.context = {.level = model::Level::kEventual}});
     }
     partition::Progress progress() {

@@ -13,11 +13,8 @@
 
 namespace distkv::txn {
 
-using base::Errc;
-using base::Result;
 using model::SlotId;
 using partition::TxnReply;
-using world::Task;
 
 namespace {
 

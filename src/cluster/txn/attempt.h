@@ -47,21 +47,21 @@ public:
     Attempt(const Parts& parts, Counts& counts, Options options);
 
     // Takes steps 1 to 4, until the decision is appended. After that the attempt cannot be aborted.
-    world::Task<std::optional<Failure>> decide();
+    Task<std::optional<Failure>> decide();
     // Afterwards: if the request is large, spawns the tasks that free its keys in steps.
     void free_keys(world::Scope& scope);
     // Waits until the decision is committed, and the standbys have it. Errors are kUnknown.
-    world::Task<base::Result<void>> await_decision();
+    Task<Result<void>> await_decision();
     // The last step before the answers, if the keyspace has commit-wait. Errors are kUnknown.
     [[nodiscard]] bool has_commit_wait() const { return has_commit_wait_; }
-    world::Task<base::Result<void>> await_true_time();
+    Task<Result<void>> await_true_time();
 
     // Frees the locks here, and returns the calls that tell the other owners.
     std::vector<partition::TxnCall> abort();
 
     [[nodiscard]] const std::vector<Member*>& convoy() const { return options_.convoy; }
     // One for each member of the convoy.
-    [[nodiscard]] std::vector<base::Result<model::Reply>>& replies() { return replies_; }
+    [[nodiscard]] std::vector<Result<model::Reply>>& replies() { return replies_; }
     // nullopt: the attempt needed no entry.
     [[nodiscard]] const std::optional<partition::Decision>& decision() const { return decision_; }
     [[nodiscard]] WantedKeys known() const { return fetched_.known(); }
@@ -75,34 +75,34 @@ private:
 
     // large.cc
     class Steps;
-    world::Task<void> evaluate_large();
-    world::Task<void> keep_locks();
+    Task<void> evaluate_large();
+    Task<void> keep_locks();
 
     // evaluate.cc
     void prepare_start();
-    base::Result<model::Reply> run_member(Member& member);
-    world::Task<void> evaluate();
-    base::Result<void> follow_true_time();
+    Result<model::Reply> run_member(Member& member);
+    Task<void> evaluate();
+    Result<void> follow_true_time();
     bool run_convoy();
     [[nodiscard]] std::optional<base::Error> silence_among_missing() const;
     void cut_convoy(std::size_t size);
-    world::Task<void> fetch(WantedKeys wanted);
-    base::Result<void> take(Owner& owner);
+    Task<void> fetch(WantedKeys wanted);
+    Result<void> take(Owner& owner);
 
     // attempt.cc
-    base::Result<std::map<model::SlotId, Share>> take_shares(bool with_changes);
-    world::Task<void> confirm(std::map<model::SlotId, Share> shares);
-    world::Task<void> confirm_refusal();
-    world::Task<void> commit(std::map<model::SlotId, Share> shares);
-    base::Result<partition::Prepare> prepare_for(Share& share, const Owner& owner);
+    Result<std::map<model::SlotId, Share>> take_shares(bool with_changes);
+    Task<void> confirm(std::map<model::SlotId, Share> shares);
+    Task<void> confirm_refusal();
+    Task<void> commit(std::map<model::SlotId, Share> shares);
+    Result<partition::Prepare> prepare_for(Share& share, const Owner& owner);
     void describe(partition::Outcome& changes) const;
     [[nodiscard]] bool needs_entry() const;
     [[nodiscard]] bool needs_room() const;
 
     [[nodiscard]] model::SlotId partition_of(model::SlotId slot) const;
     Owner& owner_at(model::SlotId partition);
-    world::Task<void> ask_all(std::vector<Owner*> owners, model::StepKind kind);
-    world::Task<void> ask(Owner& owner);
+    Task<void> ask_all(std::vector<Owner*> owners, model::StepKind kind);
+    Task<void> ask(Owner& owner);
     void fail(Failure failure);
     void fail_here(base::Error error);
     void explain(time::MonoTime began, model::Step step);
@@ -129,7 +129,7 @@ private:
     Run::Start start_;  // Its time changes only to reach an expiry, so that runs are alike.
     std::unique_ptr<Run> run_;
     std::optional<std::map<model::SlotId, Share>> shares_;  // A large run makes them in steps.
-    std::vector<base::Result<model::Reply>> replies_;
+    std::vector<Result<model::Reply>> replies_;
     bool has_stalled_ = false;  // The last request that ran has failed, after a long time.
 
     bool has_prepared_ = false;  // Step 3 has begun.

@@ -10,12 +10,9 @@
 
 namespace distkv::txn {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Reply;
 using model::Request;
-using world::Task;
 
 namespace {
 
@@ -187,7 +184,7 @@ void Driver::enqueue(Member& member) {
     CHECK(!member.result, "an answered request must not run again");
     const model::ProposalId& id = member.request.id;
     const auto [line, is_new] =
-        lines_.try_emplace({member.primary, base::Bytes(member.request.first_key())});
+        lines_.try_emplace({member.primary, Bytes(member.request.first_key())});
     const bool is_added = line->second.emplace(std::pair(id.sequence, id), &member).second;
     CHECK(is_added, "a request stands in its line once");
     member.queued_at = parts_.world.mono_now();

@@ -24,37 +24,37 @@ public:
     Driver& operator=(const Driver&) = delete;
 
     // Runs until cancelled. It ends the transactions that other drivers have left.
-    world::Task<void> recover() { return finisher_.run(); }
+    Task<void> recover() { return finisher_.run(); }
 
     [[nodiscard]] const Counts& counts() const { return counts_; }
     [[nodiscard]] const Parts& parts() const { return parts_; }
 
 private:
     class Caller;
-    using LineName = std::pair<base::GroupId, base::Bytes>;
+    using LineName = std::pair<base::GroupId, Bytes>;
     using Line = std::map<std::pair<std::uint64_t, model::ProposalId>, Member*>;  // By age.
     using Partition = std::pair<model::KeyspaceId, model::SlotId>;
 
     using Drive = partition::LocalReplicas::Drive;
     using Driven = partition::LocalReplicas::Driven;
-    world::Task<Driven> drive(base::GroupId primary, const model::Request& request, Drive how);
-    world::Task<Driven> read_past(const model::Request& request);
-    base::Result<Member*> join(base::GroupId primary, const model::Request& request, bool is_large);
-    base::Result<model::ProposalId> new_id();
+    Task<Driven> drive(base::GroupId primary, const model::Request& request, Drive how);
+    Task<Driven> read_past(const model::Request& request);
+    Result<Member*> join(base::GroupId primary, const model::Request& request, bool is_large);
+    Result<model::ProposalId> new_id();
     void enqueue(Member& member);
-    void settle(Member& member, base::Result<model::Reply> result);
+    void settle(Member& member, Result<model::Reply> result);
     void retire(Member& member);
-    world::Task<void> drop_later(model::ProposalId id);
+    Task<void> drop_later(model::ProposalId id);
 
-    world::Task<void> serve(LineName name);
-    world::Task<void> await_turn();
-    world::Task<void> run(std::vector<Member*> convoy);
+    Task<void> serve(LineName name);
+    Task<void> await_turn();
+    Task<void> run(std::vector<Member*> convoy);
     std::vector<Member*> take_convoy(Line& line);
-    base::Result<std::unique_ptr<Attempt>> begin_attempt(const std::vector<Member*>& convoy);
-    world::Task<void> answer(std::unique_ptr<Attempt> attempt);
+    Result<std::unique_ptr<Attempt>> begin_attempt(const std::vector<Member*>& convoy);
+    Task<void> answer(std::unique_ptr<Attempt> attempt);
     void after_failure(Attempt& attempt, const Failure& failure);
-    world::Task<void> enqueue_later(std::vector<Member*> members);
-    world::Task<void> probe(Partition silent, partition::AttemptId id);
+    Task<void> enqueue_later(std::vector<Member*> members);
+    Task<void> probe(Partition silent, partition::AttemptId id);
 
     Parts parts_;
     Counts counts_;

@@ -28,15 +28,13 @@ protected:
         here.companion = &driver;
         co_await driver.recover();
     }
-    Driver& driver_of(base::ByteView key) {
-        return *std::any_cast<Driver*>(at(home_of(key)).companion);
-    }
+    Driver& driver_of(ByteView key) { return *std::any_cast<Driver*>(at(home_of(key)).companion); }
 
-    bool has_intent(base::ByteView key) { return !record_of(key).transactions.intents().empty(); }
+    bool has_intent(ByteView key) { return !record_of(key).transactions.intents().empty(); }
     model::Watched watch(const std::string& key) {
         return {key, await(send("GET " + key)).value().answers.at(0).version};
     }
-    static std::string for_each_number(int count, base::ByteView pattern) {
+    static std::string for_each_number(int count, ByteView pattern) {
         std::string text;
         for (int n = 0; n < count; ++n) {
             text += fmt::format(fmt::runtime(pattern), n);
@@ -49,7 +47,7 @@ protected:
         const Parts& parts = driver_of("d").parts();
         return {parts, kKeyspace, parts.clock.stamp_now().value()};
     }
-    std::string say_in(Snapshot& snapshot, base::ByteView lines) {
+    std::string say_in(Snapshot& snapshot, ByteView lines) {
         return hear(start(home_of("d"), snapshot.run(ops_of(lines), budget())));
     }
     std::string commit(Snapshot& snapshot, bool checks_reads) {
@@ -208,7 +206,7 @@ TEST_F(Transactions, ALargeRequestShowsWholeAndHoldsUpNoOtherKey) {
 // Its first scout takes the keys for missing, and so never finds those that their values name.
 TEST_F(Transactions, ALargeScriptActsOnNothingThatItHasGuessed) {
     say("MSET {a}sum 0" + for_each_number(1500, " {{a}}k{0} {{a}}v{0} {{a}}v{0} 2"));
-    const base::ByteView key = "{a}sum";
+    const ByteView key = "{a}sum";
     const lua::Script script{.sha = "guesses",
                              .code = R"(
         for n = 0, 1499 do

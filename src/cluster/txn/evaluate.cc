@@ -13,10 +13,7 @@
 
 namespace distkv::txn {
 
-using base::Errc;
-using base::Result;
 using model::SlotId;
-using world::Task;
 
 namespace {
 

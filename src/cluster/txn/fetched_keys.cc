@@ -11,8 +11,6 @@
 
 namespace distkv::txn {
 
-using base::Errc;
-using base::Result;
 using crdt::KeyState;
 using partition::FetchedKey;
 
@@ -28,7 +26,7 @@ std::uint64_t whole_up_to(std::uint64_t rounds) {
     return 16 + (8 * rounds * rounds);
 }
 
-std::size_t bytes_of_key(base::ByteView name, const KeyState& cells) {
+std::size_t bytes_of_key(ByteView name, const KeyState& cells) {
     std::size_t bytes = sizeof(commands::OpenKey) + name.size();
     for (const crdt::Effect& each : cells.all()) {
         bytes += each.cell.value.size();
@@ -66,11 +64,11 @@ bool FetchedKeys::has_room(std::size_t bytes) {
     return true;
 }
 
-const FetchedKey* FetchedKeys::want(base::ByteView key) {
+const FetchedKey* FetchedKeys::want(ByteView key) {
     if (const auto found = keys_.find(key); found != keys_.end()) {
         return &found->second.cells;
     }
-    if (base::Bytes name(key); !missing_.contains(name) && has_room(name.size())) {
+    if (Bytes name(key); !missing_.contains(name) && has_room(name.size())) {
         missing_[std::move(name)].whole_up_to = whole_up_to(0);
     }
     return nullptr;
@@ -78,7 +76,7 @@ const FetchedKey* FetchedKeys::want(base::ByteView key) {
 
 bool FetchedKeys::want_named_keys(const model::Request& request) {
     bool has_all = true;
-    const auto check = [&](base::ByteView key) {
+    const auto check = [&](ByteView key) {
         static_cast<void>(spend(1));  // The run hears of an error at its first key.
         has_all = (key.size() > base::limits::kKeyBytesMax || want(key) != nullptr) && has_all;
     };
@@ -92,7 +90,7 @@ bool FetchedKeys::want_named_keys(const model::Request& request) {
     return has_all;
 }
 
-const FetchedKey& FetchedKeys::at(base::ByteView key) const {
+const FetchedKey& FetchedKeys::at(ByteView key) const {
     const auto found = keys_.find(key);
     CHECK(found != keys_.end());
     return found->second.cells;
@@ -111,7 +109,7 @@ Result<void> FetchedKeys::core(model::KeyName& name, KeyState& into) {
 }
 
 // A workspace asks for elements only if the core says that there are some, so the key is fetched.
-Result<void> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+Result<void> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                                   KeyState& into) {
     const FetchedKey& key = at(name.key);
     partition::ElementName named{tag, element};
@@ -143,10 +141,9 @@ Result<void> FetchedKeys::element(const model::KeyName& name, crdt::Tag tag, bas
     return not_fetched();
 }
 
-std::optional<base::Bytes> FetchedKeys::lone_value(const model::KeyName& name, crdt::Tag tag,
-                                                   base::ByteView element) {
-    const auto cells =
-        waits_ != nullptr ? waits_->peek(name, {tag, base::Bytes(element)}) : std::nullopt;
+std::optional<Bytes> FetchedKeys::lone_value(const model::KeyName& name, crdt::Tag tag,
+                                             ByteView element) {
+    const auto cells = waits_ != nullptr ? waits_->peek(name, {tag, Bytes(element)}) : std::nullopt;
     if (!cells || cells->all().size() != 1) {
         return std::nullopt;
     }
@@ -165,7 +162,7 @@ void FetchedKeys::note_spoiled(wire::RespArguments words) {
 void FetchedKeys::note_trial(const model::Op& op) {
     const auto* const call = std::get_if<model::Call>(&op.action);
     const bool fits = call == nullptr || call->words.size() <= base::limits::kCommandElementsMax;
-    for (const base::Bytes& key : std::exchange(untried_, {})) {
+    for (const Bytes& key : std::exchange(untried_, {})) {
         if (fits && has_room(model::bytes_of(op))) {
             missing_.at(key).trials.push_back(op);
         }
@@ -178,7 +175,7 @@ WantedKeys FetchedKeys::take_missing() {
     return std::exchange(missing_, {});
 }
 
-Result<void> FetchedKeys::add(std::map<base::Bytes, FetchedKey> keys) {
+Result<void> FetchedKeys::add(std::map<Bytes, FetchedKey> keys) {
     for (auto& [name, sent] : keys) {
         if (!sent.core && !keys_.contains(name)) {
             continue;  // The reply had no room for it.
@@ -204,8 +201,8 @@ Result<void> FetchedKeys::add(std::map<base::Bytes, FetchedKey> keys) {
     return {};
 }
 
-std::vector<base::Bytes> FetchedKeys::names() const {
-    std::vector<base::Bytes> all;
+std::vector<Bytes> FetchedKeys::names() const {
+    std::vector<Bytes> all;
     for (const auto& [name, key] : keys_) {
         all.push_back(name);
     }
@@ -215,7 +212,7 @@ std::vector<base::Bytes> FetchedKeys::names() const {
 WantedKeys FetchedKeys::known() const {
     WantedKeys all;
     std::size_t bytes = 0;
-    const auto fits = [&bytes](base::ByteView name) {
+    const auto fits = [&bytes](ByteView name) {
         return (bytes += std::max(name.size(), kAskedBytesOfName)) <= kAskedBytesMax;
     };
     for (auto key = keys_.begin(); key != keys_.end() && fits(key->first); ++key) {

@@ -29,12 +29,12 @@ public:
     // The runs of a large request can wait (large.cc). An error of any call ends the run.
     class Waits {
     public:
-        virtual base::Result<void> spend(std::uint64_t work) = 0;
+        virtual Result<void> spend(std::uint64_t work) = 0;
         // Returns an element that needs no fetch.
         virtual std::optional<crdt::KeyState> peek(const model::KeyName& name,
                                                    const partition::ElementName& element) = 0;
         // May fetch that at once. Else it counts as missing.
-        virtual base::Result<void> miss(const model::KeyName& name, partition::Wanted wanted) = 0;
+        virtual Result<void> miss(const model::KeyName& name, partition::Wanted wanted) = 0;
         virtual lua::Interpreter& interpreter() = 0;
 
     protected:
@@ -49,7 +49,7 @@ public:
     // Returns whether all keys that the request names are fetched. The others count as missing.
     bool want_named_keys(const model::Request& request);
     // The key must be fetched.
-    [[nodiscard]] const partition::FetchedKey& at(base::ByteView key) const;
+    [[nodiscard]] const partition::FetchedKey& at(ByteView key) const;
 
     // If elements were missed since the last call, their owners get this operation as a trial.
     void note_trial(const model::Op& op) override;
@@ -58,30 +58,28 @@ public:
     WantedKeys take_missing();
 
     // kInvalid: the attempt has fetched too much.
-    base::Result<void> add(std::map<base::Bytes, partition::FetchedKey> keys);
+    Result<void> add(std::map<Bytes, partition::FetchedKey> keys);
 
     // Returns what a new attempt must ask for to have all this in one round.
     [[nodiscard]] WantedKeys known() const;
-    [[nodiscard]] std::vector<base::Bytes> names() const;
+    [[nodiscard]] std::vector<Bytes> names() const;
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
-    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
-                               crdt::KeyState& into) override;
+    Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                         crdt::KeyState& into) override;
     [[nodiscard]] bool is_complete() const override { return missing_.empty(); }
-    [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
-        return at(key).last_gone;
-    }
-    base::Result<commands::ListedKeys> list_keys(model::SlotId, std::uint64_t) override {
+    [[nodiscard]] time::Hlc last_gone(ByteView key) const override { return at(key).last_gone; }
+    Result<commands::ListedKeys> list_keys(model::SlotId, std::uint64_t) override {
         return refuse_listing();
     }
-    base::Result<commands::CountedKeys> count_keys() override { return refuse_listing(); }
+    Result<commands::CountedKeys> count_keys() override { return refuse_listing(); }
     // Whether a run has tried to. A script may have caught the error.
     [[nodiscard]] bool has_listed() const { return has_listed_; }
     void note_spoiled(wire::RespArguments words) override;
-    std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
-                                          base::ByteView element) override;
-    base::Result<void> spend(std::uint64_t work) override {
+    std::optional<Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
+                                    ByteView element) override;
+    Result<void> spend(std::uint64_t work) override {
         return waits_ != nullptr ? waits_->spend(work) : work_.spend(work);
     }
     lua::Interpreter& interpreter() override {
@@ -94,7 +92,7 @@ private:
         std::uint64_t rounds = 0;     // Those that have brought something of it.
     };
     // Returns null, and notes the key as missing, if it is not fetched.
-    const partition::FetchedKey* want(base::ByteView key);
+    const partition::FetchedKey* want(ByteView key);
     // Whether the next fetch has room for that many more bytes. If so, they are counted.
     bool has_room(std::size_t bytes);
     std::unexpected<base::Error> refuse_listing() {
@@ -106,12 +104,12 @@ private:
     std::size_t bytes_max_;
     Waits* waits_ = nullptr;
     commands::Allowance work_;
-    std::map<base::Bytes, Key, std::less<>> keys_;
+    std::map<Bytes, Key, std::less<>> keys_;
     std::size_t bytes_ = 0;  // Of keys_.
     WantedKeys missing_;
     std::size_t missing_bytes_ = 0;
     bool has_listed_ = false;
-    std::set<base::Bytes> untried_;  // Keys with missing elements that no trial covers yet.
+    std::set<Bytes> untried_;  // Keys with missing elements that no trial covers yet.
 };
 
 }  // namespace distkv::txn

@@ -9,11 +9,9 @@
 namespace distkv::txn {
 
 using base::GroupId;
-using base::Result;
 using partition::Decision;
 using partition::TxnCall;
 using partition::TxnReply;
-using world::Task;
 
 namespace {
 

@@ -18,7 +18,7 @@ public:
     Finisher(const Parts& parts, Counts& counts) : parts_(parts), counts_(counts) {}
 
     // Runs until cancelled.
-    world::Task<void> run();
+    Task<void> run();
 
     // Begins step 5. The standbys must have the decision.
     void finish(base::GroupId primary, model::KeyspaceId keyspace, partition::Decision decision);
@@ -36,12 +36,11 @@ private:
     void look_at(base::GroupId group);
     // Returns whether a task should begin on it: it has stayed for a round, and none is running.
     bool is_due(const Name& name);
-    world::Task<void> resume(base::GroupId primary, partition::TxnCall call,
+    Task<void> resume(base::GroupId primary, partition::TxnCall call, partition::Decision decision);
+    Task<void> finish_owners(base::GroupId primary, model::KeyspaceId keyspace,
                              partition::Decision decision);
-    world::Task<void> finish_owners(base::GroupId primary, model::KeyspaceId keyspace,
-                                    partition::Decision decision);
-    world::Task<void> inquire(base::GroupId owner, partition::TxnCall here, model::SlotId primary);
-    world::Task<base::Result<partition::TxnReply>> ask(partition::TxnCall call);
+    Task<void> inquire(base::GroupId owner, partition::TxnCall here, model::SlotId primary);
+    Task<Result<partition::TxnReply>> ask(partition::TxnCall call);
 
     const Parts& parts_;
     Counts& counts_;

@@ -16,10 +16,7 @@
 
 namespace distkv::txn {
 
-using base::Errc;
-using base::Result;
 using partition::Wanted;
-using world::Task;
 
 namespace {
 
@@ -89,7 +86,7 @@ public:
     Steps& operator=(const Steps&) = delete;
 
     Result<void> evaluate() {
-        TRY(await(attempt_.fetch({{base::Bytes(request_.first_key()), {}}})));
+        TRY(await(attempt_.fetch({{Bytes(request_.first_key()), {}}})));
         while (!TRY(run())) {
             TRY(fetch_missing());
         }
@@ -226,7 +223,7 @@ private:
     const std::uint64_t work_of_step_ =
         std::min(kWorkOfStep, attempt_.parts_.partitions.replicas.options().work_at_once);
     lua::Interpreter interpreter_{[this] { return world_.mono_now(); }};
-    base::Bytes notified_;  // The setting may change during a pause.
+    Bytes notified_;  // The setting may change during a pause.
     std::uint64_t runs_ = 0;
     std::uint64_t scouts_ = 0;
 

@@ -41,7 +41,7 @@ struct Member {
 
     int callers = 0;
     time::MonoTime left_at{};  // When the last caller left.
-    std::optional<base::Result<model::Reply>> result;
+    std::optional<Result<model::Reply>> result;
     bool is_taken = false;  // A caller has the result.
     bool is_kept = false;   // The result waits for a retry, which takes it without waiting.
 

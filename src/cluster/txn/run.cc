@@ -10,7 +10,6 @@
 
 namespace distkv::txn {
 
-using base::Result;
 using model::SlotId;
 
 // The versions differ from run to run, and are left out.
@@ -58,8 +57,8 @@ Result<model::Reply> Run::add(std::span<const model::Op> ops, std::uint64_t seed
     return reply;
 }
 
-std::vector<base::Bytes> Run::opened() {
-    std::vector<base::Bytes> names;
+std::vector<Bytes> Run::opened() {
+    std::vector<Bytes> names;
     for (const auto& [name, key] : keys_.keys()) {
         names.push_back(name);
     }

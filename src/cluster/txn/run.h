@@ -26,7 +26,7 @@ public:
         time::Hlc now;  // Keys expire by this time.
         model::Dot first;
         model::VersionVector seen;
-        base::ByteView notified;
+        ByteView notified;
         bool has_journal = false;
         bool is_large = false;
         time::Duration lag = {};  // See Workspace::set_lag().
@@ -37,14 +37,14 @@ public:
 
     // Runs a request after those before it. The result counts only if nothing is missing
     // afterwards. An error spoils the run.
-    base::Result<model::Reply> add(const model::Request& request);
+    Result<model::Reply> add(const model::Request& request);
     // The operations alone. Each draws its random choices from a seed of its own, from this one on.
-    base::Result<model::Reply> add(std::span<const model::Op> ops, std::uint64_t seed);
+    Result<model::Reply> add(std::span<const model::Op> ops, std::uint64_t seed);
 
     // Ends the run, and returns its keys for the caller to free.
     auto release() { return std::exchange(keys_.keys(), {}); }
 
-    [[nodiscard]] std::vector<base::Bytes> opened();
+    [[nodiscard]] std::vector<Bytes> opened();
     [[nodiscard]] bool has_changes() const { return keys_.has_changes(); }
     [[nodiscard]] std::size_t written_bytes() const { return keys_.written_bytes(); }
     // The last stamp of the rows so far.
@@ -53,8 +53,8 @@ public:
     // Both return shares by the first slot of their partition. split() ends the run.
     using PartitionOf = std::function<model::SlotId(model::SlotId)>;
     std::map<model::SlotId, Share> reads(const PartitionOf& partition_of);
-    base::Result<std::map<model::SlotId, Share>> split(const PartitionOf& partition_of,
-                                                       model::SlotId primary);
+    Result<std::map<model::SlotId, Share>> split(const PartitionOf& partition_of,
+                                                 model::SlotId primary);
 
 private:
     FetchedKeys& fetched_;

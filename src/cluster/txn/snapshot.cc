@@ -13,10 +13,7 @@
 
 namespace distkv::txn {
 
-using base::Errc;
-using base::Result;
 using model::SlotId;
-using world::Task;
 
 namespace {
 
@@ -24,8 +21,8 @@ namespace {
 constexpr std::size_t kSnapshotBytesMax = std::size_t{64} << 20;
 
 // Only a request that writes waits for a second region.
-model::Op write_of_nothing(base::ByteView key) {
-    return {base::Bytes(model::is_hidden(key) ? model::name_in(key) : key),
+model::Op write_of_nothing(ByteView key) {
+    return {Bytes(model::is_hidden(key) ? model::name_in(key) : key),
             model::Expire{.lifetime = {.kind = model::Lifetime::Kind::kKeeps}}};
 }
 
@@ -162,13 +159,13 @@ Task<Result<time::Hlc>> Snapshot::commit(model::Context context, bool checks_rea
         co_return shown_;
     }
     checks_reads = checks_reads || !run_->has_changes();
-    std::vector<base::Bytes> keys =
+    std::vector<Bytes> keys =
         checks_reads && !MUTANT(txn_commit_ignores_reads) ? fetched_.names() : run_->opened();
     // The first watched key chooses the primary.
-    const base::Bytes first(writes_.first_key());
+    const Bytes first(writes_.first_key());
     std::erase(keys, first);
     keys.insert(keys.begin(), first);
-    for (base::Bytes& key : keys) {
+    for (Bytes& key : keys) {
         const model::Version then = commands::version_of(*fetched_.at(key).core, as_of_);
         writes_.watched.push_back({std::move(key), {as_of_, then.origin}});
     }

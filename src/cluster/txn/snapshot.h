@@ -20,10 +20,10 @@ public:
     Snapshot(const Parts& parts, model::KeyspaceId keyspace, time::Hlc as_of);
 
     // After an error, it must not be used any more.
-    world::Task<base::Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget);
+    Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget);
 
     // Returns the stamp of the commit. `checks_reads`: keys that it only read count too.
-    world::Task<base::Result<time::Hlc>> commit(model::Context context, bool checks_reads);
+    Task<Result<time::Hlc>> commit(model::Context context, bool checks_reads);
 
     // After an error: the later moment that a new snapshot must take, if this one would show half
     // of a request. The end of a tick never does.
@@ -35,12 +35,11 @@ public:
     }
 
 private:
-    world::Task<base::Result<void>> fetch(time::Budget budget);
-    world::Task<base::Result<void>> fetch_from(model::SlotId partition, WantedKeys keys,
-                                               time::Budget budget);
+    Task<Result<void>> fetch(time::Budget budget);
+    Task<Result<void>> fetch_from(model::SlotId partition, WantedKeys keys, time::Budget budget);
     [[nodiscard]] Run::Start start_for(const model::Request& next) const;
-    base::Result<void> run_writes_again(const Run::Start& start);
-    base::Result<void> note_writes(model::Request request, const model::Reply& reply);
+    Result<void> run_writes_again(const Run::Start& start);
+    Result<void> note_writes(model::Request request, const model::Reply& reply);
 
     const Parts& parts_;
     model::KeyspaceId keyspace_;

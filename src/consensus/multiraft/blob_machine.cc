@@ -7,10 +7,6 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
@@ -20,7 +16,7 @@ constexpr std::size_t kPieceBytes = std::size_t{256} << 10;
 }  // namespace
 
 // byte version, bytes mark, bytes state, u32 crc32c of all before
-base::Bytes BlobMachine::encode_whole() const {
+Bytes BlobMachine::encode_whole() const {
     base::Encoder out;
     out.fixed(kVersion);
     out.bytes(encode_mark(mark_));
@@ -30,11 +26,11 @@ base::Bytes BlobMachine::encode_whole() const {
 }
 
 // Leaves the state unchanged if the file's checksum or mark is wrong.
-Result<void> BlobMachine::decode_whole(base::ByteView file, const Mark* said) {
+Result<void> BlobMachine::decode_whole(ByteView file, const Mark* said) {
     base::Decoder in(file);
     static_cast<void>(TRY(in.version(kVersion)));
     Mark mark = TRY(decode_mark(TRY(in.bytes(kBlobBytesMax))));
-    const base::ByteView state = TRY(in.bytes(kBlobBytesMax));
+    const ByteView state = TRY(in.bytes(kBlobBytesMax));
     const std::uint32_t expected = base::crc32c(file.substr(0, file.size() - in.rest().size()));
     const auto found = TRY(in.fixed<std::uint32_t>());
     TRY(in.finish());
@@ -54,7 +50,7 @@ Result<void> BlobMachine::decode_whole(base::ByteView file, const Mark* said) {
 Task<Result<Mark>> BlobMachine::open() {
     clear();
     mark_ = {};
-    const Result<base::Bytes> file = co_await world_.disk().read_all(path_, 2 * kBlobBytesMax);
+    const Result<Bytes> file = co_await world_.disk().read_all(path_, 2 * kBlobBytesMax);
     if (file) {
         CO_TRY(decode_whole(*file, nullptr));
     } else if (file.error().code != Errc::kNotFound) {
@@ -81,7 +77,7 @@ Task<Result<Mark>> BlobMachine::flush() {
 
 Task<Result<Mark>> BlobMachine::save(Sink& sink) {
     Mark mark = mark_;
-    const base::Bytes whole = encode_whole();
+    const Bytes whole = encode_whole();
     for (std::size_t at = 0; at < whole.size(); at += kPieceBytes) {
         CO_TRY(co_await sink.write(whole.substr(at, kPieceBytes)));
     }
@@ -89,9 +85,9 @@ Task<Result<Mark>> BlobMachine::save(Sink& sink) {
 }
 
 Task<Result<void>> BlobMachine::load(Source& source, const Mark& mark) {
-    base::Bytes whole;
+    Bytes whole;
     for (;;) {
-        const base::Bytes piece = CO_TRY(co_await source.read(kPieceBytes));
+        const Bytes piece = CO_TRY(co_await source.read(kPieceBytes));
         if (piece.empty()) {
             break;
         }

@@ -13,25 +13,25 @@ class BlobMachine : public Machine {
 public:
     BlobMachine(world::World& world, std::string path) : world_(world), path_(std::move(path)) {}
 
-    world::Task<base::Result<Mark>> open() override;
-    base::Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) override;
-    world::Task<base::Result<Mark>> flush() override;
-    world::Task<base::Result<Mark>> save(Sink& sink) override;
-    world::Task<base::Result<void>> load(Source& source, const Mark& mark) override;
-    world::Task<base::Result<void>> destroy() override;
+    Task<Result<Mark>> open() override;
+    Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) override;
+    Task<Result<Mark>> flush() override;
+    Task<Result<Mark>> save(Sink& sink) override;
+    Task<Result<void>> load(Source& source, const Mark& mark) override;
+    Task<Result<void>> destroy() override;
 
     [[nodiscard]] const Mark& mark() const { return mark_; }
 
 protected:
     virtual void clear() = 0;
     virtual void apply(const raft::Entry& entry) = 0;  // Gets only kNormal entries.
-    [[nodiscard]] virtual base::Bytes encode() const = 0;
-    virtual base::Result<void> decode(base::ByteView state) = 0;  // Called after clear().
+    [[nodiscard]] virtual Bytes encode() const = 0;
+    virtual Result<void> decode(ByteView state) = 0;  // Called after clear().
 
 private:
-    [[nodiscard]] base::Bytes encode_whole() const;
+    [[nodiscard]] Bytes encode_whole() const;
     // If `said` is not null, the mark in the file must equal it.
-    base::Result<void> decode_whole(base::ByteView file, const Mark* said);
+    Result<void> decode_whole(ByteView file, const Mark* said);
 
     world::World& world_;
     std::string path_;

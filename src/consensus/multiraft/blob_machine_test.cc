@@ -10,11 +10,7 @@
 namespace distkv::multiraft {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using sim::Planet;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -36,7 +32,7 @@ protected:
     void clear() override { text_.clear(); }
     void apply(const raft::Entry& entry) override { text_ += entry.body.view(); }
     [[nodiscard]] Bytes encode() const override { return text_; }
-    Result<void> decode(base::ByteView state) override {
+    Result<void> decode(ByteView state) override {
         text_ = state;
         return {};
     }

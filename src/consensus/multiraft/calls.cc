@@ -6,10 +6,7 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-
-world::Task<Result<raft::Position>> Reply::wait() {
+Task<Result<raft::Position>> Reply::wait() {
     while (!outcome) {
         co_await changed.wait();
     }

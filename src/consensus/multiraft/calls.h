@@ -40,7 +40,7 @@ public:
     void abandon(const std::string& why);
 
 private:
-    void answer(CallNumber call, base::Result<raft::Position> outcome);
+    void answer(CallNumber call, Result<raft::Position> outcome);
     void answer(std::vector<Settled> proposals);
     void answer_reads();
 

@@ -85,7 +85,7 @@ void encode(const Item& item, base::Encoder& out) {
     base::write_fields(out, item);
 }
 
-base::Result<std::vector<Item>> decode_frame(base::ByteView frame) {
+Result<std::vector<Item>> decode_frame(ByteView frame) {
     return base::from_bytes<std::vector<Item>>(frame, "a frame", [](auto& f, auto& items) {
         f.version(kFrameVersion);
         f.until_end(items);

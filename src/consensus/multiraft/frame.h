@@ -127,7 +127,7 @@ struct SnapshotChunk {
     GroupId group;
     std::uint64_t transfer = 0;
     std::uint64_t offset = 0;
-    base::Bytes bytes;
+    Bytes bytes;
 
     bool operator==(const SnapshotChunk&) const = default;
 };
@@ -149,6 +149,6 @@ void encode(GroupId group, const raft::Message& message, base::Encoder& out);
 void encode(const Item& item, base::Encoder& out);
 
 // Returns the items in order, or kCorrupt for the whole frame if any of it is malformed.
-base::Result<std::vector<Item>> decode_frame(base::ByteView frame);
+Result<std::vector<Item>> decode_frame(ByteView frame);
 
 }  // namespace distkv::multiraft

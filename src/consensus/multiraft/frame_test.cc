@@ -10,8 +10,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace std::string_literals;
-using base::Bytes;
-using base::Errc;
 
 constexpr GroupId kGroup{300};
 
@@ -118,7 +116,7 @@ TEST(Frames, IsWholeOnlyBetweenItems) {
         ends.push_back(ends.back() + golden.bytes.size() / 2);
     }
     for (std::size_t size = 0; size <= whole.size(); ++size) {
-        const auto cut = decode_frame(base::ByteView(whole).substr(0, size));
+        const auto cut = decode_frame(ByteView(whole).substr(0, size));
         ASSERT_EQ(cut.has_value(), std::ranges::find(ends, size) != ends.end()) << size;
         if (!cut) {
             EXPECT_EQ(cut.error().code, Errc::kCorrupt) << size;

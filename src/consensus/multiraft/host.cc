@@ -11,11 +11,8 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
 using raft::Position;
 using world::Address;
-using world::Task;
 
 namespace {
 
@@ -148,7 +145,7 @@ Result<Position> Host::append(GroupId id, raft::Body body) {
     return parts_->loop.propose(*group, std::move(body));
 }
 
-bool Host::extend(GroupId id, Position at, base::ByteView more) {
+bool Host::extend(GroupId id, Position at, ByteView more) {
     Group* const group = parts_->find(id);
     return group != nullptr && parts_->has_room && group->core.extend(at, more);
 }

@@ -83,9 +83,7 @@ struct HostServices {
     };
 
     // Whether this proposal is written even without room. See Host::set_room().
-    std::function<bool(GroupId, base::ByteView)> is_essential = [](GroupId, base::ByteView) {
-        return false;
-    };
+    std::function<bool(GroupId, ByteView)> is_essential = [](GroupId, ByteView) { return false; };
 
     // Returns a stamp at or below which the leaders on this host will stamp nothing more. Zero
     // promises nothing.
@@ -151,49 +149,48 @@ struct HostCounts {
 class Host {
 public:
     // Opens the log and starts every group in it. Passes on the errors of the log and the machines.
-    static world::Task<base::Result<std::unique_ptr<Host>>> open(world::World& world,
-                                                                 HostOptions options,
-                                                                 HostServices services);
+    static Task<Result<std::unique_ptr<Host>>> open(world::World& world, HostOptions options,
+                                                    HostServices services);
     ~Host();
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
 
     // Runs until the host is ended. After an error the disk is untrustworthy: the process must end.
-    world::Task<base::Result<void>> run();
+    Task<Result<void>> run();
     void end();
 
     // Takes a frame of format kGroups (world/switchboard.h). Call it only after run() has begun.
     void receive(const world::Frame& frame);
 
     // kInvalid: the group is here already (perhaps lost).
-    world::Task<base::Result<void>> create(GroupSpec spec);
+    Task<Result<void>> create(GroupSpec spec);
 
     // Also destroys a lost replica. Its pending proposals get kUnknown. May be repeated after any
     // error. kRetry: the replica is being created or destroyed right now.
-    world::Task<base::Result<void>> destroy(GroupId id);
+    Task<Result<void>> destroy(GroupId id);
 
     // Returns when the entry is applied here. kRedirect: not the leader, the detail names it.
     // kRetry: nothing has happened. kUnknown: it may still happen.
-    world::Task<base::Result<raft::Position>> propose(GroupId id, raft::Body body);
+    Task<Result<raft::Position>> propose(GroupId id, raft::Body body);
 
     // propose() in two steps, for a caller whose next proposal builds on this one. append() returns
     // the entry's position at once, and outcome() waits for its fate. Call outcome() before the
     // entry is applied, and while this node leads in the same term.
-    base::Result<raft::Position> append(GroupId id, raft::Body body);
-    world::Task<base::Result<void>> outcome(GroupId id, raft::Position at);
+    Result<raft::Position> append(GroupId id, raft::Body body);
+    Task<Result<void>> outcome(GroupId id, raft::Position at);
     // As outcome(), without a task: `reply` gets the fate of the entry.
     void watch(GroupId id, raft::Position at, Reply& reply);
 
     // Adds to the entry that was appended last, if no pass has come since. Else it returns false.
-    [[nodiscard]] bool extend(GroupId id, raft::Position at, base::ByteView more);
-    world::Task<base::Result<raft::Position>> change(GroupId id, raft::Change change);
+    [[nodiscard]] bool extend(GroupId id, raft::Position at, ByteView more);
+    Task<Result<raft::Position>> change(GroupId id, raft::Change change);
 
     // Returns the applied entries after that index: as many as fit, and at least one if any exist.
     // kNotFound: they are not in the log any more.
-    world::Task<base::Result<std::vector<raft::Entry>>> committed(GroupId id, std::uint64_t after,
-                                                                  std::size_t bytes_max);
+    Task<Result<std::vector<raft::Entry>>> committed(GroupId id, std::uint64_t after,
+                                                     std::size_t bytes_max);
     // Like committed(), but reads any durable entries, committed or not.
-    world::Task<base::Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
+    Task<Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
     // Makes what the group has applied durable in its machine, in the background.
     void flush_soon(GroupId id);
     // Returns the index up to which the machine is durable; 0 if the group is not here.
@@ -208,14 +205,14 @@ public:
     [[nodiscard]] bool is_current(GroupId id);
 
     // Waits until a read from the machine is linearizable, and returns the index that it needed.
-    world::Task<base::Result<std::uint64_t>> read(GroupId id, ReadKind kind);
+    Task<Result<std::uint64_t>> read(GroupId id, ReadKind kind);
 
     // Like read(kLease), but returns nullopt instead of waiting. It succeeds if this replica holds
     // the lease and has applied all committed entries.
     [[nodiscard]] std::optional<std::uint64_t> lease_index(GroupId id);
 
     // Returns when the transfer has begun.
-    world::Task<base::Result<void>> transfer(GroupId id, raft::ReplicaId to);
+    Task<Result<void>> transfer(GroupId id, raft::ReplicaId to);
 
     // On a follower of a sleeping group: returns a stamp up to which all writes that will ever
     // exist are applied here. Zero: not known.
@@ -223,7 +220,7 @@ public:
 
     void want_ceiling(GroupId id, time::Hlc up_to);
     // Waits until the ceiling reaches `stamp`. kRedirect, kRetry: the replica no longer leads.
-    world::Task<base::Result<void>> ceiling_reaches(GroupId id, time::Hlc stamp);
+    Task<Result<void>> ceiling_reaches(GroupId id, time::Hlc stamp);
 
     // Both return null if the group has no running replica here.
     [[nodiscard]] const GroupView* find(GroupId id) const;

@@ -17,8 +17,6 @@
 
 namespace distkv::multiraft::rig {
 
-using base::Result;
-using world::Task;
 using world::World;
 
 inline constexpr GroupId kGroup{1};
@@ -42,7 +40,7 @@ public:
     Task<Result<Mark>> flush() override {
         if (flushes_to_refuse > 0) {
             --flushes_to_refuse;
-            co_return base::fail(base::Errc::kFull, "the disk is full");
+            co_return base::fail(Errc::kFull, "the disk is full");
         }
         co_return co_await BlobMachine::flush();
     }
@@ -52,8 +50,8 @@ public:
 protected:
     void clear() override {}
     void apply(const raft::Entry&) override {}
-    [[nodiscard]] base::Bytes encode() const override { return "state"; }
-    Result<void> decode(base::ByteView) override { return {}; }
+    [[nodiscard]] Bytes encode() const override { return "state"; }
+    Result<void> decode(ByteView) override { return {}; }
 
 private:
     std::function<void()> destroyed_;
@@ -220,7 +218,7 @@ public:
 
 private:
     sim::Planet* planet_ = nullptr;
-    std::deque<base::Bytes> frames_;
+    std::deque<Bytes> frames_;
     bool ended_ = false;
 };
 

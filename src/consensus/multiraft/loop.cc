@@ -10,9 +10,7 @@
 namespace distkv::multiraft {
 
 using base::Error;
-using base::Result;
 using world::Address;
-using world::Task;
 
 namespace {
 

@@ -18,8 +18,7 @@
 namespace distkv::multiraft {
 
 // Reads durable entries, committed or not.
-world::Task<base::Result<std::vector<raft::Entry>>> read_entries(wal::Log& log, GroupId id,
-                                                                 raft::Fetch what);
+Task<Result<std::vector<raft::Entry>>> read_entries(wal::Log& log, GroupId id, raft::Fetch what);
 
 class Loop {
 public:
@@ -38,7 +37,7 @@ public:
          Retention& retention, Replicas& replicas);
 
     // Runs until end() or fail().
-    world::Task<base::Result<void>> run();
+    Task<Result<void>> run();
     void end();
     void fail(base::Error why);
 
@@ -50,7 +49,7 @@ public:
     void take(world::Address from, GroupMessage& item);
     // These do the same for a caller, and so also keep the group awake.
     void request(Group& group, raft::Input input);
-    base::Result<raft::Position> propose(Group& group, raft::Body body);
+    Result<raft::Position> propose(Group& group, raft::Body body);
 
     // Has the next pass look at the group.
     void make_ready(Group& group);
@@ -77,12 +76,12 @@ private:
     };
     struct Completed {
         std::vector<Write> writes;
-        base::Result<void> outcome;
+        Result<void> outcome;
     };
     using Timer = std::pair<time::MonoTime, GroupId>;
 
     // loop.cc: inputs and timers
-    world::Task<base::Result<void>> wait_for_work();
+    Task<Result<void>> wait_for_work();
     void after_step(Group& group);
     void set_timer(Group& group);
     void fire_timers();
@@ -97,7 +96,7 @@ private:
     void submit(Batch& batch);
     void take_completed();
     void apply(Group& group);
-    world::Task<void> fetch(Group& group, raft::Fetch what);
+    Task<void> fetch(Group& group, raft::Fetch what);
 
     Context& host_;
     Elections& elections_;

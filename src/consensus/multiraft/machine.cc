@@ -4,11 +4,11 @@
 
 namespace distkv::multiraft {
 
-base::Bytes encode_members(const raft::Membership& membership) {
-    return membership.voters.empty() ? base::Bytes() : membership.encode();
+Bytes encode_members(const raft::Membership& membership) {
+    return membership.voters.empty() ? Bytes() : membership.encode();
 }
 
-base::Result<raft::Membership> decode_members(base::ByteView bytes) {
+Result<raft::Membership> decode_members(ByteView bytes) {
     if (bytes.empty()) {
         return raft::Membership();
     }
@@ -22,11 +22,11 @@ constexpr auto kMarkFields = [](auto& f, auto& mark) {
     f.nested(mark.membership, kMembershipBytesMax, decode_members, encode_members);
 };
 
-base::Bytes encode_mark(const Mark& mark) {
+Bytes encode_mark(const Mark& mark) {
     return base::to_bytes(mark, kMarkFields);
 }
 
-base::Result<Mark> decode_mark(base::ByteView bytes) {
+Result<Mark> decode_mark(ByteView bytes) {
     return base::from_bytes<Mark>(bytes, {}, kMarkFields);
 }
 

@@ -19,11 +19,11 @@ namespace distkv::multiraft {
 using Mark = raft::SnapshotMeta;
 
 // A replica that has just joined knows no members; that encodes as no bytes.
-base::Bytes encode_members(const raft::Membership& membership);
-base::Result<raft::Membership> decode_members(base::ByteView bytes);
+Bytes encode_members(const raft::Membership& membership);
+Result<raft::Membership> decode_members(ByteView bytes);
 
-base::Bytes encode_mark(const Mark& mark);
-base::Result<Mark> decode_mark(base::ByteView bytes);
+Bytes encode_mark(const Mark& mark);
+Result<Mark> decode_mark(ByteView bytes);
 
 // The largest piece of a snapshot.
 inline constexpr std::size_t kChunkBytesMax = std::size_t{256} << 10;
@@ -36,7 +36,7 @@ public:
     Sink(const Sink&) = delete;
     Sink& operator=(const Sink&) = delete;
 
-    virtual world::Task<base::Result<void>> write(base::Bytes piece) = 0;
+    virtual Task<Result<void>> write(Bytes piece) = 0;
 
     bool is_for_repair = true;  // Else the group is whole, and the snapshot may take its time.
 };
@@ -49,7 +49,7 @@ public:
     Source& operator=(const Source&) = delete;
 
     // Returns at least one byte, or no bytes at the end.
-    virtual world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) = 0;
+    virtual Task<Result<Bytes>> read(std::size_t bytes_max) = 0;
 };
 
 class Machine {
@@ -60,7 +60,7 @@ public:
     Machine& operator=(const Machine&) = delete;
 
     // Returns the mark of the state on the disk; {0, 0} for a new machine. Called once, first.
-    virtual world::Task<base::Result<Mark>> open() = 0;
+    virtual Task<Result<Mark>> open() = 0;
 
     // Called after open(). Entries up to this index, and of no later term, may have been applied
     // before the restart, even if open() returned an older mark. They will be applied again.
@@ -68,30 +68,30 @@ public:
 
     // Gets each entry once, in order. `after` is the mark of the last one. kRetry: nothing was
     // applied, and the host offers the same entries again soon. Any other error ends the host.
-    virtual base::Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) = 0;
+    virtual Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) = 0;
 
     // If true, this entry ends its batch, because the machine wants to see the state after it.
     [[nodiscard]] virtual bool ends_batch(const raft::Entry& /*entry*/) const { return false; }
 
     // Makes what was applied before the call durable, and returns its mark. Applying may go on.
-    virtual world::Task<base::Result<Mark>> flush() = 0;
+    virtual Task<Result<Mark>> flush() = 0;
 
     // Entries up to this index are durable, even without a flush() here: flushing one machine may
     // flush others as well. 0: not known.
     [[nodiscard]] virtual std::uint64_t durable() const { return 0; }
 
     // Writes the whole state as of the call, and returns its mark. Applying may go on meanwhile.
-    virtual world::Task<base::Result<Mark>> save(Sink& sink) = 0;
+    virtual Task<Result<Mark>> save(Sink& sink) = 0;
 
     // Replaces the whole state, durably. After a crash in the middle, the host calls it again.
     // Nothing else is called meanwhile.
-    virtual world::Task<base::Result<void>> load(Source& source, const Mark& mark) = 0;
+    virtual Task<Result<void>> load(Source& source, const Mark& mark) = 0;
 
     // Whether that snapshot, though it is of a later entry, lacks writes that were applied here.
-    virtual world::Task<base::Result<bool>> would_lose_by(Source& /*snapshot*/) { co_return false; }
+    virtual Task<Result<bool>> would_lose_by(Source& /*snapshot*/) { co_return false; }
 
     // Leaves nothing behind; may be called again after a crash.
-    virtual world::Task<base::Result<void>> destroy() = 0;
+    virtual Task<Result<void>> destroy() = 0;
 };
 
 }  // namespace distkv::multiraft

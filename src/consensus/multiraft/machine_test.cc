@@ -8,8 +8,6 @@ namespace distkv::multiraft {
 namespace {
 
 using namespace std::string_literals;
-using base::Bytes;
-using base::Errc;
 
 raft::Membership one_voter() {
     return {.voters = {{.id = {1}}}};

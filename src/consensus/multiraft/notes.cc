@@ -5,7 +5,6 @@
 namespace distkv::multiraft {
 
 using base::Like;
-using base::Result;
 
 void fields(auto& f, Like<Identity> auto& identity) {
     std::uint8_t flags = 0;  // None are defined.
@@ -36,27 +35,27 @@ void fields(auto& f, Like<Intent> auto& intent) {
     }
 }
 
-base::Bytes encode_identity(const Identity& identity) {
+Bytes encode_identity(const Identity& identity) {
     return base::to_bytes(identity);
 }
 
-Result<Identity> decode_identity(base::ByteView bytes) {
+Result<Identity> decode_identity(ByteView bytes) {
     return base::from_bytes<Identity>(bytes);
 }
 
-base::Bytes encode_promises(const Promises& promises) {
+Bytes encode_promises(const Promises& promises) {
     return base::to_bytes(promises);
 }
 
-Result<Promises> decode_promises(base::ByteView bytes) {
+Result<Promises> decode_promises(ByteView bytes) {
     return base::from_bytes<Promises>(bytes);
 }
 
-base::Bytes encode_intent(const Intent& intent) {
+Bytes encode_intent(const Intent& intent) {
     return base::to_bytes(intent);
 }
 
-Result<Intent> decode_intent(base::ByteView bytes) {
+Result<Intent> decode_intent(ByteView bytes) {
     return base::from_bytes<Intent>(bytes);
 }
 

@@ -18,7 +18,7 @@ enum class Note : std::uint8_t {
     kIntent = 4,      // A snapshot is being installed, or the replica destroyed.
 };
 
-inline wal::Record note(wal::GroupId group, Note number, base::Bytes value) {
+inline wal::Record note(wal::GroupId group, Note number, Bytes value) {
     return wal::note(group, static_cast<std::uint64_t>(number), std::move(value));
 }
 
@@ -29,8 +29,8 @@ struct Identity {
 };
 
 // byte version, varint replica, byte flags (0)
-base::Bytes encode_identity(const Identity& identity);
-base::Result<Identity> decode_identity(base::ByteView bytes);
+Bytes encode_identity(const Identity& identity);
+Result<Identity> decode_identity(ByteView bytes);
 
 struct Promises {
     time::Hlc ceiling;
@@ -40,8 +40,8 @@ struct Promises {
 };
 
 // byte version, 8 bytes ceiling, varint repair.index, varint repair.term
-base::Bytes encode_promises(const Promises& promises);
-base::Result<Promises> decode_promises(base::ByteView bytes);
+Bytes encode_promises(const Promises& promises);
+Result<Promises> decode_promises(ByteView bytes);
 
 // A fully received snapshot file that waits to be installed, or is being installed.
 struct Staged {
@@ -63,7 +63,7 @@ struct Intent {
 
 // byte version, byte kind (1 install, 2 destroy); an installation: bytes path, varint size,
 // 4 bytes crc, bytes mark
-base::Bytes encode_intent(const Intent& intent);
-base::Result<Intent> decode_intent(base::ByteView bytes);
+Bytes encode_intent(const Intent& intent);
+Result<Intent> decode_intent(ByteView bytes);
 
 }  // namespace distkv::multiraft

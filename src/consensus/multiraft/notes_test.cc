@@ -8,7 +8,6 @@ namespace distkv::multiraft {
 namespace {
 
 using namespace std::string_literals;
-using base::Bytes;
 using base::expect_corrupt;
 
 Staged staged() {

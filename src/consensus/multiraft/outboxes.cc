@@ -7,7 +7,6 @@
 
 namespace distkv::multiraft {
 
-using base::Result;
 using world::Address;
 
 namespace {

@@ -9,10 +9,6 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 // Bounds a pass, so that frames and callers get a turn in between.

@@ -4,8 +4,6 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-
 void PendingProposals::add(raft::Position at, CallNumber call) {
     // Nearly always at the end: only a leader that was deposed and re-elected may write lower.
     const auto place = std::ranges::upper_bound(waiting_, at.index, {},

@@ -20,7 +20,7 @@ using CallNumber = std::uint64_t;
 
 struct Settled {
     CallNumber call = 0;
-    base::Result<raft::Position> outcome;
+    Result<raft::Position> outcome;
 };
 
 class PendingProposals {

@@ -8,10 +8,6 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 QuorumReads::QuorumReads(Context& host, Loop& loop, Sleep& sleep)
     : host_(host),
       loop_(loop),

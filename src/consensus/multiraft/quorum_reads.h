@@ -15,7 +15,7 @@ public:
 
     // Returns the index that it needed. kRetry: the membership has changed meanwhile, or that index
     // is not applied in time. It may be the end of a log that no leader will ever commit.
-    world::Task<base::Result<std::uint64_t>> read(Group& group);
+    Task<Result<std::uint64_t>> read(Group& group);
 
     void take(world::Address from, QuorumAsk& item);
     void take(world::Address from, QuorumAnswer& item);
@@ -27,7 +27,7 @@ private:
         world::Signal answered;
     };
 
-    world::Task<base::Result<void>> ask(Group& group, Round& round);
+    Task<Result<void>> ask(Group& group, Round& round);
 
     Context& host_;
     Loop& loop_;

@@ -15,7 +15,7 @@ TEST(QuorumReads, AQuorumReadDoesNotWaitForWhatIsNeverCommitted) {
         scope.spawn("read", read_into(host, ReadKind::kQuorum, outcome));
         co_await world.sleep_for(5s);
         EXPECT_TRUE(outcome.has_value());
-        EXPECT_TRUE(outcome && !*outcome && outcome->error().code == base::Errc::kRetry);
+        EXPECT_TRUE(outcome && !*outcome && outcome->error().code == Errc::kRetry);
     });
 }
 

@@ -20,10 +20,7 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
 using world::Address;
-using world::Task;
 
 namespace {
 
@@ -167,7 +164,7 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
             co_await want_more(group);
             continue;
         }
-        base::Bytes piece = std::move(incoming.arrived.begin()->second);
+        Bytes piece = std::move(incoming.arrived.begin()->second);
         incoming.arrived.erase(incoming.arrived.begin());
         piece.resize(std::min<std::uint64_t>(piece.size(), offer.size - incoming.have));
         const std::uint64_t size = piece.size();

@@ -4,11 +4,11 @@
 
 namespace distkv::multiraft {
 
-world::Task<base::Result<void>> refound(world::World& world, GroupSpec spec, Machine& machine) {
+Task<Result<void>> refound(world::World& world, GroupSpec spec, Machine& machine) {
     // The log begins after a cut, so that later members get the state as a snapshot.
     constexpr raft::Position kCut{.index = 1, .term = 1};
     const auto log = CO_TRY(co_await wal::Log::open(world, {}));
-    const auto write = [&log]() -> world::Task<void> { static_cast<void>(co_await log->run()); };
+    const auto write = [&log]() -> Task<void> { static_cast<void>(co_await log->run()); };
     world::Scope writer(world.scheduler());
     writer.spawn("log", write());
     CO_TRY(machine.apply({}, {.at = kCut, .membership = spec.membership}));

@@ -10,10 +10,6 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{4} << 20;
@@ -132,7 +128,7 @@ Task<Result<Replicas::Found>> Replicas::find_state(GroupId id) {
         co_return base::fail(Errc::kCorrupt, "its identity is missing");
     }
     found.identity = CO_TRY(decode_identity(*identity));
-    found.start.membership = CO_TRY(decode_members(membership.value_or(base::Bytes())));
+    found.start.membership = CO_TRY(decode_members(membership.value_or(Bytes())));
     found.machine = host_.services.make_machine(id, found.identity.replica);
     Result<Mark> mark = co_await found.machine->open();
     for (int i = 1; i < kReadAttempts && !mark; ++i) {

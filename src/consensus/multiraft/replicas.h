@@ -24,11 +24,11 @@ public:
     Replicas(Context& host, Loop& loop, Sleep& sleep, Snapshots& snapshots, world::Scope& tasks)
         : host_(host), loop_(loop), sleep_(sleep), snapshots_(snapshots), tasks_(tasks) {}
 
-    world::Task<base::Result<void>> start_all();
+    Task<Result<void>> start_all();
 
     // See the functions of Host with the same names.
-    world::Task<base::Result<void>> create(GroupSpec spec);
-    world::Task<base::Result<void>> destroy(GroupId id);
+    Task<Result<void>> create(GroupSpec spec);
+    Task<Result<void>> destroy(GroupId id);
     [[nodiscard]] std::vector<GroupId> leftovers() const;
     [[nodiscard]] const std::vector<LostReplica>& lost() const { return lost_; }
 
@@ -42,15 +42,15 @@ public:
 private:
     struct Found;
 
-    world::Task<base::Result<void>> start(GroupId id);
-    world::Task<base::Result<Found>> find_state(GroupId id);
-    world::Task<base::Result<void>> finish_intent(GroupId id, Found& found);
-    world::Task<base::Result<void>> close_holes(Found& found);
-    world::Task<base::Result<void>> load_entries(Found& found);
+    Task<Result<void>> start(GroupId id);
+    Task<Result<Found>> find_state(GroupId id);
+    Task<Result<void>> finish_intent(GroupId id, Found& found);
+    Task<Result<void>> close_holes(Found& found);
+    Task<Result<void>> load_entries(Found& found);
     void add(Found found);
     void remove(Group& group, const std::string& why);
-    world::Task<void> reopen(GroupId id, std::uint64_t life);
-    world::Task<base::Result<void>> forget(GroupId id, Machine& machine);
+    Task<void> reopen(GroupId id, std::uint64_t life);
+    Task<Result<void>> forget(GroupId id, Machine& machine);
     void lose(GroupId id, std::string why);
     void settle_damage();
 

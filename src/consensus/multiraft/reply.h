@@ -16,9 +16,9 @@ namespace distkv::multiraft {
 struct Reply : world::PendingCalls::Call {
     explicit Reply(world::World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
 
-    world::Task<base::Result<raft::Position>> wait();
+    Task<Result<raft::Position>> wait();
 
-    std::optional<base::Result<raft::Position>> outcome;
+    std::optional<Result<raft::Position>> outcome;
     world::Signal changed;
     // For a caller that has no task: this is called once `outcome` is set. The host is then in the
     // middle of its pass, so it must neither call the host nor destroy the reply.

@@ -9,10 +9,6 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 // The pause after a flush failed on a full disk.

@@ -44,7 +44,7 @@ public:
 
     Retention(Context& host, Loop& loop);
 
-    world::Task<void> run();
+    Task<void> run();
     void flush_soon(Group& group);
 
     // The other parts report here what happens to a group's log and machine.
@@ -64,8 +64,8 @@ public:
 private:
     [[nodiscard]] bool is_flush_due() const;
     [[nodiscard]] Group* next_to_flush() const;
-    world::Task<void> flush_in_turn(Group& group, Guard turn);
-    world::Task<base::Result<void>> flush(Group& group);
+    Task<void> flush_in_turn(Group& group, Guard turn);
+    Task<Result<void>> flush(Group& group);
     [[nodiscard]] LogNeeds needs_of(const Group& group) const;
     void cut(Group& group);
 

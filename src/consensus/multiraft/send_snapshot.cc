@@ -10,10 +10,7 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
 using world::Address;
-using world::Task;
 
 namespace {
 

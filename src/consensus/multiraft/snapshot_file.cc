@@ -7,25 +7,21 @@
 
 namespace distkv::multiraft {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kFileReadBytes = std::size_t{256} << 10;
 
 }  // namespace
 
-Task<Result<void>> FileSink::write(base::Bytes piece) {
+Task<Result<void>> FileSink::write(Bytes piece) {
     size_ += piece.size();
     crc_ = base::crc32c(piece, crc_);
     co_return co_await file_.append(std::move(piece));
 }
 
-Task<Result<base::Bytes>> FileSource::read(std::size_t bytes_max) {
+Task<Result<Bytes>> FileSource::read(std::size_t bytes_max) {
     const std::size_t wanted = std::min<std::uint64_t>({bytes_max, kFileReadBytes, size_ - at_});
-    base::Bytes piece = CO_TRY(co_await file_.read(at_, wanted));
+    Bytes piece = CO_TRY(co_await file_.read(at_, wanted));
     if (piece.size() != wanted) {
         co_return base::fail(Errc::kCorrupt, "a snapshot's file is shorter than it was");
     }
@@ -37,7 +33,7 @@ Task<Result<void>> verify(world::File& file, std::uint64_t size, std::uint32_t c
     FileSource source(file, size);
     std::uint32_t found = 0;
     for (;;) {
-        const base::Bytes piece = CO_TRY(co_await source.read(kFileReadBytes));
+        const Bytes piece = CO_TRY(co_await source.read(kFileReadBytes));
         if (piece.empty()) {
             break;
         }

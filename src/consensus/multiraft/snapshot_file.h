@@ -13,7 +13,7 @@ class FileSink : public Sink {
 public:
     explicit FileSink(world::File& file) : file_(file) {}
 
-    world::Task<base::Result<void>> write(base::Bytes piece) override;
+    Task<Result<void>> write(Bytes piece) override;
 
     [[nodiscard]] std::uint64_t size() const { return size_; }
     [[nodiscard]] std::uint32_t crc() const { return crc_; }
@@ -28,7 +28,7 @@ class FileSource : public Source {
 public:
     FileSource(world::File& file, std::uint64_t size) : file_(file), size_(size) {}
 
-    world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) override;
+    Task<Result<Bytes>> read(std::size_t bytes_max) override;
 
 private:
     world::File& file_;
@@ -37,6 +37,6 @@ private:
 };
 
 // kCorrupt unless the file's first `size` bytes have this checksum.
-world::Task<base::Result<void>> verify(world::File& file, std::uint64_t size, std::uint32_t crc);
+Task<Result<void>> verify(world::File& file, std::uint64_t size, std::uint32_t crc);
 
 }  // namespace distkv::multiraft

@@ -20,10 +20,10 @@ namespace distkv::multiraft {
 struct Incoming {
     world::Address from;
     SnapshotOffer offer;
-    std::uint64_t have = 0;                        // Bytes in the file, perhaps not synced yet.
-    std::map<std::uint64_t, base::Bytes> arrived;  // Pieces not yet written, by offset.
-    time::MonoTime offered{};                      // When the sender last offered it.
-    Guard counted;                                 // Counts it in Snapshots::incoming_.
+    std::uint64_t have = 0;                  // Bytes in the file, perhaps not synced yet.
+    std::map<std::uint64_t, Bytes> arrived;  // Pieces not yet written, by offset.
+    time::MonoTime offered{};                // When the sender last offered it.
+    Guard counted;                           // Counts it in Snapshots::incoming_.
 };
 
 // A snapshot that is saved once for all members that need it.
@@ -60,7 +60,7 @@ public:
         : host_(host), loop_(loop), sleep_(sleep), retention_(retention) {}
 
     // Ends by telling the core whether the member has got a snapshot.
-    world::Task<void> send(Group& group, raft::ReplicaId to);
+    Task<void> send(Group& group, raft::ReplicaId to);
     void take(world::Address from, SnapshotWant& item);
     void take(world::Address from, SnapshotTaken& item);
 
@@ -73,27 +73,27 @@ public:
 
     // Removes the files of an earlier start, except partly received ones that may be resumed. Call
     // it only after all begun installations are finished, and need their files no more.
-    world::Task<base::Result<void>> sort_out_files();
+    Task<Result<void>> sort_out_files();
     // Ignores errors: the next start removes the remaining files.
-    world::Task<void> remove_files(GroupId id);
+    Task<void> remove_files(GroupId id);
 
 private:
     // send_snapshot.cc
-    world::Task<base::Result<void>> have_outgoing(Group& group);
-    world::Task<base::Result<void>> save(Group& group);
-    world::Task<bool> offer(Group& group, raft::ReplicaId to, SnapshotOffer what);
-    world::Task<void> send_chunk(Group& group, world::Address to, SnapshotWant want, Guard counted);
-    world::Task<void> drop_outgoing(Group& group);
-    world::Task<void> drop_unwanted(Group& group);
+    Task<Result<void>> have_outgoing(Group& group);
+    Task<Result<void>> save(Group& group);
+    Task<bool> offer(Group& group, raft::ReplicaId to, SnapshotOffer what);
+    Task<void> send_chunk(Group& group, world::Address to, SnapshotWant want, Guard counted);
+    Task<void> drop_outgoing(Group& group);
+    Task<void> drop_unwanted(Group& group);
 
     // receive_snapshot.cc
-    world::Task<void> receive(Group& group);
+    Task<void> receive(Group& group);
     void give_to_core(Group& group, world::Address from, const SnapshotOffer& offer);
-    world::Task<base::Result<void>> pull(Group& group, std::string path);
-    world::Task<base::Result<void>> compare(Group& group, Source& snapshot);
-    world::Task<void> want_more(Group& group);
-    world::Task<void> load_staged(Group& group);
-    world::Task<base::Result<void>> load(Group& group, const Staged& staged);
+    Task<Result<void>> pull(Group& group, std::string path);
+    Task<Result<void>> compare(Group& group, Source& snapshot);
+    Task<void> want_more(Group& group);
+    Task<void> load_staged(Group& group);
+    Task<Result<void>> load(Group& group, const Staged& staged);
 
     Context& host_;
     Loop& loop_;

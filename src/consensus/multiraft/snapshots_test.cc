@@ -12,7 +12,7 @@ Task<void> send_state(Rig& its, World& world, bool is_damaged) {
     const auto file = (co_await world.disk().open("state", world::OpenMode::kCreate)).value();
     FileSink sink(*file);
     EXPECT_TRUE((co_await blob.save(sink)).has_value());
-    const base::Bytes bytes = (co_await file->read(0, sink.size())).value();
+    const Bytes bytes = (co_await file->read(0, sink.size())).value();
     its.say(raft::MessageKind::kHeartbeat, kTwo, 1);  // The core must know the term.
     its.say(offer_of(sink.size(), sink.crc() + (is_damaged ? 1 : 0)));
     co_await world.sleep_for(50ms);

@@ -18,16 +18,16 @@ namespace distkv::raft {
 namespace {
 
 base::Error retry(std::string why) {
-    return {base::Errc::kRetry, std::move(why)};
+    return {Errc::kRetry, std::move(why)};
 }
 
 }  // namespace
 
 std::optional<base::Error> Core::refusal() const {
     if (role_ != Role::kLeader) {
-        return base::Error{base::Errc::kRedirect, leader_ == kNobody
-                                                      ? "no leader is known"
-                                                      : "replica " + to_string(leader_) + " leads"};
+        return base::Error{Errc::kRedirect, leader_ == kNobody
+                                                ? "no leader is known"
+                                                : "replica " + to_string(leader_) + " leads"};
     }
     if (transfer_) {
         return retry("leadership is being handed to replica " + to_string(transfer_->to));
@@ -35,7 +35,7 @@ std::optional<base::Error> Core::refusal() const {
     return std::nullopt;
 }
 
-base::Result<Position> Core::propose(time::MonoTime now, std::vector<Body> bodies) {
+Result<Position> Core::propose(time::MonoTime now, std::vector<Body> bodies) {
     now_ = std::max(now_, now);
     touched_ = true;
     return propose(std::move(bodies));
@@ -45,15 +45,15 @@ void Core::on(Propose& propose) {
     effects_.proposed.push_back({propose.ticket, this->propose(std::move(propose.bodies))});
 }
 
-base::Result<Position> Core::propose(std::vector<Body> bodies) {
+Result<Position> Core::propose(std::vector<Body> bodies) {
     if (const auto why = refusal()) {
         return std::unexpected(*why);
     }
     if (membership_.find(options_.id) == nullptr) {
-        return base::fail(base::Errc::kRetry, "this replica is no longer a member");
+        return base::fail(Errc::kRetry, "this replica is no longer a member");
     }
     if (bodies.empty()) {
-        return base::fail(base::Errc::kInvalid, "a proposal has at least one entry");
+        return base::fail(Errc::kInvalid, "a proposal has at least one entry");
     }
     std::size_t bytes = 0;
     for (const Body& body : bodies) {
@@ -61,8 +61,8 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
     }
     // Always admit one proposal, or a very large one would never fit.
     if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max) {
-        return base::fail(base::Errc::kRetry, "too much is uncommitted: " +
-                                                  std::to_string(uncommitted_bytes_) + " bytes");
+        return base::fail(Errc::kRetry, "too much is uncommitted: " +
+                                            std::to_string(uncommitted_bytes_) + " bytes");
     }
     if (asleep_) {
         wake();
@@ -74,7 +74,7 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
     return first;
 }
 
-bool Core::extend(Position at, base::ByteView more) {
+bool Core::extend(Position at, ByteView more) {
     if (at != log_.last() || at.term != hard_state_.term || at.index <= shown_ || refusal() ||
         uncommitted_bytes_ + more.size() > options_.uncommitted_bytes_max) {
         return false;
@@ -90,7 +90,7 @@ void Core::on(const ProposeChange& propose) {
     effects_.proposed.push_back({propose.ticket, change(propose.change)});
 }
 
-base::Result<Position> Core::change(const Change& change) {
+Result<Position> Core::change(const Change& change) {
     if (const auto why = refusal()) {
         return std::unexpected(*why);
     }

@@ -30,7 +30,7 @@ void Chaos::clients_move() {
     if (const auto leader = a_leader()) {
         std::vector<Body> bodies;
         for (std::uint64_t n = rng_.below(3); n < 3; ++n) {
-            bodies.emplace_back(base::Bytes(rng_.below(40), 'x'));
+            bodies.emplace_back(Bytes(rng_.below(40), 'x'));
         }
         step(*leader, Propose{.ticket = ticket, .bodies = std::move(bodies)});
     }

@@ -210,9 +210,9 @@ void Chaos::obey(ReplicaId id, Effects effects) {
                 entries.push_back(disk.at(at));
             }
         }
-        base::Result<std::vector<Entry>> answer = std::move(entries);
+        Result<std::vector<Entry>> answer = std::move(entries);
         if (answer->empty()) {
-            answer = base::fail(base::Errc::kNotFound, "cut");
+            answer = base::fail(Errc::kNotFound, "cut");
         }
         replica.fetched.push_back({fetch, std::move(answer)});
     }

@@ -95,8 +95,7 @@ void Core::tick() {
             return false;
         }
         effects_.reads.push_back(
-            {read.second.ticket,
-             base::fail(base::Errc::kRetry, "the leader did not answer in time")});
+            {read.second.ticket, base::fail(Errc::kRetry, "the leader did not answer in time")});
         return true;
     });
     if (role_ == Role::kLeader) {

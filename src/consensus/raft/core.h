@@ -96,11 +96,11 @@ public:
 
     // Like stepping a Propose, but returns the position at once. The leader's next proposal follows
     // this one in the log, so it may build on it.
-    base::Result<Position> propose(time::MonoTime now, std::vector<Body> bodies);
+    Result<Position> propose(time::MonoTime now, std::vector<Body> bodies);
 
     // Adds to the body of the entry at `at`. Returns false, and adds nothing, unless that entry is
     // the last, and was proposed since effects were last taken: no disk or follower has it yet.
-    [[nodiscard]] bool extend(Position at, base::ByteView more);
+    [[nodiscard]] bool extend(Position at, ByteView more);
 
     // Whether the core was stepped since the last take_effects(). The effects may still be empty.
     [[nodiscard]] bool has_effects() const { return touched_; }
@@ -314,12 +314,12 @@ private:
     [[nodiscard]] bool keeps_the_state(const Membership& next) const;
     void leave_joint();
     void removed_from_group();
-    base::Result<Position> propose(std::vector<Body> bodies);
-    [[nodiscard]] base::Result<Position> change(const Change& change);
+    Result<Position> propose(std::vector<Body> bodies);
+    [[nodiscard]] Result<Position> change(const Change& change);
     [[nodiscard]] std::optional<base::Error> refusal() const;
 
     // transfer.cc
-    base::Result<Position> begin_transfer(ReplicaId to);
+    Result<Position> begin_transfer(ReplicaId to);
     void continue_transfer();
     [[nodiscard]] ReplicaId better_leader() const;
     void prefer_priority();

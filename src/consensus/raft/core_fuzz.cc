@@ -152,7 +152,7 @@ private:
         }
         for (const Fetch& fetch : effects.fetch) {
             const auto found = disk_.find(fetch.first);
-            Fetched fetched{fetch, base::fail(base::Errc::kNotFound, "it was cut")};
+            Fetched fetched{fetch, base::fail(Errc::kNotFound, "it was cut")};
             if (found != disk_.end()) {
                 fetched.entries = std::vector{found->second};
             }
@@ -190,7 +190,7 @@ private:
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     Replica replica;
-    base::Decoder in(base::ByteView(reinterpret_cast<const char*>(data), size));
+    base::Decoder in(ByteView(reinterpret_cast<const char*>(data), size));
     for (;;) {
         const auto head = in.fixed<std::uint8_t>();
         auto message = decode_message(in);

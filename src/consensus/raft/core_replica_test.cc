@@ -47,7 +47,7 @@ Message message_to_one(MessageKind kind, ReplicaId from, std::uint64_t term) {
     return m;
 }
 
-Entry normal(std::uint64_t index, std::uint64_t term, base::Bytes body) {
+Entry normal(std::uint64_t index, std::uint64_t term, Bytes body) {
     return {index, term, EntryKind::kNormal, Body(std::move(body))};
 }
 

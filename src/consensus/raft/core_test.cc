@@ -9,7 +9,6 @@ namespace distkv::raft {
 namespace {
 
 using namespace std::chrono_literals;
-using base::Errc;
 
 Start fresh(std::uint64_t voters = 3) {
     return {.membership = voters_up_to(voters)};
@@ -220,7 +219,7 @@ TEST(CoreLimits, TooMuchUncommittedIsRefusedForNowButOneProposalNever) {
     options.uncommitted_bytes_max = 200;
     OneReplica one(fresh(), options);
     one.lead();
-    one.step(Propose{.ticket = 1, .bodies = {Body(base::Bytes(1000, 'x'))}});
+    one.step(Propose{.ticket = 1, .bodies = {Body(Bytes(1000, 'x'))}});
     one.step(Propose{.ticket = 2, .bodies = {Body("y")}});
     ASSERT_EQ(one.proposed.size(), 2U);
     EXPECT_EQ(one.proposed[0].at.value(), (Position{2, 1}));
@@ -230,7 +229,7 @@ TEST(CoreLimits, TooMuchUncommittedIsRefusedForNowButOneProposalNever) {
     m.at.index = 2;
     one.step(m);
     // 168 + 32 is just the limit.
-    one.step(Propose{.ticket = 3, .bodies = {Body(base::Bytes(100, 'x')), Body("y")}});
+    one.step(Propose{.ticket = 3, .bodies = {Body(Bytes(100, 'x')), Body("y")}});
     one.step(Propose{.ticket = 4, .bodies = {Body("3"), Body()}});
     one.step(Propose{.ticket = 5, .bodies = {Body("")}});
     ASSERT_EQ(one.proposed.size(), 5U);

@@ -17,7 +17,7 @@ std::vector<Member> up_to(std::uint64_t first, std::uint64_t last);
 Membership voters_up_to(std::uint64_t count);
 Options test_options(ReplicaId id);
 Message message_to_one(MessageKind kind, ReplicaId from, std::uint64_t term);
-Entry normal(std::uint64_t index, std::uint64_t term, base::Bytes body = "x");
+Entry normal(std::uint64_t index, std::uint64_t term, Bytes body = "x");
 
 // Replica 1, with a disk that answers at once unless it is told to wait.
 class OneReplica {

@@ -65,12 +65,12 @@ struct Proposed {
     std::uint64_t ticket = 0;
     // The first entry's position. It is committed if an entry with this index *and* term is
     // applied, lost if another one is. Errors: kRedirect (not the leader), kRetry, kInvalid.
-    base::Result<Position> at;
+    Result<Position> at;
 };
 struct ReadReady {
     std::uint64_t ticket = 0;
     // The owner may serve the read once it has applied this index. kRetry: ask again.
-    base::Result<std::uint64_t> index;
+    Result<std::uint64_t> index;
 };
 
 struct Effects {
@@ -107,7 +107,7 @@ struct Applied {
 };
 struct Fetched {
     Fetch what;
-    base::Result<std::vector<Entry>> entries;
+    Result<std::vector<Entry>> entries;
 };
 struct Propose {
     std::uint64_t ticket = 0;

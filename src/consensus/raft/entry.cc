@@ -11,7 +11,7 @@ constexpr std::uint8_t kVersion = 1;
 
 }  // namespace
 
-base::Bytes encode_for_log(const Entry& entry) {
+Bytes encode_for_log(const Entry& entry) {
     base::Encoder out(sizeof kVersion + sizeof entry.kind + entry.body.size());
     out.fixed(kVersion);
     out.fixed(static_cast<std::uint8_t>(entry.kind));
@@ -19,17 +19,16 @@ base::Bytes encode_for_log(const Entry& entry) {
     return std::move(out).take();
 }
 
-base::Result<Entry> decode_from_log(Position position, base::ByteView record_body) {
+Result<Entry> decode_from_log(Position position, ByteView record_body) {
     base::Decoder in(record_body);
     static_cast<void>(TRY(in.version(kVersion)));
     const auto kind = TRY(in.fixed<std::uint8_t>());
     if (kind < 1 || kind > static_cast<std::uint8_t>(EntryKind::kMembership)) {
-        return base::fail(
-            base::Errc::kCorrupt,
-            fmt::format("entry {} is of kind {}; known are 1 to 3", position.index, kind));
+        return base::fail(Errc::kCorrupt, fmt::format("entry {} is of kind {}; known are 1 to 3",
+                                                      position.index, kind));
     }
     return Entry{position.index, position.term, static_cast<EntryKind>(kind),
-                 Body(base::Bytes(in.rest()))};
+                 Body(Bytes(in.rest()))};
 }
 
 }  // namespace distkv::raft

@@ -41,23 +41,21 @@ enum class EntryKind : std::uint8_t {
 class Body {
 public:
     Body() = default;
-    explicit Body(base::Bytes bytes)
-        : bytes_(bytes.empty() ? nullptr : std::make_shared<base::Bytes>(std::move(bytes))) {}
+    explicit Body(Bytes bytes)
+        : bytes_(bytes.empty() ? nullptr : std::make_shared<Bytes>(std::move(bytes))) {}
 
-    void extend(base::ByteView more) {
+    void extend(ByteView more) {
         CHECK(bytes_.use_count() == 1);
         bytes_->append(more);
     }
 
-    [[nodiscard]] base::ByteView view() const {
-        return bytes_ ? base::ByteView(*bytes_) : base::ByteView();
-    }
+    [[nodiscard]] ByteView view() const { return bytes_ ? ByteView(*bytes_) : ByteView(); }
     [[nodiscard]] std::size_t size() const { return bytes_ ? bytes_->size() : 0; }
 
     bool operator==(const Body& other) const { return view() == other.view(); }
 
 private:
-    std::shared_ptr<base::Bytes> bytes_;
+    std::shared_ptr<Bytes> bytes_;
 };
 
 struct Entry {
@@ -77,7 +75,7 @@ inline std::size_t cost_of(const Entry& entry) {
 }
 
 // The body of the record in the shared log.
-base::Bytes encode_for_log(const Entry& entry);
-base::Result<Entry> decode_from_log(Position position, base::ByteView record_body);
+Bytes encode_for_log(const Entry& entry);
+Result<Entry> decode_from_log(Position position, ByteView record_body);
 
 }  // namespace distkv::raft

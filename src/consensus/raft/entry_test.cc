@@ -14,13 +14,13 @@ using namespace std::string_view_literals;
 TEST(Entry, GoldenBytes) {
     const struct {
         EntryKind kind;
-        base::Bytes body;
-        base::ByteView bytes;
+        Bytes body;
+        ByteView bytes;
     } cases[] = {
         {EntryKind::kNormal, "set x", "\x01\x01set x"sv},
         {EntryKind::kNormal, "", "\x01\x01"sv},
         {EntryKind::kNoop, "", "\x01\x02"sv},
-        {EntryKind::kMembership, base::Bytes("\0\xff", 2), "\x01\x03\0\xff"sv},
+        {EntryKind::kMembership, Bytes("\0\xff", 2), "\x01\x03\0\xff"sv},
     };
     for (const auto& [kind, body, bytes] : cases) {
         const Entry entry{7, 3, kind, Body(body)};
@@ -32,7 +32,7 @@ TEST(Entry, GoldenBytes) {
 TEST(Entry, RandomOnesComeBack) {
     base::Rng rng(1);
     for (int i = 0; i < 2000; ++i) {
-        base::Bytes body = base::random_bytes(rng, rng.below(200));
+        Bytes body = base::random_bytes(rng, rng.below(200));
         const Entry entry{rng.next(), rng.next(), static_cast<EntryKind>(1 + rng.below(3)),
                           Body(std::move(body))};
         ASSERT_EQ(decode_from_log(entry.position(), encode_for_log(entry)).value(), entry);
@@ -41,7 +41,7 @@ TEST(Entry, RandomOnesComeBack) {
 
 TEST(Entry, MalformedOnesAreCorruptAndSayWhy) {
     const struct {
-        base::ByteView bytes;
+        ByteView bytes;
         std::string_view why;
     } cases[] = {
         {""sv, "the input ends early: 1 bytes were expected, 0 are left"},

@@ -58,7 +58,7 @@ void Log::append(Entry entry) {
     window_.push_back(std::move(entry));
 }
 
-void Log::extend_last(base::ByteView more) {
+void Log::extend_last(ByteView more) {
     CHECK(!window_.empty());
     window_.back().body.extend(more);
     window_bytes_ += more.size();

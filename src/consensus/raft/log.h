@@ -37,7 +37,7 @@ public:
     // The entry's index must be last + 1.
     void append(Entry entry);
     // Adds to the body of the last entry. The log must be its only holder.
-    void extend_last(base::ByteView more);
+    void extend_last(ByteView more);
     // Removes the entries from `from` on. `from` must be above the cut.
     void truncate(std::uint64_t from);
     // Removes the entries up to `index`, which must be in the log.

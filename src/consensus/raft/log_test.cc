@@ -124,7 +124,7 @@ TEST(Log, CutTakesTheBeginningAway) {
 TEST(Log, ReadKeepsToTheLimitButGivesOneAtLeast) {
     Log log({}, voters_up_to(1));
     for (std::uint64_t index = 1; index <= 5; ++index) {
-        log.append(normal(index, 1, base::Bytes(68, 'x')));  // 100 bytes each.
+        log.append(normal(index, 1, Bytes(68, 'x')));  // 100 bytes each.
     }
     const struct {
         std::uint64_t first;
@@ -151,7 +151,7 @@ TEST(Log, ReadKeepsToTheLimitButGivesOneAtLeast) {
 TEST(Log, ShrinkLetsGoOfTheOldestAndKeepsTheirTerms) {
     Log log({}, voters_up_to(1));
     for (std::uint64_t index = 1; index <= 5; ++index) {
-        log.append(normal(index, index, base::Bytes(68, 'x')));
+        log.append(normal(index, index, Bytes(68, 'x')));
     }
     log.shrink(5, 500);
     EXPECT_EQ(log.bytes_in_memory(), 500U);
@@ -342,7 +342,7 @@ void act(base::Rng& rng, Log& log, Model& model) {
             const std::uint64_t term = last.term + rng.below(8) / 6;
             const Entry entry = voters > 0
                                     ? change(last.index + 1, term, voters)
-                                    : normal(last.index + 1, term, base::Bytes(rng.below(60), 'x'));
+                                    : normal(last.index + 1, term, Bytes(rng.below(60), 'x'));
             log.append(entry);
             model.append(entry, voters);
         }

@@ -139,11 +139,11 @@ void fields(auto& f, base::Like<Membership> auto& membership) {
     f.check(!membership.voters.empty(), "a membership has at least one voter");
 }
 
-base::Bytes Membership::encode() const {
+Bytes Membership::encode() const {
     return base::to_bytes(*this);
 }
 
-base::Result<Membership> Membership::decode(base::ByteView bytes) {
+Result<Membership> Membership::decode(ByteView bytes) {
     return base::from_bytes<Membership>(bytes);
 }
 

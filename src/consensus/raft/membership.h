@@ -70,8 +70,8 @@ struct Membership {
         return committed([&has](ReplicaId id) -> std::uint64_t { return has(id) ? 1 : 0; }) > 0;
     }
 
-    [[nodiscard]] base::Bytes encode() const;
-    static base::Result<Membership> decode(base::ByteView bytes);
+    [[nodiscard]] Bytes encode() const;
+    static Result<Membership> decode(ByteView bytes);
 
     bool operator==(const Membership&) const = default;
 };
@@ -92,6 +92,6 @@ struct Change {
 
 // Returns the membership that results from the change. Fails with kInvalid if the change is wrong
 // (no voter would be left, a member is named twice, not joint, ...) or alters nothing.
-base::Result<Membership> apply(const Change& change, const Membership& now);
+Result<Membership> apply(const Change& change, const Membership& now);
 
 }  // namespace distkv::raft

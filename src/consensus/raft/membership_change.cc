@@ -28,14 +28,14 @@ std::size_t difference(const Members& before, const Members& after) {
     return static_cast<std::size_t>(missing(before, after) + missing(after, before));
 }
 
-base::Result<void> check_names(const Change& change, const Membership& now) {
+Result<void> check_names(const Change& change, const Membership& now) {
     std::set<ReplicaId> named;
-    const auto name = [&named](ReplicaId id) -> base::Result<void> {
+    const auto name = [&named](ReplicaId id) -> Result<void> {
         if (id == kNobody) {
-            return base::fail(base::Errc::kInvalid, "replicas are numbered from 1");
+            return base::fail(Errc::kInvalid, "replicas are numbered from 1");
         }
         if (!named.insert(id).second) {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "replica " + to_string(id) + " is named twice in one change");
         }
         return {};
@@ -48,49 +48,48 @@ base::Result<void> check_names(const Change& change, const Membership& now) {
     for (const ReplicaId id : change.remove) {
         TRY(name(id));
         if (now.find(id) == nullptr) {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "replica " + to_string(id) + " is no member and cannot be removed");
         }
     }
     return {};
 }
 
-base::Result<Membership> leave(const Change& change, const Membership& now) {
+Result<Membership> leave(const Change& change, const Membership& now) {
     if (!change.add_voters.empty() || !change.add_learners.empty() || !change.remove.empty() ||
         change.regions_min) {
-        return base::fail(base::Errc::kInvalid,
-                          "to leave the joint membership is a change of its own");
+        return base::fail(Errc::kInvalid, "to leave the joint membership is a change of its own");
     }
     if (!now.is_joint()) {
-        return base::fail(base::Errc::kInvalid, "the membership is not joint: nothing to leave");
+        return base::fail(Errc::kInvalid, "the membership is not joint: nothing to leave");
     }
     Membership next = now;
     next.outgoing.clear();
     return next;
 }
 
-base::Result<void> check_result(const Membership& next, const Membership& now) {
+Result<void> check_result(const Membership& next, const Membership& now) {
     if (next.voters.empty()) {
-        return base::fail(base::Errc::kInvalid, "a group needs a voter: none would be left");
+        return base::fail(Errc::kInvalid, "a group needs a voter: none would be left");
     }
     if (next.everyone().size() > kMembersMax) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "a group has at most " + std::to_string(kMembersMax) + " members");
     }
     if (next == now) {
-        return base::fail(base::Errc::kInvalid, "the change alters nothing");
+        return base::fail(Errc::kInvalid, "the change alters nothing");
     }
     return {};
 }
 
 }  // namespace
 
-base::Result<Membership> apply(const Change& change, const Membership& now) {
+Result<Membership> apply(const Change& change, const Membership& now) {
     if (change.leave) {
         return leave(change, now);
     }
     if (now.is_joint()) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "the membership is joint: leave that first, then change again");
     }
     TRY(check_names(change, now));

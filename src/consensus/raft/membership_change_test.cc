@@ -103,7 +103,7 @@ TEST(MembershipChange, WhatIsRefused) {
     for (const auto& [now, change, why] : cases) {
         const auto next = apply(change, now);
         ASSERT_FALSE(next.has_value()) << why << ": " << to_string(*next);
-        EXPECT_EQ(next.error().code, base::Errc::kInvalid);
+        EXPECT_EQ(next.error().code, Errc::kInvalid);
         EXPECT_NE(next.error().detail.find(why), std::string::npos) << next.error().detail;
     }
 }
@@ -187,7 +187,7 @@ TEST(MembershipChange, QuorumsOfNeighboursMeet) {
         for (int step = 0; step < 20; ++step) {
             const auto next = apply(random_change(rng, now), now);
             if (!next) {
-                ASSERT_EQ(next.error().code, base::Errc::kInvalid);
+                ASSERT_EQ(next.error().code, Errc::kInvalid);
                 continue;
             }
             ASSERT_TRUE(meet(now, *next)) << to_string(now) << " -> " << to_string(*next);

@@ -180,7 +180,7 @@ TEST(Membership, GoldenBytes) {
     membership.voters[1].id = {300};
     membership.regions_min = 2;
     membership.auto_leave = false;
-    const base::ByteView bytes =
+    const ByteView bytes =
         "\x01"
         "\x02\x02\x00\x05\x01\xac\x02\x00\x00\x01"
         "\x03\x02\x00\x06\x01\x03\x00\x00\x01\x04\x00\x00\x09"
@@ -189,13 +189,13 @@ TEST(Membership, GoldenBytes) {
         "\x00"sv;
     EXPECT_EQ(membership.encode(), bytes);
     EXPECT_EQ(Membership::decode(bytes).value(), membership);
-    const base::ByteView smallest = "\x01\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv;
+    const ByteView smallest = "\x01\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv;
     EXPECT_EQ(Membership{.voters = members({1})}.encode(), smallest);
     EXPECT_EQ(Membership::decode(smallest).value(), Membership{.voters = members({1})});
 }
 
 TEST(Membership, EveryShortenedAndEveryLengthenedOneIsRefused) {
-    const base::Bytes whole = mixed().encode();
+    const Bytes whole = mixed().encode();
     base::expect_truncations_corrupt(whole, Membership::decode);
     EXPECT_FALSE(Membership::decode(whole + '\0').has_value());
 }
@@ -203,7 +203,7 @@ TEST(Membership, EveryShortenedAndEveryLengthenedOneIsRefused) {
 TEST(Membership, MalformedOnesAreCorruptAndSayWhy) {
     constexpr std::string_view kAscend = "members must ascend from replica 1, and have no flags";
     const struct {
-        base::ByteView bytes;
+        ByteView bytes;
         std::string_view why;
     } cases[] = {
         {"\x02\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv, "version 2"},

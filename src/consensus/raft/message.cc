@@ -17,8 +17,8 @@ constexpr auto kIndexAndTerm = [](auto& f, auto& at) {
     kIndexOrTerm(f, at.term);
 };
 
-base::Result<Body> copy_body(base::ByteView bytes) {
-    return Body(base::Bytes(bytes));
+Result<Body> copy_body(ByteView bytes) {
+    return Body(Bytes(bytes));
 }
 
 void entry_fields(auto& f, auto& entries, Position before, std::uint64_t term_max) {
@@ -99,7 +99,7 @@ void encode(const Message& m, base::Encoder& out) {
     base::write_fields(out, m);
 }
 
-base::Result<Message> decode_message(base::Decoder& in) {
+Result<Message> decode_message(base::Decoder& in) {
     return base::read_fields<Message>(in, "a raft message");
 }
 

@@ -68,6 +68,6 @@ std::size_t cost_of(const Message& message);
 
 // The layout is in message.cc.
 void encode(const Message& message, base::Encoder& out);
-base::Result<Message> decode_message(base::Decoder& in);
+Result<Message> decode_message(base::Decoder& in);
 
 }  // namespace distkv::raft

@@ -11,7 +11,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace std::string_view_literals;
-using base::Bytes;
 
 Bytes encoded(const Message& message) {
     base::Encoder out;
@@ -19,7 +18,7 @@ Bytes encoded(const Message& message) {
     return std::move(out).take();
 }
 
-base::Result<Message> decoded(base::ByteView bytes) {
+Result<Message> decoded(ByteView bytes) {
     base::Decoder in(bytes);
     Message message = TRY(decode_message(in));
     TRY(in.finish());
@@ -168,7 +167,7 @@ TEST(RaftMessage, EveryShortenedAndEveryLengthenedOneIsRefused) {
 
 TEST(RaftMessage, MalformedOnesAreCorruptAndSayWhy) {
     const struct {
-        base::ByteView bytes;
+        ByteView bytes;
         std::string_view why;
     } cases[] = {
         {"\x00\x0d\x01\x02\x03\x00"sv, "version 0"},

@@ -22,14 +22,14 @@ void Core::on(const Read& read) {
         begin_read({.ticket = read.ticket, .from = options_.id}, read.may_use_lease);
         return;
     }
-    const auto refuse = [&](base::Errc code, std::string why) {
+    const auto refuse = [&](Errc code, std::string why) {
         effects_.reads.push_back({read.ticket, base::fail(code, std::move(why))});
     };
     if (leader_ == kNobody) {
-        return refuse(base::Errc::kRetry, "no leader is known");
+        return refuse(Errc::kRetry, "no leader is known");
     }
     if (follower_reads_.size() >= options_.reads_max) {
-        return refuse(base::Errc::kRetry, "too many reads wait for the leader already");
+        return refuse(Errc::kRetry, "too many reads wait for the leader already");
     }
     Message m = message(MessageKind::kReadIndex, leader_);
     m.context = ++next_context_;
@@ -100,7 +100,7 @@ void Core::answer_read(const PendingRead& read) {
 
 void Core::refuse_read(const PendingRead& read, std::string why) {
     if (read.from == options_.id) {
-        effects_.reads.push_back({read.ticket, base::fail(base::Errc::kRetry, std::move(why))});
+        effects_.reads.push_back({read.ticket, base::fail(Errc::kRetry, std::move(why))});
         return;
     }
     Message m = message(MessageKind::kReadIndexAnswer, read.from);
@@ -133,7 +133,7 @@ void Core::take_read_answer(const Message& m) {
     if (m.rejected) {
         effects_.reads.push_back(
             {found->second.ticket,
-             base::fail(base::Errc::kRetry, "the replica that was asked does not lead")});
+             base::fail(Errc::kRetry, "the replica that was asked does not lead")});
     } else {
         commit_to(std::min(m.commit, verified_));
         settle_membership();

@@ -10,13 +10,13 @@ void Core::on(const Transfer& transfer) {
     effects_.proposed.push_back({transfer.ticket, begin_transfer(transfer.to)});
 }
 
-base::Result<Position> Core::begin_transfer(ReplicaId to) {
+Result<Position> Core::begin_transfer(ReplicaId to) {
     if (const auto why = refusal()) {
         return std::unexpected(*why);
     }
     if (to == options_.id || !membership_.is_voter(to)) {
-        return base::fail(base::Errc::kInvalid, "leadership goes to another voter; the group has " +
-                                                    to_string(membership_));
+        return base::fail(Errc::kInvalid, "leadership goes to another voter; the group has " +
+                                              to_string(membership_));
     }
     if (asleep_) {
         wake();

@@ -8,11 +8,7 @@
 
 namespace distkv::wal {
 
-using base::Bytes;
-using base::Errc;
 using base::Error;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -92,7 +88,7 @@ Task<Result<void>> Log::put(Block& block) {
     co_return done;
 }
 
-Task<Result<void>> Log::put(world::File& file, std::uint64_t offset, base::Bytes bytes,
+Task<Result<void>> Log::put(world::File& file, std::uint64_t offset, Bytes bytes,
                             std::size_t zeros) {
     co_return MUTANT(log_skips_sync) ? co_await file.write(offset, std::move(bytes))
                                      : co_await file.write_synced(offset, std::move(bytes), zeros);

@@ -10,7 +10,7 @@ namespace distkv::wal {
 struct Log::Block {
     Place at;
     std::size_t size = 0;
-    base::Bytes bytes;  // Emptied once they are handed to the disk.
+    Bytes bytes;  // Emptied once they are handed to the disk.
     std::vector<Place> places;
     Summary summary_before;     // Restored if the block is taken back.
     bool zeros_behind = false;  // Also write zeros behind it, for later small blocks.

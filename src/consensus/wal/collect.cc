@@ -9,10 +9,6 @@
 
 namespace distkv::wal {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 // Writers' blocks between two steps of collection. A writer waits for at most one block of copies.

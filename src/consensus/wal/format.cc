@@ -10,8 +10,6 @@
 
 namespace distkv::wal {
 
-using base::Bytes;
-using base::ByteView;
 using base::Encoder;
 
 namespace {
@@ -82,7 +80,7 @@ Bytes encode_segment_header(const SegmentHeader& header) {
     return copy + copy;
 }
 
-base::Result<SegmentHeader> decode_segment_header(ByteView bytes) {
+Result<SegmentHeader> decode_segment_header(ByteView bytes) {
     for (std::size_t at = 0; at + kSegmentHeaderBytes <= bytes.size() && at < kFirstBlockAt;
          at += kSegmentHeaderBytes) {
         const ByteView copy = bytes.substr(at, kSegmentHeaderBytes);
@@ -93,14 +91,14 @@ base::Result<SegmentHeader> decode_segment_header(ByteView bytes) {
         const auto version = get<std::uint32_t>(copy, 24);
         if (version != kFormatVersion) {
             return base::fail(
-                base::Errc::kInvalid,
+                Errc::kInvalid,
                 fmt::format("a log segment of format {}; this program knows format {}", version,
                             kFormatVersion));
         }
         return SegmentHeader{get<std::uint64_t>(copy, 8), get<std::uint64_t>(copy, 16),
                              get<std::uint64_t>(copy, 32)};
     }
-    return base::fail(base::Errc::kCorrupt, "no valid header at the beginning of a log segment");
+    return base::fail(Errc::kCorrupt, "no valid header at the beginning of a log segment");
 }
 
 // ---- blocks
@@ -217,7 +215,7 @@ Bytes encode_hard_state(const HardState& state) {
     return base::to_bytes(state);
 }
 
-base::Result<HardState> decode_hard_state(const Record& record) {
+Result<HardState> decode_hard_state(const Record& record) {
     HardState state = TRY(base::from_bytes<HardState>(record.body));
     state.term = record.term;
     return state;

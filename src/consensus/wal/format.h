@@ -62,8 +62,8 @@ struct SegmentHeader {
     bool operator==(const SegmentHeader&) const = default;
 };
 
-base::Bytes encode_segment_header(const SegmentHeader& header);  // Both copies.
-base::Result<SegmentHeader> decode_segment_header(base::ByteView bytes);
+Bytes encode_segment_header(const SegmentHeader& header);  // Both copies.
+Result<SegmentHeader> decode_segment_header(ByteView bytes);
 
 // Records of one kind and group, of adjoining indexes.
 struct SummaryLine {
@@ -96,12 +96,12 @@ public:
     [[nodiscard]] std::size_t records() const { return count_; }
 
     // Returns the padded block. Sets `summary` to its summary, which goes into the next block.
-    base::Bytes finish(Summary& summary);
+    Bytes finish(Summary& summary);
 
 private:
     std::uint64_t log_id_;
     Place at_;
-    base::Bytes bytes_;
+    Bytes bytes_;
     std::size_t records_at_ = 0;
     std::uint32_t count_ = 0;
     std::vector<SummaryLine> lines_;
@@ -121,7 +121,7 @@ struct BlockHeader {
 };
 
 // The header and summary of the block that begins these bytes, if it is valid there.
-std::optional<BlockHeader> parse_block(base::ByteView bytes, Place at);
+std::optional<BlockHeader> parse_block(ByteView bytes, Place at);
 
 // The result of parsing a record.
 struct ParsedRecord {
@@ -131,12 +131,12 @@ struct ParsedRecord {
     Record record;         // Without a body unless it is whole.
     std::size_t size = 0;  // Header and body; 0 when the header is damaged.
 };
-ParsedRecord parse_record(base::ByteView bytes, std::uint64_t log_id, Place at);
+ParsedRecord parse_record(ByteView bytes, std::uint64_t log_id, Place at);
 
 // Adds a record to the summary lines of the records before it.
 void summarise(std::vector<SummaryLine>& lines, const Record& record);
 
-base::Bytes encode_hard_state(const HardState& state);
-base::Result<HardState> decode_hard_state(const Record& record);
+Bytes encode_hard_state(const HardState& state);
+Result<HardState> decode_hard_state(const Record& record);
 
 }  // namespace distkv::wal

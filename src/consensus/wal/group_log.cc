@@ -6,7 +6,7 @@
 
 namespace distkv::wal {
 
-std::optional<base::Bytes> GroupLog::note(std::uint64_t number) const {
+std::optional<Bytes> GroupLog::note(std::uint64_t number) const {
     const auto found = notes_.find(number);
     return found == notes_.end() || found->second.value.empty()
                ? std::nullopt
@@ -157,7 +157,7 @@ void GroupLog::cut_to(const Record& record, Place at, std::size_t size, PlaceObs
 }
 
 void GroupLog::put_note(const Record& record, Place at, std::size_t size, PlaceObserver& observer) {
-    Placed<base::Bytes>& note = notes_[record.index];
+    Placed<Bytes>& note = notes_[record.index];
     replace(note, record.body, at, size, observer);
     notes_lost_.erase(record.index);
     // An empty one stays as long as its segment does, since an older one that is not empty may
@@ -235,7 +235,7 @@ void GroupLog::lose_entry(std::uint64_t index, PlaceObserver& observer) {
 
 // ---- the cache
 
-void GroupLog::cache(std::uint64_t index, std::shared_ptr<const base::Bytes> body) {
+void GroupLog::cache(std::uint64_t index, std::shared_ptr<const Bytes> body) {
     CHECK(entry(index) != nullptr);
     entries_[index - base_ - 1].cached = std::move(body);
 }

@@ -19,7 +19,7 @@ struct EntryPlace {
     std::uint64_t term = 0;
     Place at;
     std::uint32_t size = 0;  // Header and body; 0: the entry is damaged or missing.
-    std::shared_ptr<const base::Bytes> cached;
+    std::shared_ptr<const Bytes> cached;
 
     [[nodiscard]] bool there() const { return size > 0; }
 };
@@ -61,7 +61,7 @@ public:
     };
     [[nodiscard]] Cut cut() const { return cut_; }
     [[nodiscard]] const HardState& hard_state() const { return hard_state_.value; }
-    [[nodiscard]] std::optional<base::Bytes> note(std::uint64_t number) const;
+    [[nodiscard]] std::optional<Bytes> note(std::uint64_t number) const;
     [[nodiscard]] std::vector<std::uint64_t> notes() const;
 
     // Returns null outside [first, last].
@@ -86,7 +86,7 @@ public:
     // Call when a read finds the entry's body damaged.
     void lose_entry(std::uint64_t index, PlaceObserver& observer);
 
-    void cache(std::uint64_t index, std::shared_ptr<const base::Bytes> body);
+    void cache(std::uint64_t index, std::shared_ptr<const Bytes> body);
     void uncache(std::uint64_t index, Place at);
 
     // Call before the group is removed.
@@ -137,7 +137,7 @@ private:
     std::deque<EntryPlace> entries_;
     Placed<Cut> cut_placed_;
     Placed<HardState> hard_state_;
-    std::map<std::uint64_t, Placed<base::Bytes>> notes_;
+    std::map<std::uint64_t, Placed<Bytes>> notes_;
     bool hard_state_lost_ = false;
     bool cut_lost_ = false;
     std::set<std::uint64_t> notes_lost_;

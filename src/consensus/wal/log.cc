@@ -8,10 +8,7 @@
 
 namespace distkv::wal {
 
-using base::Result;
-using world::Task;
-
-Record entry(GroupId group, std::uint64_t index, std::uint64_t term, base::Bytes body) {
+Record entry(GroupId group, std::uint64_t index, std::uint64_t term, Bytes body) {
     return {RecordKind::kEntry, group, index, term, std::move(body)};
 }
 
@@ -27,7 +24,7 @@ Record hard_state(GroupId group, const HardState& state) {
     return {RecordKind::kHardState, group, 0, state.term, encode_hard_state(state)};
 }
 
-Record note(GroupId group, std::uint64_t number, base::Bytes value) {
+Record note(GroupId group, std::uint64_t number, Bytes value) {
     return {RecordKind::kNote, group, number, 0, std::move(value)};
 }
 

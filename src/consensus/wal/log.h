@@ -87,36 +87,34 @@ struct Recovery {
     [[nodiscard]] bool anyone_may_have_lost() const;
 };
 
-Record entry(GroupId group, std::uint64_t index, std::uint64_t term, base::Bytes body);
+Record entry(GroupId group, std::uint64_t index, std::uint64_t term, Bytes body);
 Record truncate(GroupId group, std::uint64_t from);
 Record cut(GroupId group, std::uint64_t index, std::uint64_t term);
 Record hard_state(GroupId group, const HardState& state);
-Record note(GroupId group, std::uint64_t number, base::Bytes value);
+Record note(GroupId group, std::uint64_t number, Bytes value);
 Record forget(GroupId group);
 
 class Log : private PlaceObserver {
 public:
     // Fails with kCorrupt or kInvalid only if nothing could be read. recovery() reports damage.
-    static world::Task<base::Result<std::unique_ptr<Log>>> open(world::World& world,
-                                                                LogOptions options);
+    static Task<Result<std::unique_ptr<Log>>> open(world::World& world, LogOptions options);
     ~Log() override;
 
     // Writes blocks and frees segments. Returns only when the disk can no longer be trusted.
-    world::Task<base::Error> run();
+    Task<base::Error> run();
 
     // Takes the records at once; `done` is called when they are durable (and in the index), or
     // refused, in the order of submission. It must not call back, and must not outlive its owner:
     // use write() in a task that may be cancelled. Entries must continue their group's log.
-    using Done = std::function<void(const base::Result<void>&)>;
+    using Done = std::function<void(const Result<void>&)>;
     void submit(std::vector<Record> records, Done done);
 
-    world::Task<base::Result<void>> write(std::vector<Record> records);
+    Task<Result<void>> write(std::vector<Record> records);
 
     // Returns entries from range.first on, as many as fit, at least one. Fails with kNotFound if
     // the entry is not (or no longer) in the log, with kCorrupt if it is damaged on the disk (it
     // then becomes a hole of the group), and with kRetry if the log changed meanwhile.
-    world::Task<base::Result<std::vector<Record>>> read(GroupId group, IndexRange range,
-                                                        std::size_t bytes_max);
+    Task<Result<std::vector<Record>>> read(GroupId group, IndexRange range, std::size_t bytes_max);
 
     // Returns null for an unknown group. The result shows only what is durable.
     [[nodiscard]] const GroupLog* find(GroupId group) const;
@@ -172,14 +170,13 @@ private:
 
     // recover.cc
     struct OldSegment;
-    world::Task<base::Result<void>> recover();
-    world::Task<base::Result<std::vector<OldSegment>>> open_segments();
-    world::Task<base::Result<base::Bytes>> read_all(world::File& file);
-    world::Task<base::Result<void>> take_spare(std::string path);
-    world::Task<base::Result<void>> drop_unborn_segment(std::vector<OldSegment>& old);
-    world::Task<base::Result<void>> scan(std::vector<OldSegment> old);
-    world::Task<base::Result<void>> secure_tail(OldSegment& newest, base::Bytes bytes,
-                                                const Scanner& scanner);
+    Task<Result<void>> recover();
+    Task<Result<std::vector<OldSegment>>> open_segments();
+    Task<Result<Bytes>> read_all(world::File& file);
+    Task<Result<void>> take_spare(std::string path);
+    Task<Result<void>> drop_unborn_segment(std::vector<OldSegment>& old);
+    Task<Result<void>> scan(std::vector<OldSegment> old);
+    Task<Result<void>> secure_tail(OldSegment& newest, Bytes bytes, const Scanner& scanner);
     void lose(const SummaryLine& line);
     void report(const Damage& damage);
 
@@ -189,27 +186,25 @@ private:
     [[nodiscard]] Batch take_batch(std::uint64_t bytes);
     [[nodiscard]] bool may_launch(const std::deque<Batch>& in_flight,
                                   const std::optional<Batch>& landed) const;
-    world::Task<void> write_batch(Batch& batch);
-    world::Task<base::Error> take_back(const Batch& batch);
-    void answer(const Submission& submission, const base::Result<void>& result);
+    Task<void> write_batch(Batch& batch);
+    Task<base::Error> take_back(const Batch& batch);
+    void answer(const Submission& submission, const Result<void>& result);
     void tell_some(Batch& landed);
-    world::Task<base::Result<void>> rest();
-    world::Task<base::Result<void>> wait_for_work();
+    Task<Result<void>> rest();
+    Task<Result<void>> wait_for_work();
     void refuse_all(const base::Error& why, const std::deque<Batch>& in_flight);
 
     // block.cc
     struct Block;
     [[nodiscard]] bool segment_is_full() const;
-    world::Task<base::Result<std::vector<Place>>> write_block(
-        const std::vector<const Record*>& records);
+    Task<Result<std::vector<Place>>> write_block(const std::vector<const Record*>& records);
     Block make_block(const std::vector<const Record*>& records);
-    world::Task<base::Result<void>> put(Block& block);
-    static world::Task<base::Result<void>> put(world::File& file, std::uint64_t offset,
-                                               base::Bytes bytes, std::size_t zeros);
-    world::Task<base::Error> take_back(base::Error why, const Block& block);
-    world::Task<base::Result<void>> next_segment();
-    world::Task<base::Result<std::shared_ptr<world::File>>> make_segment(std::string path,
-                                                                         base::Bytes header);
+    Task<Result<void>> put(Block& block);
+    static Task<Result<void>> put(world::File& file, std::uint64_t offset, Bytes bytes,
+                                  std::size_t zeros);
+    Task<base::Error> take_back(base::Error why, const Block& block);
+    Task<Result<void>> next_segment();
+    Task<Result<std::shared_ptr<world::File>>> make_segment(std::string path, Bytes header);
 
     // collect.cc
     [[nodiscard]] bool wants_collection() const;
@@ -217,15 +212,15 @@ private:
     [[nodiscard]] bool oldest_may_go() const;
     [[nodiscard]] std::uint64_t bytes_wanted() const;
     [[nodiscard]] bool holds_damage(std::uint64_t segment) const;
-    world::Task<base::Result<void>> collect();
-    world::Task<base::Result<void>> begin_renewal();
-    world::Task<base::Result<std::vector<GroupLog::Live>>> gather(std::uint64_t segment);
-    world::Task<base::Result<void>> copy_forward(std::vector<GroupLog::Live> live);
-    world::Task<base::Result<void>> free_oldest();
-    world::Task<bool> keep_as_spare(std::uint64_t number, std::shared_ptr<world::File> file);
+    Task<Result<void>> collect();
+    Task<Result<void>> begin_renewal();
+    Task<Result<std::vector<GroupLog::Live>>> gather(std::uint64_t segment);
+    Task<Result<void>> copy_forward(std::vector<GroupLog::Live> live);
+    Task<Result<void>> free_oldest();
+    Task<bool> keep_as_spare(std::uint64_t number, std::shared_ptr<world::File> file);
 
     // read.cc
-    world::Task<base::Result<std::vector<Record>>> read_run(GroupId group, IndexRange range);
+    Task<Result<std::vector<Record>>> read_run(GroupId group, IndexRange range);
     [[nodiscard]] IndexRange run_on_disk(const GroupLog& group, std::uint64_t first,
                                          std::uint64_t last, std::size_t bytes_max) const;
     void keep_in_memory(GroupLog& group, Record entry, Place at, std::uint64_t bytes_max);

@@ -2,10 +2,6 @@
 
 namespace distkv::wal::test {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& model) {
     const auto found = model.groups.find(id);
     const ModelGroup expected = found == model.groups.end() ? ModelGroup() : found->second;
@@ -27,7 +23,7 @@ Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& m
         co_return who + "ends at " + std::to_string(group->last()) + ", not " +
             std::to_string(expected.last());
     }
-    std::map<std::uint64_t, base::Bytes> notes;
+    std::map<std::uint64_t, Bytes> notes;
     for (const std::uint64_t each : group->notes()) {
         notes[each] = *group->note(each);
     }

@@ -12,9 +12,9 @@ namespace distkv::wal::test {
 
 struct ModelGroup {
     GroupLog::Cut cut;
-    std::map<std::uint64_t, std::pair<std::uint64_t, base::Bytes>> entries;  // Term and body.
+    std::map<std::uint64_t, std::pair<std::uint64_t, Bytes>> entries;  // Term and body.
     HardState hard_state;
-    std::map<std::uint64_t, base::Bytes> notes;
+    std::map<std::uint64_t, Bytes> notes;
 
     bool operator==(const ModelGroup&) const = default;
     [[nodiscard]] std::uint64_t last() const {
@@ -60,6 +60,6 @@ public:
 };
 
 // Returns how a group in the log differs from the model, or nullopt if it does not.
-world::Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& model);
+Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& model);
 
 }  // namespace distkv::wal::test

@@ -15,9 +15,6 @@
 namespace distkv::wal::test {
 namespace {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using world::World;
 
 constexpr std::uint64_t kGroups = 5;
@@ -335,8 +332,8 @@ private:
         }
     }
 
-    base::Bytes body() {
-        return base::Bytes(rng_.below(body_bytes_max_), static_cast<char>('a' + rng_.below(26)));
+    Bytes body() {
+        return Bytes(rng_.below(body_bytes_max_), static_cast<char>('a' + rng_.below(26)));
     }
 
     void accept(const std::vector<Record>& records) {

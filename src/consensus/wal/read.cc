@@ -7,10 +7,6 @@
 
 namespace distkv::wal {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kRunBytesMax = std::size_t{1} << 20;  // One read of adjacent entries.
@@ -22,7 +18,7 @@ void Log::keep_in_memory(GroupLog& group, Record entry, Place at, std::uint64_t 
         return;
     }
     const std::size_t bytes = sizeof(Cached) + entry.body.size();
-    group.cache(entry.index, std::make_shared<const base::Bytes>(std::move(entry.body)));
+    group.cache(entry.index, std::make_shared<const Bytes>(std::move(entry.body)));
     cached_.push_back({entry.group, entry.index, at, bytes});
     cached_bytes_ += bytes;
     // Evict only a little each time: after a start, the excess may be a million entries.
@@ -111,13 +107,13 @@ Task<Result<std::vector<Record>>> Log::read_run(GroupId id, IndexRange run) {
     }
     const Place from = places.front().at;
     const std::shared_ptr<world::File> file = segments_.at(from.segment).file;
-    const base::Bytes data = CO_TRY(co_await file->read(from.offset, bytes));
+    const Bytes data = CO_TRY(co_await file->read(from.offset, bytes));
 
     std::vector<Record> records;
     std::size_t offset = 0;
     for (const EntryPlace& place : places) {
         const std::uint64_t index = run.first + records.size();
-        const base::ByteView rest = base::ByteView(data).substr(std::min(offset, data.size()));
+        const ByteView rest = ByteView(data).substr(std::min(offset, data.size()));
         ParsedRecord parsed = parse_record(rest, log_id_, place.at);
         const GroupLog* const group = find(id);
         const EntryPlace* const now = group == nullptr ? nullptr : group->entry(index);

@@ -16,7 +16,6 @@
 namespace distkv::wal {
 namespace {
 
-using world::Task;
 using world::World;
 
 constexpr std::uint64_t kWriters = 8;
@@ -29,9 +28,9 @@ struct Told {
     int pipe[2] = {-1, -1};
 };
 
-base::Bytes body_of(std::uint64_t group, std::uint64_t index) {
+Bytes body_of(std::uint64_t group, std::uint64_t index) {
     return "group " + std::to_string(group) + " entry " + std::to_string(index) +
-           base::Bytes(index % 700, '.');
+           Bytes(index % 700, '.');
 }
 
 void run_node(const std::string& directory, const os::Main& main) {

@@ -41,7 +41,7 @@ struct Record {
     GroupId group;
     std::uint64_t index = 0;
     std::uint64_t term = 0;
-    base::Bytes body;
+    Bytes body;
 
     bool operator==(const Record&) const = default;
 };

@@ -8,11 +8,6 @@
 
 namespace distkv::wal {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr int kReadAttempts = 8;

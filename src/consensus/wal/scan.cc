@@ -43,7 +43,7 @@ std::string to_string(const Damage& damage) {
     return text + (damage.all_named ? "" : "; more may be lost");
 }
 
-std::optional<Scanner::Block> Scanner::read_block(base::ByteView bytes, Place at) const {
+std::optional<Scanner::Block> Scanner::read_block(ByteView bytes, Place at) const {
     auto header = parse_block(bytes.substr(at.offset), at);
     if (!header || header->log_id != log_id_) {
         return std::nullopt;
@@ -55,8 +55,7 @@ std::optional<Scanner::Block> Scanner::read_block(base::ByteView bytes, Place at
     bool all_whole = true;
     for (std::uint32_t i = 0; i < block.header.records && offset < block.end; ++i) {
         const Place place{at.segment, offset};
-        const base::ByteView rest =
-            bytes.substr(offset, std::min(records_end, bytes.size()) - offset);
+        const ByteView rest = bytes.substr(offset, std::min(records_end, bytes.size()) - offset);
         ParsedRecord parsed = parse_record(rest, log_id_, place);
         if (parsed.state == ParsedRecord::State::kDamaged) {
             block.names_its_losses = false;  // The start of the next record is unknown too.
@@ -79,7 +78,7 @@ std::optional<Scanner::Block> Scanner::read_block(base::ByteView bytes, Place at
 }
 
 // Returns the offset of the first valid block header after `after`, or the end.
-std::size_t Scanner::next_block(base::ByteView bytes, Place after) const {
+std::size_t Scanner::next_block(ByteView bytes, Place after) const {
     for (std::size_t at = after.offset + kBlockAlignment; at + kBlockHeaderBytes <= bytes.size();
          at += kBlockAlignment) {
         const auto header = parse_block(bytes.substr(at), {after.segment, at});
@@ -90,7 +89,7 @@ std::size_t Scanner::next_block(base::ByteView bytes, Place after) const {
     return bytes.size();
 }
 
-void Scanner::segment(std::uint64_t number, base::ByteView bytes, bool last) {
+void Scanner::segment(std::uint64_t number, ByteView bytes, bool last) {
     valid_bytes_ = kFirstBlockAt;
     last_block_.reset();
     std::size_t offset = kFirstBlockAt;

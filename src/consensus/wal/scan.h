@@ -51,7 +51,7 @@ public:
 
     // Scans the next segment. `bytes` is all of it, up to the size that the following segment
     // records. `last` means that there is no later one.
-    void segment(std::uint64_t number, base::ByteView bytes, bool last);
+    void segment(std::uint64_t number, ByteView bytes, bool last);
 
     // The same for a segment that cannot be read at all.
     void lost_segment(std::uint64_t number, std::uint64_t bytes);
@@ -79,8 +79,8 @@ private:
         bool names_its_losses = true;
     };
 
-    [[nodiscard]] std::optional<Block> read_block(base::ByteView bytes, Place at) const;
-    [[nodiscard]] std::size_t next_block(base::ByteView bytes, Place after) const;
+    [[nodiscard]] std::optional<Block> read_block(ByteView bytes, Place at) const;
+    [[nodiscard]] std::size_t next_block(ByteView bytes, Place after) const;
     std::vector<SummaryLine> take(Block block);
     void begin_damage(Damage damage, std::uint64_t parsed);
     void name_damage(const Summary& summary);

@@ -10,7 +10,7 @@
 using namespace distkv;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     static_cast<void>(wal::decode_segment_header(bytes));
     std::uint64_t log_id = 0;
     for (std::size_t at = wal::kFirstBlockAt; at < size; at += 8) {

@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t kLogId = 0x1122334455667788;
 
 Record make(RecordKind kind, std::uint64_t group, std::uint64_t index, std::uint64_t term,
-            base::Bytes body = {}) {
+            Bytes body = {}) {
     return {kind, {group}, index, term, std::move(body)};
 }
 
@@ -20,7 +20,7 @@ Record make(RecordKind kind, std::uint64_t group, std::uint64_t index, std::uint
 struct Written {
     Written() { segment(); }
 
-    std::vector<base::Bytes> segments;
+    std::vector<Bytes> segments;
     std::vector<std::vector<Place>> blocks;
     Summary summary;
 
@@ -46,7 +46,7 @@ struct Read {
     std::uint64_t valid = 0;
 };
 
-Read read(const std::vector<base::Bytes>& segments) {
+Read read(const std::vector<Bytes>& segments) {
     Read read;
     Scanner scanner(
         kLogId, [&](const Scanner::Found& found) { read.records.push_back(found.record); },
@@ -69,7 +69,7 @@ Written three_blocks() {
 }
 
 TEST(LogFormat, GoldenSegmentHeader) {
-    const base::Bytes bytes = encode_segment_header({kLogId, 2, 300});
+    const Bytes bytes = encode_segment_header({kLogId, 2, 300});
     ASSERT_EQ(bytes.size(), kFirstBlockAt);
     EXPECT_EQ(bytes.substr(0, 64), bytes.substr(64));
     EXPECT_EQ(base::hex(bytes.substr(4, 60)),
@@ -85,7 +85,7 @@ TEST(LogFormat, GoldenSegmentHeader) {
 
 TEST(LogFormat, ASegmentHeaderSurvivesTheLossOfEitherCopy) {
     for (std::size_t bit = 0; bit < kFirstBlockAt * 8; ++bit) {
-        base::Bytes bytes = encode_segment_header({kLogId, 2, 300});
+        Bytes bytes = encode_segment_header({kLogId, 2, 300});
         bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
         EXPECT_EQ(decode_segment_header(bytes).value(), (SegmentHeader{kLogId, 2, 300}));
     }
@@ -144,7 +144,7 @@ TEST(Scan, AWholeLogReadsBack) {
 
 TEST(Scan, EveryShorterLogIsAPrefixWithoutDamage) {
     const Written log = three_blocks();
-    const base::Bytes& whole = log.segments[0];
+    const Bytes& whole = log.segments[0];
     for (std::size_t size = kFirstBlockAt; size < whole.size(); ++size) {
         const Read found = read({whole.substr(0, size)});
         EXPECT_TRUE(found.damage.empty()) << size;
@@ -161,7 +161,7 @@ TEST(Scan, EveryFlippedBitBelowTheLastBlockIsReportedWithWhatItDestroyed) {
     const Written log = three_blocks();
     const std::size_t covered = log.blocks[0][2].offset;
     for (std::size_t bit = kFirstBlockAt * 8; bit < covered * 8; ++bit) {
-        base::Bytes bytes = log.segments[0];
+        Bytes bytes = log.segments[0];
         bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
         const Read found = read({bytes});
         std::size_t lost = 0;
@@ -182,7 +182,7 @@ TEST(Scan, AFlippedBitInTheLastBlockCutsItAndNothingElse) {
     log.segments[0].resize(log.blocks[0][2].offset);
     const std::size_t begin = log.blocks[0][1].offset;
     for (std::size_t bit = begin * 8; bit < (begin + kBlockHeaderBytes) * 8; ++bit) {
-        base::Bytes bytes = log.segments[0];
+        Bytes bytes = log.segments[0];
         bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
         const Read found = read({bytes});
         EXPECT_TRUE(found.damage.empty()) << bit;
@@ -195,7 +195,7 @@ TEST(Scan, ALaterSegmentProvesTheWholeOfTheOneBefore) {
     Written log;
     log.block({make(RecordKind::kEntry, 7, 1, 1, "one")});
     log.segment();
-    base::Bytes damaged = log.segments[0];
+    Bytes damaged = log.segments[0];
     damaged[damaged.find("one")] ^= 1;
     const Read found = read({damaged, log.segments[1]});
     ASSERT_EQ(found.damage.size(), 1U);
@@ -266,9 +266,9 @@ TEST(Segments, NamesAndNumbers) {
 
 TEST(Scan, ADamagedRecordHeaderIsNamedByTheNextBlock) {
     const Written log = three_blocks();
-    base::Bytes bytes = log.segments[0];
+    Bytes bytes = log.segments[0];
     const BlockHeader header =
-        parse_block(base::ByteView(bytes).substr(kFirstBlockAt), {1, kFirstBlockAt}).value();
+        parse_block(ByteView(bytes).substr(kFirstBlockAt), {1, kFirstBlockAt}).value();
     bytes[kFirstBlockAt + header.records_at + kRecordHeaderBytes + 3 + 20] ^= 1;
     const Read found = read({bytes});
     ASSERT_EQ(found.damage.size(), 1U);
@@ -285,7 +285,7 @@ TEST(Scan, AnIndexThatStandsTwiceInABlockIsLostOnce) {
     log.block({make(RecordKind::kEntry, 4, 7, 1, "old"), make(RecordKind::kEntry, 1, 1, 1, "x"),
                make(RecordKind::kEntry, 4, 7, 2, "new")});
     log.block({});
-    base::Bytes bytes = log.segments[0];
+    Bytes bytes = log.segments[0];
     const std::size_t second = bytes.find("old") + 3;
     bytes[second + 20] ^= 1;  // In the next record's header.
     const Read found = read({bytes});
@@ -297,7 +297,7 @@ TEST(Scan, AnIndexThatStandsTwiceInABlockIsLostOnce) {
 
 TEST(Scan, TwoDamagedBlocksInARowSayThatMoreMayBeLost) {
     Written log = three_blocks();
-    base::Bytes bytes = log.segments[0];
+    Bytes bytes = log.segments[0];
     bytes[log.blocks[0][0].offset + 4] ^= 1;
     bytes[log.blocks[0][1].offset + 4] ^= 1;
     const Read found = read({bytes});
@@ -311,7 +311,7 @@ TEST(Scan, ARandomBlockNeverCrashesAndNeverInventsRecords) {
     base::Rng rng(5);
     const Written log = three_blocks();
     for (int i = 0; i < 20'000; ++i) {
-        base::Bytes bytes = log.segments[0];
+        Bytes bytes = log.segments[0];
         for (std::uint64_t flips = 1 + rng.below(20); flips > 0; --flips) {
             bytes[kFirstBlockAt + rng.below(bytes.size() - kFirstBlockAt)] =
                 static_cast<char>(rng.below(256));

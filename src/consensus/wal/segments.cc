@@ -7,9 +7,6 @@
 
 namespace distkv::wal {
 
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kDigits = 16;
@@ -41,7 +38,7 @@ bool is_spare(std::string_view name) {
     return name.ends_with(kSpareEnding);
 }
 
-Result<SegmentFacts> look_at_segment(std::uint64_t number, base::ByteView bytes) {
+Result<SegmentFacts> look_at_segment(std::uint64_t number, ByteView bytes) {
     SegmentFacts facts{.number = number, .header = {}, .id_in_blocks = {}};
     const auto header = decode_segment_header(bytes);
     if (!header && header.error().code == Errc::kInvalid) {
@@ -75,7 +72,7 @@ std::uint64_t log_id_of(const std::vector<SegmentFacts>& segments) {
     return 0;
 }
 
-void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, base::Bytes& bytes) {
+void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, Bytes& bytes) {
     if (next != nullptr && next->header && next->number == segment.number + 1) {
         bytes.resize(next->header->bytes_before);
     } else if (next != nullptr) {
@@ -86,7 +83,7 @@ void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, bas
 }
 
 void scan_segment(Scanner& scanner, const SegmentFacts& segment, const SegmentFacts* before,
-                  base::ByteView bytes, bool last) {
+                  ByteView bytes, bool last) {
     if (before != nullptr) {
         for (std::uint64_t gone = before->number + 1; gone < segment.number; ++gone) {
             scanner.lost_segment(gone, 0);
@@ -131,7 +128,7 @@ Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
         [&](const Damage& damage) { found.damage.push_back(damage); });
     for (std::size_t i = 0; i < facts.size(); ++i) {
         const bool last = i + 1 == facts.size();
-        base::Bytes bytes = segments[i].bytes;
+        Bytes bytes = segments[i].bytes;
         trim_by_the_next(facts[i], last ? nullptr : &facts[i + 1], bytes);
         scan_segment(scanner, facts[i], i == 0 ? nullptr : &facts[i - 1], bytes, last);
         found.segments.push_back(

@@ -32,7 +32,7 @@ struct SegmentFacts {
 };
 
 // Fails with kInvalid on a format that this program does not know.
-base::Result<SegmentFacts> look_at_segment(std::uint64_t number, base::ByteView bytes);
+Result<SegmentFacts> look_at_segment(std::uint64_t number, ByteView bytes);
 
 // Takes the id from the headers, else from the blocks. Returns 0 if neither has one.
 std::uint64_t log_id_of(const std::vector<SegmentFacts>& segments);
@@ -40,11 +40,11 @@ std::uint64_t log_id_of(const std::vector<SegmentFacts>& segments);
 // Resizes `bytes` to what was durable of the segment when the next one was begun. Missing bytes
 // then show as damage; bytes beyond that size were never part of a block. Without a next segment,
 // `bytes` stays as it is.
-void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, base::Bytes& bytes);
+void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, Bytes& bytes);
 
 // Hands a segment to the scanner, and before it those that are missing.
 void scan_segment(Scanner& scanner, const SegmentFacts& segment, const SegmentFacts* before,
-                  base::ByteView bytes, bool last);
+                  ByteView bytes, bool last);
 
 // The result of examining a log that is not open, without changing it.
 struct Inspection {
@@ -64,11 +64,11 @@ struct Inspection {
 
 struct SegmentBytes {
     std::uint64_t number = 0;
-    base::Bytes bytes;
+    Bytes bytes;
 };
 
 // `segments` must be ascending. `on_record` is called for every record, in order.
-base::Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
-                                 const std::function<void(const Scanner::Found&)>& on_record);
+Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
+                           const std::function<void(const Scanner::Found&)>& on_record);
 
 }  // namespace distkv::wal

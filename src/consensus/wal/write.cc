@@ -11,10 +11,7 @@
 
 namespace distkv::wal {
 
-using base::Errc;
 using base::Error;
-using base::Result;
-using world::Task;
 
 namespace {
 

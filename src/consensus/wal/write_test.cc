@@ -13,8 +13,6 @@
 namespace distkv::wal {
 namespace {
 
-using base::Result;
-using world::Task;
 using world::World;
 
 constexpr GroupId kGroup{1};

@@ -10,8 +10,6 @@
 
 namespace distkv::access {
 
-using base::ByteView;
-
 namespace {
 
 // The least that OWASP recommends. Other values need another prefix.

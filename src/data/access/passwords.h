@@ -14,15 +14,15 @@ namespace distkv::access {
 struct PasswordDigest {
     std::string hex;
 };
-PasswordDigest digest_of_password(base::ByteView password);
+PasswordDigest digest_of_password(ByteView password);
 
 // `salt` may be any bytes that no other password has been hashed with.
-std::string hash_password(const PasswordDigest& password, base::ByteView salt);
+std::string hash_password(const PasswordDigest& password, ByteView salt);
 
 // Compares in constant time. `hash` must be is_password_hash().
-bool is_hash_of(const PasswordDigest& password, base::ByteView hash);
+bool is_hash_of(const PasswordDigest& password, ByteView hash);
 
-bool is_password_hash(base::ByteView text);
-bool is_hex(base::ByteView text, std::size_t digits);
+bool is_password_hash(ByteView text);
+bool is_hex(ByteView text, std::size_t digits);
 
 }  // namespace distkv::access

@@ -5,15 +5,12 @@
 
 namespace distkv::access {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr ByteView kKeyspacesRule = "keyspaces=";
 
 std::unexpected<base::Error> bad_rule(std::string why) {
-    return base::fail(base::Errc::kInvalid, std::move(why));
+    return base::fail(Errc::kInvalid, std::move(why));
 }
 
 void append_rule(std::string& rules, ByteView sign, ByteView rest = {}) {

@@ -21,7 +21,7 @@
 
 namespace distkv::access {
 
-inline constexpr base::ByteView kCategoryNames[] = {
+inline constexpr ByteView kCategoryNames[] = {
     "keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
     "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
     "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"};
@@ -30,7 +30,7 @@ inline constexpr base::ByteView kCategoryNames[] = {
 using Categories = std::uint32_t;
 
 // Returns 0 for an unknown name.
-constexpr Categories category(base::ByteView name) {
+constexpr Categories category(ByteView name) {
     for (std::size_t i = 0; i < std::size(kCategoryNames); ++i) {
         if (kCategoryNames[i] == name) {
             return Categories{1} << i;
@@ -40,9 +40,9 @@ constexpr Categories category(base::ByteView name) {
 }
 
 // The operator's API. In rules these stand for commands of kAdminCategories.
-inline constexpr base::ByteView kMonitor = "admin|monitor";
-inline constexpr base::ByteView kKeyspaceAdmin = "admin|keyspace";
-inline constexpr base::ByteView kClusterAdmin = "admin|cluster";
+inline constexpr ByteView kMonitor = "admin|monitor";
+inline constexpr ByteView kKeyspaceAdmin = "admin|keyspace";
+inline constexpr ByteView kClusterAdmin = "admin|cluster";
 inline constexpr Categories kAdminCategories =
     category("admin") | category("dangerous") | category("slow");
 
@@ -53,11 +53,11 @@ enum class KeyUse : std::uint8_t { kLook = 0, kRead = 1, kWrite = 2, kReadWrite 
 class Grant {
 public:
     // kInvalid says what is wrong with the rule. It does not know which commands exist.
-    base::Result<void> apply(base::ByteView rule);
+    Result<void> apply(ByteView rule);
 
     // `name` is in lower case: "get", "config|set".
-    [[nodiscard]] bool allows_command(base::ByteView name, Categories categories) const;
-    [[nodiscard]] bool allows_key(base::ByteView key, KeyUse use) const {
+    [[nodiscard]] bool allows_command(ByteView name, Categories categories) const;
+    [[nodiscard]] bool allows_key(ByteView key, KeyUse use) const {
         for (const KeyPattern& each : keys_) {
             if (each.allows(use) && each.matches(key)) {
                 return true;
@@ -67,8 +67,8 @@ public:
     }
     [[nodiscard]] bool allows_all_keys(KeyUse use) const;
     // A pattern is allowed only if a rule has the very same one.
-    [[nodiscard]] bool allows_channel(base::ByteView channel, bool is_pattern) const;
-    [[nodiscard]] bool covers(base::ByteView keyspace) const;
+    [[nodiscard]] bool allows_channel(ByteView channel, bool is_pattern) const;
+    [[nodiscard]] bool covers(ByteView keyspace) const;
     [[nodiscard]] bool covers_all_keyspaces() const { return keyspaces_.empty(); }
     [[nodiscard]] bool allows_everything() const;
 
@@ -90,21 +90,21 @@ private:
         [[nodiscard]] bool allows(KeyUse wanted) const {
             return (std::to_underlying(wanted) & ~std::to_underlying(use)) == 0;
         }
-        [[nodiscard]] bool matches(base::ByteView key) const {
+        [[nodiscard]] bool matches(ByteView key) const {
             if (!is_prefix) {
                 return base::matches(glob, key);
             }
             // The first byte spares most patterns that do not match a call of memcmp.
-            const base::ByteView prefix(glob.data(), glob.size() - 1);
+            const ByteView prefix(glob.data(), glob.size() - 1);
             return prefix.empty() || (key.starts_with(prefix.front()) && key.starts_with(prefix));
         }
         bool operator==(const KeyPattern&) const = default;
     };
 
-    base::Result<void> add_command(std::string rule);
-    base::Result<void> add_keys(base::ByteView rule);
-    base::Result<void> add_channels(base::ByteView glob);
-    base::Result<void> set_keyspaces(base::ByteView list);
+    Result<void> add_command(std::string rule);
+    Result<void> add_keys(ByteView rule);
+    Result<void> add_channels(ByteView glob);
+    Result<void> set_keyspaces(ByteView list);
 
     // Invariant: in lower case; the first is "+@all" or "-@all"; no two have the same subject.
     std::vector<std::string> commands_{"-@all"};
@@ -118,14 +118,14 @@ using Rights = std::vector<Grant>;
 inline constexpr std::size_t kGrantsMax = 16;
 
 // Parses rules that have blanks between them.
-base::Result<Grant> parse_grant(base::ByteView rules);
+Result<Grant> parse_grant(ByteView rules);
 
 // One line for each grant. A script takes its caller's rights along in this form.
 std::string to_text(std::span<const Grant> rights);
-base::Result<Rights> parse_rights(base::ByteView text);
+Result<Rights> parse_rights(ByteView text);
 
 // Splits at each separator, and leaves out empty parts.
-std::vector<base::ByteView> split(base::ByteView text, char separator);
-std::string in_lower_case(base::ByteView text);
+std::vector<ByteView> split(ByteView text, char separator);
+std::string in_lower_case(ByteView text);
 
 }  // namespace distkv::access

@@ -9,11 +9,6 @@
 
 namespace distkv::access {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kTokenBytesMax = 2048;

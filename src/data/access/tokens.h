@@ -22,7 +22,7 @@
 namespace distkv::access {
 
 // The shared setting that holds the key.
-inline constexpr base::ByteView kKeySetting = "access:key";
+inline constexpr ByteView kKeySetting = "access:key";
 
 // A token for one purpose is refused for any other.
 enum class Purpose : std::uint8_t { kSession = 1, kLogin = 2, kJoin = 3, kInternal = 4 };
@@ -33,20 +33,20 @@ public:
     Signer(base::ClusterId cluster, const model::SharedSettings& settings)
         : cluster_(cluster), key_(settings.text_of(kKeySetting)) {}
 
-    [[nodiscard]] std::string sign(Purpose purpose, base::ByteView body) const;
+    [[nodiscard]] std::string sign(Purpose purpose, ByteView body) const;
     // Returns the body, or nullopt unless sign() of this cluster has made `text` for this purpose.
-    [[nodiscard]] std::optional<base::Bytes> verify(Purpose purpose, base::ByteView text) const;
+    [[nodiscard]] std::optional<Bytes> verify(Purpose purpose, ByteView text) const;
 
     // Returns 16 bytes that depend on all of `bytes`, and that only the cluster can compute.
-    [[nodiscard]] base::Bytes digest(Purpose purpose, base::ByteView bytes) const;
+    [[nodiscard]] Bytes digest(Purpose purpose, ByteView bytes) const;
 
 private:
     base::ClusterId cluster_;
-    base::ByteView key_;
+    ByteView key_;
 };
 
 std::string to_token(const Signer& signer, const model::SessionToken& session);
 // Fails with kInvalid, saying why.
-base::Result<model::SessionToken> parse_token(const Signer& signer, base::ByteView text);
+Result<model::SessionToken> parse_token(const Signer& signer, ByteView text);
 
 }  // namespace distkv::access

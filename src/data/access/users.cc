@@ -10,9 +10,6 @@
 
 namespace distkv::access {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kUserNameBytesMax = 64;
@@ -32,7 +29,7 @@ constexpr LimitRule kLimitRules[] = {{"maxconnections=", &UserLimits::connection
                                      {"maxidle=", &UserLimits::idle_seconds, false}};
 
 std::unexpected<base::Error> wrong(std::string why) {
-    return base::fail(base::Errc::kInvalid, std::move(why));
+    return base::fail(Errc::kInvalid, std::move(why));
 }
 
 bool is_about_password(ByteView rule) {

@@ -19,8 +19,8 @@
 namespace distkv::access {
 
 // A client that gives no name is this user. Until it is changed, it is open_user().
-inline constexpr base::ByteView kDefaultUser = "default";
-inline constexpr base::ByteView kUserSetting = "access:user:";  // The name follows.
+inline constexpr ByteView kDefaultUser = "default";
+inline constexpr ByteView kUserSetting = "access:user:";  // The name follows.
 
 inline constexpr std::size_t kPasswordsMax = 4;  // A login may have to hash once for each.
 
@@ -51,29 +51,29 @@ struct User {
     bool operator==(const User&) const = default;
 };
 
-bool is_user_name(base::ByteView name);
+bool is_user_name(ByteView name);
 
 // Joins the words of each "(...)" into one rule.
-base::Result<std::vector<std::string>> rules_in(std::span<const base::ByteView> words);
+Result<std::vector<std::string>> rules_in(std::span<const ByteView> words);
 
 // Returns the commands that the rules name, in lower case, for a caller who knows which exist.
 std::vector<std::string> commands_named(std::span<const std::string> rules);
 
 // Returns the rule without its secret, if it has one.
-std::string redacted(base::ByteView rule);
+std::string redacted(ByteView rule);
 
 // kInvalid has the text for the client. It hashes the passwords in the rules, which is slow.
 // `salt` must be fresh.
-base::Result<User> with_rules(User user, std::span<const std::string> rules, base::ByteView salt);
+Result<User> with_rules(User user, std::span<const std::string> rules, ByteView salt);
 
 // The text of a user's setting, and back. A text that cannot be read gives a user who is off.
 std::string to_setting(const User& user);
-User user_from_setting(base::ByteView name, base::ByteView text);
+User user_from_setting(ByteView name, ByteView text);
 
 // The default user as Redis has it: anybody may do everything.
 User open_user();
 
 // For a founder: the default user with all rights and that password. Slow, like with_rules().
-model::SettingChange first_user(base::ByteView password, base::ByteView salt);
+model::SettingChange first_user(ByteView password, ByteView salt);
 
 }  // namespace distkv::access

@@ -7,12 +7,12 @@
 namespace distkv::access {
 namespace {
 
-base::Result<User> made_of(base::ByteView line, User user = {.name = "u"}) {
+Result<User> made_of(ByteView line, User user = {.name = "u"}) {
     return with_rules(std::move(user), TRY(rules_in(split(line, ' '))), "salt");
 }
 
 // Returns the user's own rules, or the error.
-std::string listed(base::ByteView line) {
+std::string listed(ByteView line) {
     const auto user = made_of(line);
     std::string text = user ? to_setting(*user) : user.error().detail;
     std::ranges::replace(text, '\n', ' ');

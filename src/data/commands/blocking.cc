@@ -9,7 +9,7 @@
 
 namespace distkv::commands {
 
-base::Result<Wait> wait_of_seconds(base::ByteView timeout) {
+Result<Wait> wait_of_seconds(ByteView timeout) {
     const std::optional<long double> seconds = parse_real(timeout);
     if (!seconds) {
         return refuse("ERR timeout is not a float or out of range");
@@ -31,11 +31,11 @@ void fields(auto& f, base::Like<Blocked> auto& blocked) {
     f.rest(blocked.reply);
 }
 
-base::Bytes encode(const Blocked& blocked) {
+Bytes encode(const Blocked& blocked) {
     return base::to_bytes(blocked);
 }
 
-base::Result<Blocked> decode_blocked(base::ByteView answer) {
+Result<Blocked> decode_blocked(ByteView answer) {
     return base::from_bytes<Blocked>(answer);
 }
 

@@ -16,20 +16,20 @@ namespace distkv::commands {
 struct Wait {
     std::uint64_t timeout_ms = 0;  // 0: for ever.
     // What to ask from now on, if not the same words: XREAD replaces `$` by the id that it means.
-    std::vector<base::Bytes> words;
+    std::vector<Bytes> words;
 };
 
 // Parses a timeout in seconds, such as "0.5". kInvalid has Redis's text.
-base::Result<Wait> wait_of_seconds(base::ByteView timeout);
+Result<Wait> wait_of_seconds(ByteView timeout);
 
 // The answer to a model::Call that `did_nothing`.
 //
 //     varint timeout; varint number of words, then bytes of each; the reply: all the rest
 struct Blocked {
     Wait wait;
-    base::ByteView reply;  // The reply to send on timeout.
+    ByteView reply;  // The reply to send on timeout.
 };
-base::Bytes encode(const Blocked& blocked);
-base::Result<Blocked> decode_blocked(base::ByteView answer);
+Bytes encode(const Blocked& blocked);
+Result<Blocked> decode_blocked(ByteView answer);
 
 }  // namespace distkv::commands

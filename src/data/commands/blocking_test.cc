@@ -6,7 +6,7 @@ namespace distkv::commands {
 namespace {
 
 TEST(Blocked, GoldenBytes) {
-    const base::ByteView golden = "\5\1\1wreply";
+    const ByteView golden = "\5\1\1wreply";
     EXPECT_EQ(encode(Blocked{{5, {"w"}}, "reply"}), golden);
     EXPECT_EQ(encode(decode_blocked(golden).value()), golden);
 }

@@ -8,10 +8,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 Result<Bytes> Client::evaluate(const std::vector<Words>& commands) {
     WholeKeys source([this](ByteView key) { return &keys_[Bytes(key)]; });
     Workspace workspace(source);

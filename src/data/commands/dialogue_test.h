@@ -26,25 +26,23 @@ public:
     // Runs the commands as one request, as EXEC does. Each request takes a millisecond.
     std::vector<wire::RespValue> run(const std::vector<Words>& commands);
     // For the commands of nodes, whose replies are not RESP.
-    base::Bytes raw(const Words& words) {
+    Bytes raw(const Words& words) {
         wait(std::chrono::milliseconds(1));
         return evaluate({words}).value();
     }
     void wait(time::Duration span) { now_ = now_.ahead_by(span); }
-    [[nodiscard]] const crdt::KeyState& stored(const base::Bytes& key) const {
-        return keys_.at(key);
-    }
+    [[nodiscard]] const crdt::KeyState& stored(const Bytes& key) const { return keys_.at(key); }
     // Counts the versions that a store would still have after trimming.
     [[nodiscard]] std::size_t rows() const { return rows_.size(); }
     // The change sets of all requests so far, as entries have them.
-    [[nodiscard]] const base::Bytes& logged() const { return logged_; }
+    [[nodiscard]] const Bytes& logged() const { return logged_; }
 
 private:
-    base::Result<base::Bytes> evaluate(const std::vector<Words>& commands);
+    Result<Bytes> evaluate(const std::vector<Words>& commands);
 
-    std::map<base::Bytes, crdt::KeyState> keys_;
-    std::set<base::Bytes> rows_;
-    base::Bytes logged_;
+    std::map<Bytes, crdt::KeyState> keys_;
+    std::set<Bytes> rows_;
+    Bytes logged_;
     model::VersionVector seen_;
     time::Hlc now_ = time::Hlc::at(time::WallTime(std::chrono::seconds(1'800'000'000)));
 };

@@ -7,8 +7,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
-
 namespace {
 
 template <class Action>
@@ -30,7 +28,7 @@ model::OpReply read_reply(const model::Action& action, const KeyView& key_view) 
 }  // namespace
 
 Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
-                           const crdt::Writer& writer, const base::Bytes* merged) {
+                           const crdt::Writer& writer, const Bytes* merged) {
     KeyView key_view = look_at(state, writer.now);
     key_view.merged = merged;
     Evaluated done;

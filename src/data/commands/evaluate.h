@@ -26,8 +26,8 @@ struct Evaluated {
 //
 // An action that reads gives only an answer. A client's mistake is in the reply; an error means
 // that the key cannot be evaluated at all. `merged` is the text of a key with several siblings.
-base::Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
-                                 const crdt::Writer& writer, const base::Bytes* merged = nullptr);
+Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
+                           const crdt::Writer& writer, const Bytes* merged = nullptr);
 
 // Evaluates an action that only reads.
 model::OpReply answer(const model::Action& action, const crdt::KeyState& state, time::Hlc now);

@@ -8,8 +8,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-
 namespace {
 
 bool is_script(Caller caller) {
@@ -83,7 +81,7 @@ std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller) {
                              : wrong_arity(name);
 }
 
-base::Result<void> check_caller(ByteView name, unsigned flags, Caller caller) {
+Result<void> check_caller(ByteView name, unsigned flags, Caller caller) {
     if (caller == Caller::kSubscriber && !is_for_subscribers(name)) {
         return refuse(
             fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "

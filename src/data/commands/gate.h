@@ -20,14 +20,13 @@ enum class Caller : std::uint8_t {
 // The parts of admit() that do not depend on the table.
 std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
                                              Caller caller);
-std::unexpected<base::Error> wrong_arity(base::ByteView name, Caller caller);
-base::Result<void> check_caller(base::ByteView name, unsigned flags, Caller caller);
+std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller);
+Result<void> check_caller(ByteView name, unsigned flags, Caller caller);
 
 // Returns the row of the command if the caller may use it with so many words. kInvalid has Redis's
 // text for the caller. `words` must not be empty.
 template <class Each>
-base::Result<const Each*> admit(const Table<Each>& table, wire::RespArguments words,
-                                Caller caller) {
+Result<const Each*> admit(const Table<Each>& table, wire::RespArguments words, Caller caller) {
     const Each* const row = table.row_for(words);
     if (row == nullptr) {
         return unknown_command(words, table.row_for(words.first(1)) != nullptr, caller);

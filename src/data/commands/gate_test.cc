@@ -6,7 +6,7 @@ namespace distkv::commands {
 namespace {
 
 TEST(Gate, AdmitsByCaller) {
-    const std::tuple<Caller, std::vector<base::ByteView>, base::ByteView> kTable[] = {
+    const std::tuple<Caller, std::vector<ByteView>, ByteView> kTable[] = {
         {Caller::kClient, {"GeT", "a"}, "get"},
         {Caller::kClient, {"XINFO", "Groups", "s"}, "xinfo|groups"},
         {Caller::kClient, {"xinfo|groups", "x", "s"}, "ERR unknown command"},
@@ -20,7 +20,7 @@ TEST(Gate, AdmitsByCaller) {
     };
     for (const auto& [caller, words, expected] : kTable) {
         const auto row = admit(table(), words, caller);
-        const base::ByteView got = row ? (*row)->name : base::ByteView(row.error().detail);
+        const ByteView got = row ? (*row)->name : ByteView(row.error().detail);
         EXPECT_TRUE(got.starts_with(expected)) << got;
     }
 }

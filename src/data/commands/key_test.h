@@ -31,7 +31,7 @@ inline std::string text_of(const model::OpReply& reply) {
                    (info.expires_ms ? " until " + std::to_string(*info.expires_ms) : "");
         }
         std::string operator()(const base::Error& error) const {
-            EXPECT_EQ(error.code, base::Errc::kInvalid);
+            EXPECT_EQ(error.code, Errc::kInvalid);
             return error.detail;
         }
     };

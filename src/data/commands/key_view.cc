@@ -23,12 +23,11 @@ KeyView look_at(const crdt::KeyState& state, time::Hlc now) {
 
 model::MaybeBytes KeyView::text() const {
     if (has_siblings) {
-        return merged != nullptr
-                   ? *merged
-                   : base::Bytes(crdt::living_siblings(state.group(Tag::kSiblings), header)
-                                     .value()
-                                     .back()
-                                     .value);
+        return merged != nullptr ? *merged
+                                 : Bytes(crdt::living_siblings(state.group(Tag::kSiblings), header)
+                                             .value()
+                                             .back()
+                                             .value);
     }
     return exists() ? crdt::counted_text(state, Tag::kRegister, {}, header) : std::nullopt;
 }

@@ -12,8 +12,8 @@ struct KeyView {
     time::Hlc now;
     const crdt::Header& header;
     crdt::Type type = crdt::Type::kNone;  // kNone if there is no such key.
-    bool has_siblings = false;  // Its type is then kString, and its text the newest of them,
-    const base::Bytes* merged = nullptr;  // or this.
+    bool has_siblings = false;      // Its type is then kString, and its text the newest of them,
+    const Bytes* merged = nullptr;  // or this.
 
     [[nodiscard]] bool exists() const { return type != crdt::Type::kNone; }
     // Whether it may be read as a string: it is one, or it is missing.

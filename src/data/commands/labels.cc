@@ -15,8 +15,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
 using crdt::Tag;
 using crdt::Type;
 using model::MaybeBytes;
@@ -65,7 +63,7 @@ bool is_of_a_value(const crdt::Effect* effect) {
     return effect->field.tag > Tag::kDebris && !crdt::has_element(effect->field.tag);
 }
 
-base::Result<Label> label_of(const OpenKey& key, const std::vector<const crdt::Effect*>& effects) {
+Result<Label> label_of(const OpenKey& key, const std::vector<const crdt::Effect*>& effects) {
     const KeyView view = look_at(key.core, {});
     Label label{.key = key.name.key, .type = view.type, .is_whole = true};
     if (!view.exists()) {
@@ -109,8 +107,8 @@ void Workspace::note_event(ByteView event, ByteView key) {
 }
 
 // A sweep changes rows, but has no event and is no client's write.
-base::Result<std::vector<Label>> Workspace::labels() {
-    const base::Result<storage::ChangeSet> set = storage::decode_change_set(written_.changes, {});
+Result<std::vector<Label>> Workspace::labels() {
+    const Result<storage::ChangeSet> set = storage::decode_change_set(written_.changes, {});
     if (!set) {
         return too_many_changes();
     }

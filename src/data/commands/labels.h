@@ -13,15 +13,15 @@
 namespace distkv::commands {
 
 struct Label {
-    base::Bytes key;
-    base::Bytes event;                    // As in model::Change.
+    Bytes key;
+    Bytes event;                          // As in model::Change.
     crdt::Type type = crdt::Type::kNone;  // Afterwards.
     bool is_whole = false;
     std::optional<std::uint64_t> expires_ms = {};
     // By element: the values that differ from their cell's, such as sums. nullopt: it is removed.
     // The value of a string has the empty element.
-    std::map<base::Bytes, std::optional<base::Bytes>> values = {};
-    std::map<base::Bytes, std::uint64_t> lifetimes = {};  // Of the changed fields that have one.
+    std::map<Bytes, std::optional<Bytes>> values = {};
+    std::map<Bytes, std::uint64_t> lifetimes = {};  // Of the changed fields that have one.
 
     bool operator==(const Label&) const = default;
 };

@@ -27,8 +27,8 @@ constexpr auto kTexts = std::to_array<std::string_view>(
     {"", "0", "7", "-3", "9223372036854775800", "1.5", "abc", "-9223372036854775801"});
 
 template <std::size_t Size>
-base::Bytes one_of(Rng& rng, const std::array<std::string_view, Size>& texts) {
-    return base::Bytes(texts[rng.below(Size)]);
+Bytes one_of(Rng& rng, const std::array<std::string_view, Size>& texts) {
+    return Bytes(texts[rng.below(Size)]);
 }
 
 Lifetime any_lifetime(Rng& rng, std::int64_t now_ms) {
@@ -151,7 +151,7 @@ private:
 
     void become_hash(Rng& rng, const crdt::Writer& writer, VersionVector& seen,
                      std::int64_t now_ms) {
-        const base::Bytes field(1, "fg"[rng.below(2)]);
+        const Bytes field(1, "fg"[rng.below(2)]);
         const auto made = crdt::adding_to_field(field, rng.between(-3, 3))(state_, writer);
         if (made) {
             take(state_, made->effects, seen);

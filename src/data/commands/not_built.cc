@@ -7,7 +7,7 @@ namespace distkv::commands {
 namespace {
 
 // clang-format off: one line each would be a page.
-constexpr base::ByteView kNames[] = {
+constexpr ByteView kNames[] = {
     "acl|load", "acl|save", "arcount", "ardel", "ardelrange", "arget", "argetrange", "argrep",
     "arinfo", "arinsert", "arlastitems", "arlen", "armget", "armset", "arnext", "arop", "arring",
     "arscan", "arseek", "arset", "bgrewriteaof", "client|capa", "client|import-source",
@@ -31,7 +31,7 @@ static_assert(std::ranges::is_sorted(kNames));
 
 }  // namespace
 
-bool is_not_built(base::ByteView name) {
+bool is_not_built(ByteView name) {
     return std::ranges::binary_search(kNames, name);
 }
 

@@ -6,6 +6,6 @@
 namespace distkv::commands {
 
 // Takes a name in lower case, such as "move" or "client|reply".
-bool is_not_built(base::ByteView name);
+bool is_not_built(ByteView name);
 
 }  // namespace distkv::commands

@@ -21,7 +21,7 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
             return Step{.answer = error(sum ? "ERR increment or decrement would overflow"
                                             : "ERR value is not an integer or out of range")};
         }
-        const base::Bytes text = std::to_string(*sum);
+        const Bytes text = std::to_string(*sum);
         auto set = TRY(crdt::string_set(key_view.state, text, {.keeps_ttl = true}, writer));
         return Step{.answer = *sum, .effects = std::move(set.effects)};
     }
@@ -30,7 +30,7 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
             ? crdt::add_to_counted(key_view.state, crdt::Tag::kRegister, {}, action.by, writer)
             : crdt::string_increment(key_view.state, action.by, writer);
     if (!done) {
-        if (done.error().code != base::Errc::kInvalid) {
+        if (done.error().code != Errc::kInvalid) {
             return std::unexpected(std::move(done).error());
         }
         return Step{.answer = error("ERR " + done.error().detail)};
@@ -58,7 +58,7 @@ StepResult write(const model::IncrementReal& action, const KeyView& key_view,
         return added ? Step{model::MaybeBytes(std::move(added->reply)), std::move(added->effects)}
                      : Step{.answer = std::move(added).error()};
     }
-    base::Bytes text = print_real(sum);
+    Bytes text = print_real(sum);
     auto done = TRY(crdt::string_set(key_view.state, text, {.keeps_ttl = true}, writer));
     return Step{.answer = model::MaybeBytes(std::move(text)), .effects = std::move(done.effects)};
 }

@@ -13,7 +13,6 @@ namespace distkv::commands {
 using access::category;
 using access::Grant;
 using access::KeyUse;
-using base::ByteView;
 using wire::RespArguments;
 using Reason = Denial::Reason;
 

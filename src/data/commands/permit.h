@@ -17,17 +17,17 @@ struct Denial {
     Reason reason = Reason::kCommand;
     std::string object;  // The command, key, channel or keyspace; "*" if it needs all of them.
 
-    [[nodiscard]] base::ByteView reason_name() const;
+    [[nodiscard]] ByteView reason_name() const;
     // "has no permissions to run the 'get' command"
     [[nodiscard]] std::string text() const;
 };
 
 // The columns of a row that rights depend on.
 struct CommandFacts {
-    base::ByteView name;
+    ByteView name;
     unsigned flags;
     const KeyWords& keys;
-    base::ByteView group;
+    ByteView group;
 };
 
 template <class How>
@@ -39,14 +39,14 @@ access::Categories categories_of(const CommandFacts& command);
 
 // Whether a command that finds keys by itself, such as SCAN or FEED, may show this one. As with a
 // key that a command names, one grant must allow both the command and the key.
-bool may_show(const access::Rights& rights, const CommandFacts& command, base::ByteView keyspace,
-              base::ByteView key);
+bool may_show(const access::Rights& rights, const CommandFacts& command, ByteView keyspace,
+              ByteView key);
 
 // Remembers what the rules say of each row, so it must always be asked about the same table.
 class Permit {
 public:
     Permit() = default;  // Allows everything.
-    Permit(const access::Rights& rights, base::ByteView keyspace);
+    Permit(const access::Rights& rights, ByteView keyspace);
 
     [[nodiscard]] bool is_unlimited() const { return is_unlimited_; }
 
@@ -72,7 +72,7 @@ public:
 
     // Returns what a script takes along to its partition (model::Call::rights), and reads it there.
     [[nodiscard]] const std::string& for_scripts();
-    static Permit of_script(base::ByteView rights);
+    static Permit of_script(ByteView rights);
 
 private:
     // What the rules say of a row.

@@ -36,7 +36,7 @@ struct Plan {
 };
 
 // kInvalid tells the client what is wrong with the words.
-using MakePlan = base::Result<void> (*)(wire::RespArguments words, Plan& plan);
+using MakePlan = Result<void> (*)(wire::RespArguments words, Plan& plan);
 
 // These turn answers into a reply. An operation that was refused gives its error.
 namespace say {
@@ -58,6 +58,6 @@ void milli_of_end(const Answers& answers, wire::RespWriter& out);
 }  // namespace say
 
 // What TYPE calls a crdt::Type; those that Redis does not have keep their own names.
-base::ByteView type_name(std::uint8_t type);
+ByteView type_name(std::uint8_t type);
 
 }  // namespace distkv::commands

@@ -6,7 +6,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using model::Event;
 using namespace flag;
 
@@ -14,7 +13,7 @@ namespace {
 
 std::int64_t receivers_of(const Invocation& call, bool is_sharded) {
     using Kind = model::Audience::Kind;
-    const base::ByteView channel = call.words[1];
+    const ByteView channel = call.words[1];
     std::uint64_t count = 0;
     for (const auto& [kind, name, clients] : call.audiences) {
         if ((kind == Kind::kShard) == is_sharded &&
@@ -37,7 +36,7 @@ Result<void> publish(Invocation& call) {
     const std::int64_t receivers = call.words.size() > 3
                                        ? TRY(integer_in(call.words[3]))
                                        : receivers_of(call, Kind == Event::Kind::kShardPublished);
-    TRY(call.keys.publish({Kind, base::Bytes(call.words[1]), base::Bytes(call.words[2])}));
+    TRY(call.keys.publish({Kind, Bytes(call.words[1]), Bytes(call.words[2])}));
     call.out.integer(receivers);
     return {};
 }

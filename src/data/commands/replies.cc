@@ -5,7 +5,7 @@
 
 namespace distkv::commands {
 
-base::Result<void> say_bulk(wire::RespWriter& out, base::ByteView bytes) {
+Result<void> say_bulk(wire::RespWriter& out, ByteView bytes) {
     out.bulk(bytes);
     if (out.bytes() > base::limits::kValueBytesMax) {
         return refuse("ERR the reply is too long");
@@ -13,7 +13,7 @@ base::Result<void> say_bulk(wire::RespWriter& out, base::ByteView bytes) {
     return {};
 }
 
-base::Result<void> say_bulk_or_null(wire::RespWriter& out, const model::MaybeBytes& bytes) {
+Result<void> say_bulk_or_null(wire::RespWriter& out, const model::MaybeBytes& bytes) {
     if (bytes) {
         return say_bulk(out, *bytes);
     }
@@ -21,23 +21,23 @@ base::Result<void> say_bulk_or_null(wire::RespWriter& out, const model::MaybeByt
     return {};
 }
 
-base::Result<void> say_bulks(wire::RespWriter& out, std::span<const base::Bytes> items) {
-    for (const base::Bytes& item : items) {
+Result<void> say_bulks(wire::RespWriter& out, std::span<const Bytes> items) {
+    for (const Bytes& item : items) {
         TRY(say_bulk(out, item));
     }
     return {};
 }
 
-base::Result<base::ByteView> bytes_in(const model::OpReply& reply) {
+Result<ByteView> bytes_in(const model::OpReply& reply) {
     if (const auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
         return std::unexpected(*refusal);
     }
     const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);
-    return bytes != nullptr && *bytes ? base::ByteView(**bytes) : base::ByteView();
+    return bytes != nullptr && *bytes ? ByteView(**bytes) : ByteView();
 }
 
-base::Result<base::ByteView> bulk_in(const model::OpReply& reply) {
-    base::ByteView bytes = TRY(bytes_in(reply));
+Result<ByteView> bulk_in(const model::OpReply& reply) {
+    ByteView bytes = TRY(bytes_in(reply));
     bytes.remove_prefix(bytes.find('\n') + 1);
     return bytes.substr(0, bytes.size() - 2);
 }

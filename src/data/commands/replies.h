@@ -11,13 +11,13 @@
 namespace distkv::commands {
 
 // These return kInvalid when the reply has become too long.
-base::Result<void> say_bulk(wire::RespWriter& out, base::ByteView bytes);
-base::Result<void> say_bulk_or_null(wire::RespWriter& out, const model::MaybeBytes& bytes);
-base::Result<void> say_bulks(wire::RespWriter& out, std::span<const base::Bytes> items);
+Result<void> say_bulk(wire::RespWriter& out, ByteView bytes);
+Result<void> say_bulk_or_null(wire::RespWriter& out, const model::MaybeBytes& bytes);
+Result<void> say_bulks(wire::RespWriter& out, std::span<const Bytes> items);
 
 // For a node that has sent a model::Call itself: what the command has written, or its error. The
 // second takes the frame off a bulk string. Both point into the reply.
-base::Result<base::ByteView> bytes_in(const model::OpReply& reply);
-base::Result<base::ByteView> bulk_in(const model::OpReply& reply);
+Result<ByteView> bytes_in(const model::OpReply& reply);
+Result<ByteView> bulk_in(const model::OpReply& reply);
 
 }  // namespace distkv::commands

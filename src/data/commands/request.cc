@@ -11,8 +11,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
-
 namespace {
 
 Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool is_replay) {
@@ -78,7 +76,7 @@ Result<void> run_all(Workspace& keys, std::span<const model::Op> ops, std::uint6
         Result<model::OpReply> answer = keys.run(op);
         if (!keys.source().is_complete()) {
             keys.source().note_trial(op);
-            if (answer || answer.error().code != base::Errc::kInvalid) {
+            if (answer || answer.error().code != Errc::kInvalid) {
                 continue;
             }
         }
@@ -89,7 +87,7 @@ Result<void> run_all(Workspace& keys, std::span<const model::Op> ops, std::uint6
         bytes += model::bytes_max_of(reply.answers.emplace_back(*std::move(answer)));
         if (bytes > base::limits::kRequestBytesMax) {
             return base::fail(
-                base::Errc::kInvalid,
+                Errc::kInvalid,
                 fmt::format("the reply would exceed {} bytes; read fewer keys at once",
                             base::limits::kRequestBytesMax));
         }

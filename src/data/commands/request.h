@@ -17,12 +17,12 @@ namespace distkv::commands {
 // a pipeline may end early. After an error the workspace must be thrown away. Give all attempts of
 // a request the same seed: otherwise each draws other elements, and finds those missing from memory
 // in turn.
-base::Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
-                            model::Reply& reply);
+Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
+                      model::Reply& reply);
 
 // Runs the operations alone. Each has a seed of its own, counted from `first_seed`, so it makes the
 // same choices whether it runs alone or with the others.
-base::Result<void> evaluate(Workspace& keys, std::span<const model::Op> ops,
-                            std::uint64_t first_seed, model::Reply& reply);
+Result<void> evaluate(Workspace& keys, std::span<const model::Op> ops, std::uint64_t first_seed,
+                      model::Reply& reply);
 
 }  // namespace distkv::commands

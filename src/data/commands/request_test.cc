@@ -10,13 +10,13 @@ namespace {
 // No key is at hand.
 struct ColdKeys : WholeKeys {
     ColdKeys()
-        : WholeKeys([this](base::ByteView key) -> base::Result<const crdt::KeyState*> {
+        : WholeKeys([this](ByteView key) -> Result<const crdt::KeyState*> {
               missed.emplace(key);
-              return base::fail(base::Errc::kRetry, "not in memory");
+              return base::fail(Errc::kRetry, "not in memory");
           }) {}
     [[nodiscard]] bool is_complete() const override { return missed.empty(); }
 
-    std::set<base::Bytes> missed;
+    std::set<Bytes> missed;
 };
 
 TEST(EvaluatedRequest, AsksForAllItsColdKeysInOneAttempt) {

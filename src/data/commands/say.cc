@@ -18,7 +18,7 @@ bool Plan::writes() const {
     return std::ranges::any_of(ops, [](const model::Op& op) { return model::writes(op.action); });
 }
 
-base::ByteView type_name(std::uint8_t type) {
+ByteView type_name(std::uint8_t type) {
     using crdt::Type;
     if (type >= crdt::kTypes) {
         return "unknown";
@@ -112,7 +112,7 @@ void value_and_number(const Answers& answers, RespWriter& out) {
 void encoded(const Answers& answers, RespWriter& out) {
     if (!said_error(answers, out)) {
         const auto& answer = as<MaybeBytes>(answers.of.front());
-        base::ByteView reply = answer ? base::ByteView(*answer) : "";
+        ByteView reply = answer ? ByteView(*answer) : "";
         if (answers.of.front().did_nothing) {
             reply = decode_blocked(reply).value_or(Blocked()).reply;
         }

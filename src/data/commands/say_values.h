@@ -17,7 +17,7 @@ template <class T>
 void say_value(wire::RespWriter& out, const T& value) {
     if constexpr (std::integral<T>) {
         out.integer(static_cast<std::int64_t>(value));
-    } else if constexpr (std::convertible_to<const T&, base::ByteView>) {
+    } else if constexpr (std::convertible_to<const T&, ByteView>) {
         out.bulk(value);
     } else if constexpr (requires { value.has_value(); }) {
         value ? say_value(out, *value) : out.null();

@@ -11,9 +11,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::uint64_t kCountByDefault = 10;  // As Redis.

@@ -22,7 +22,7 @@
 namespace distkv::commands {
 
 // Takes all 64 bits, as Redis does. DistKV's own cursors have 46 (model/scan.h).
-base::Result<std::uint64_t> cursor_in(base::ByteView word);
+Result<std::uint64_t> cursor_in(ByteView word);
 
 struct ScanOptions {
     std::optional<std::size_t> count;  // Capped at what a page may hold.
@@ -31,12 +31,12 @@ struct ScanOptions {
     bool only_names = false;          // NOVALUES, or NOSCORES.
 };
 // Reads the words after the cursor. `scanned` is kNone for a keyspace, which alone takes TYPE.
-base::Result<ScanOptions> scan_options_in(wire::RespArguments words, crdt::Type scanned);
+Result<ScanOptions> scan_options_in(wire::RespArguments words, crdt::Type scanned);
 
 // Returns what it costs to match so many bytes, for Workspace::count_walked().
 std::uint64_t elements_to_match(const base::Glob& pattern, std::uint64_t bytes);
 
 // Answers "HSCAN key cursor ...", or the same of SSCAN or ZSCAN.
-base::Result<void> scan_collection(Invocation& call, crdt::Type type);
+Result<void> scan_collection(Invocation& call, crdt::Type type);
 
 }  // namespace distkv::commands

@@ -10,8 +10,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 using namespace flag;
 
@@ -32,10 +30,10 @@ public:
           caller_(caller),
           permit_(Permit::of_script(script.rights)) {}
 
-    Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
+    Result<void> run(RespArguments words, wire::RespVersion version, Bytes& reply) override {
         answer(keys_, words, version, reply);
         Result<void> sound = keys_.check_unspoiled();
-        if (sound || sound.error().code != base::Errc::kRetry || ++lost_ > kLostCommandsMax) {
+        if (sound || sound.error().code != Errc::kRetry || ++lost_ > kLostCommandsMax) {
             return sound;
         }
         // Scripts are ready for the reply about a key that does not exist.
@@ -62,8 +60,7 @@ public:
     Result<void> spend(std::uint64_t work) override { return keys_.spend(work); }
 
 private:
-    void answer(Workspace& keys, RespArguments words, wire::RespVersion version,
-                base::Bytes& reply) {
+    void answer(Workspace& keys, RespArguments words, wire::RespVersion version, Bytes& reply) {
         wire::RespWriter out(reply, version);
         Invocation call{
             .keys = keys, .words = words, .out = out, .audiences = audiences_, .rights = rights_};
@@ -154,8 +151,8 @@ constexpr Command kScriptCommands[] = {
 model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion version) {
     const bool writes = (flags & lua::kNoWrites) == 0;
     const bool is_function = !script.function.empty();
-    const base::Bytes name = base::Bytes(is_function ? "fcall" : "eval") + (writes ? "" : "_ro");
-    const base::Bytes key_count = std::to_string(script.keys.size());
+    const Bytes name = Bytes(is_function ? "fcall" : "eval") + (writes ? "" : "_ro");
+    const Bytes key_count = std::to_string(script.keys.size());
     std::vector<ByteView> words;
     words.reserve(5 + script.keys.size() + script.arguments.size());
     words.assign({name, is_function ? script.function : script.sha, key_count});
@@ -165,7 +162,7 @@ model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion v
         words.emplace_back(script.sha);
     }
     words.emplace_back(script.code);
-    return {.key = base::Bytes(script.keys.empty() ? ByteView() : script.keys.front()),
+    return {.key = Bytes(script.keys.empty() ? ByteView() : script.keys.front()),
             .action = model::Call{.words = model::CallWords::of(words),
                                   .writes = writes,
                                   .needs_room = writes && (flags & lua::kAllowOom) == 0,

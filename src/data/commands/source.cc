@@ -7,8 +7,7 @@
 namespace distkv::commands {
 
 // A source that lacks a root fails, so all roots are asked for before any is used.
-base::Result<void> count_by_index(Source& source, const model::KeyName& name,
-                                  crdt::KeyState& core) {
+Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core) {
     using enum crdt::Type;
     Workspace keys(source);
     OpenKey key{.name = name, .had_elements = true};
@@ -27,7 +26,7 @@ base::Result<void> count_by_index(Source& source, const model::KeyName& name,
     return keys.check_unspoiled();
 }
 
-base::Result<void> WholeKeys::core(model::KeyName& name, crdt::KeyState& into) {
+Result<void> WholeKeys::core(model::KeyName& name, crdt::KeyState& into) {
     const crdt::KeyState& whole = *TRY(find_(name.key));
     into.summary = whole.summary;
     into.whole = false;
@@ -40,8 +39,8 @@ base::Result<void> WholeKeys::core(model::KeyName& name, crdt::KeyState& into) {
     return {};
 }
 
-base::Result<void> WholeKeys::element(const model::KeyName& name, crdt::Tag tag,
-                                      base::ByteView element, crdt::KeyState& into) {
+Result<void> WholeKeys::element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                                crdt::KeyState& into) {
     const crdt::KeyState& whole = *TRY(find_(name.key));
     for (std::optional each = tag; each; each = crdt::amount_tag(*each)) {
         for (const crdt::Effect& cell : whole.group(*each, element)) {
@@ -52,7 +51,7 @@ base::Result<void> WholeKeys::element(const model::KeyName& name, crdt::Tag tag,
 }
 
 std::unexpected<base::Error> needs_one_partition() {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "ERR scripts and MULTI can list or count keys only in a keyspace of one "
                       "partition, and not after BEGIN or ASOF; send the command alone, or SELECT "
                       "one of the databases 1 to 15");

@@ -14,7 +14,7 @@ namespace distkv::commands {
 
 // The visible keys of some slots.
 struct ListedKeys {
-    std::map<base::Bytes, crdt::Type> keys;
+    std::map<Bytes, crdt::Type> keys;
     model::SlotId until{model::kSlots};  // The first slot after them.
 };
 struct CountedKeys {
@@ -33,10 +33,9 @@ struct Allowance {
     std::uint64_t spent = 0;
 
     [[nodiscard]] bool is_exceeded() const { return spent > most; }
-    base::Result<void> spend(std::uint64_t work) {
+    Result<void> spend(std::uint64_t work) {
         spent += work;
-        return is_exceeded() ? base::fail(base::Errc::kInvalid, "too much work")
-                             : base::Result<void>();
+        return is_exceeded() ? base::fail(Errc::kInvalid, "too much work") : Result<void>();
     }
 };
 
@@ -51,32 +50,32 @@ public:
     // These two fill a new state. The core is the summary, and the cells that belong to no element;
     // the source also sets the name's space and slot. The cells of an element are what was set
     // under that tag, and what was added.
-    virtual base::Result<void> core(model::KeyName& name, crdt::KeyState& into) = 0;
-    virtual base::Result<void> element(const model::KeyName& name, crdt::Tag tag,
-                                       base::ByteView element, crdt::KeyState& into) = 0;
+    virtual Result<void> core(model::KeyName& name, crdt::KeyState& into) = 0;
+    virtual Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                                 crdt::KeyState& into) = 0;
     // Whether it has had all that it was asked for. If not, no answer and no error counts.
     [[nodiscard]] virtual bool is_complete() const { return true; }
     // For a key that is missing: returns a stamp that its last write was not above.
-    [[nodiscard]] virtual time::Hlc last_gone(base::ByteView /*key*/) const { return {}; }
+    [[nodiscard]] virtual time::Hlc last_gone(ByteView /*key*/) const { return {}; }
     // Fast path: returns the element's value if that is in memory, and is its only cell.
-    virtual std::optional<base::Bytes> lone_value(const model::KeyName& /*name*/, crdt::Tag /*tag*/,
-                                                  base::ByteView /*element*/) {
+    virtual std::optional<Bytes> lone_value(const model::KeyName& /*name*/, crdt::Tag /*tag*/,
+                                            ByteView /*element*/) {
         return std::nullopt;
     }
     // These two include what the workspace has written. A list has whole slots from `from` on, with
     // about `count` keys.
-    virtual base::Result<ListedKeys> list_keys(model::SlotId /*from*/, std::uint64_t /*count*/) {
+    virtual Result<ListedKeys> list_keys(model::SlotId /*from*/, std::uint64_t /*count*/) {
         return needs_one_partition();
     }
-    virtual base::Result<CountedKeys> count_keys() { return needs_one_partition(); }
+    virtual Result<CountedKeys> count_keys() { return needs_one_partition(); }
     // Returns the slots of the partition, if that is active or has been, and so has a conflict log.
     [[nodiscard]] virtual std::optional<model::SlotRange> slots_of_conflicts() const {
         return std::nullopt;
     }
     // Returns how often the key was used lately, if this source counts that.
-    virtual std::optional<std::uint64_t> uses_of(base::ByteView /*key*/) { return std::nullopt; }
+    virtual std::optional<std::uint64_t> uses_of(ByteView /*key*/) { return std::nullopt; }
     // Hears of work, in units of about a microsecond. An error spoils the workspace.
-    virtual base::Result<void> spend(std::uint64_t /*work*/) { return {}; }
+    virtual Result<void> spend(std::uint64_t /*work*/) { return {}; }
     // Whether so much is spent that a pipeline should end, before its request counts as large.
     [[nodiscard]] virtual bool has_worked_long() const { return false; }
 
@@ -90,18 +89,18 @@ public:
 
 // Adds to the summary of a core how many elements its index has, and of which type. It is for a
 // core of the past, whose summary is not stored. The size in bytes stays unknown.
-base::Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core);
+Result<void> count_by_index(Source& source, const model::KeyName& name, crdt::KeyState& core);
 
 // A source of keys that are in memory with all their cells.
 class WholeKeys : public Source {
 public:
-    using Find = std::function<base::Result<const crdt::KeyState*>(base::ByteView key)>;
+    using Find = std::function<Result<const crdt::KeyState*>(ByteView key)>;
     explicit WholeKeys(Find find, lua::Interpreter::Clock clock = {})
         : find_(std::move(find)), interpreter_(std::move(clock)) {}
 
-    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
-    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
-                               crdt::KeyState& into) override;
+    Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                         crdt::KeyState& into) override;
     lua::Interpreter& interpreter() override { return interpreter_; }
 
 private:

@@ -29,7 +29,7 @@ inline constexpr std::string_view kTooLong =
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
 inline base::Error error(std::string_view text) {
-    return {base::Errc::kInvalid, std::string(text)};
+    return {Errc::kInvalid, std::string(text)};
 }
 
 // Reading.
@@ -40,7 +40,7 @@ Answer read(const model::Look& action, const KeyView& key_view);
 Answer read(const model::GetTimeLeft& action, const KeyView& key_view);
 
 // Writing. The sight was taken at the writer's time. A returned error is never a client's mistake.
-using StepResult = base::Result<Step>;
+using StepResult = Result<Step>;
 StepResult write(const model::Set& action, const KeyView& key_view, const crdt::Writer& writer);
 StepResult write(const model::Append& action, const KeyView& key_view, const crdt::Writer& writer);
 StepResult write(const model::SetRange& action, const KeyView& key_view,

@@ -6,7 +6,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
 using wire::RespArguments;
 
 namespace {
@@ -102,7 +101,7 @@ std::vector<ByteView> keys_named_by(const model::Op& op) {
 model::Op call_of(RespArguments words, unsigned flags, const KeyWords& keys,
                   wire::RespVersion version) {
     const std::vector<ByteView> named = keys.in(words);
-    return {.key = base::Bytes(named.empty() ? ByteView() : named.front()),
+    return {.key = Bytes(named.empty() ? ByteView() : named.front()),
             .action = model::Call{.words = model::CallWords::of(words),
                                   .writes = (flags & flag::kWrite) != 0,
                                   .needs_room = (flags & flag::kDenyOom) != 0,

@@ -28,11 +28,11 @@ struct Invocation {
     std::optional<Wait> wait = {};
     bool has_waited = false;  // These three are those of the model::Call.
     std::span<const model::Audience> audiences = {};
-    base::ByteView rights = {};
+    ByteView rights = {};
 };
 // Writes one reply, or returns kInvalid with Redis's text before it has changed anything. It may be
 // run again from the start, so it must have no effect outside the workspace.
-using Run = base::Result<void> (*)(Invocation& call);
+using Run = Result<void> (*)(Invocation& call);
 
 // Subcommands have rows of their own, "client|id".
 struct Container {};
@@ -62,7 +62,7 @@ struct KeyWords {
     // Returns further keys, whose positions depend on the words; none if the words are wrong.
     wire::RespArguments (*find)(wire::RespArguments words) = nullptr;
 
-    [[nodiscard]] std::vector<base::ByteView> in(wire::RespArguments words) const;
+    [[nodiscard]] std::vector<ByteView> in(wire::RespArguments words) const;
 };
 inline constexpr KeyWords kNoKeys{};
 inline constexpr KeyWords kOneKey{.first = 1, .last = 1, .step = 1};
@@ -78,13 +78,13 @@ wire::RespArguments keys_counted_by_second(wire::RespArguments words);
 
 template <class How>
 struct Row {
-    base::ByteView name;  // In lower case.
-    int arity;            // Counts all words; negative means at least that many.
+    ByteView name;  // In lower case.
+    int arity;      // Counts all words; negative means at least that many.
     unsigned flags;
     KeyWords keys;
-    base::ByteView group;  // As Redis's documentation groups commands.
-    base::ByteView since;  // The version of Redis that added it.
-    base::ByteView summary;
+    ByteView group;  // As Redis's documentation groups commands.
+    ByteView since;  // The version of Redis that added it.
+    ByteView summary;
     How how;
 
     [[nodiscard]] bool takes(std::size_t words) const {
@@ -110,7 +110,7 @@ public:
     Table& operator=(const Table&) = delete;
 
     [[nodiscard]] std::span<const Each> all() const { return rows_; }
-    [[nodiscard]] const Each* find(base::ByteView name) const {
+    [[nodiscard]] const Each* find(ByteView name) const {
         return name.size() > kNameBytesMax ? nullptr : places_[place_of(name)];
     }
     // Returns the row that the words ask for, a subcommand where there are some; else null.
@@ -121,8 +121,7 @@ public:
         }
         return words.size() < 2 || subcommands_of(*row).empty()
                    ? row
-                   : find(base::Bytes(row->name) + "|" +
-                          base::Bytes(words[1].substr(0, kNameBytesMax)));
+                   : find(Bytes(row->name) + "|" + Bytes(words[1].substr(0, kNameBytesMax)));
     }
     [[nodiscard]] std::span<const Each> subcommands_of(const Each& row) const {
         const std::size_t bar = row.name.size();
@@ -135,7 +134,7 @@ public:
     }
 
 private:
-    [[nodiscard]] std::size_t place_of(base::ByteView name) const {
+    [[nodiscard]] std::size_t place_of(ByteView name) const {
         const auto small = [](char c) {
             return c >= 'A' && c <= 'Z' ? static_cast<char>(c | ' ') : c;
         };
@@ -161,13 +160,13 @@ const Table<Command>& table();
 inline const Command* row_for(wire::RespArguments words) {
     return table().row_for(words);
 }
-std::unexpected<base::Error> wrong_arity(base::ByteView name);
+std::unexpected<base::Error> wrong_arity(ByteView name);
 
 // Returns the operation that runs these words at the partition of their first key.
 model::Op call_of(wire::RespArguments words, unsigned flags, const KeyWords& keys,
                   wire::RespVersion version);
 
 // Returns the keys that the operation names. A script may use others too.
-std::vector<base::ByteView> keys_named_by(const model::Op& op);
+std::vector<ByteView> keys_named_by(const model::Op& op);
 
 }  // namespace distkv::commands

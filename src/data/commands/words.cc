@@ -7,8 +7,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-
 namespace {
 
 char lower(char letter) {
@@ -40,7 +38,7 @@ std::string lower_case(ByteView word) {
     return text;
 }
 
-base::Result<std::int64_t> integer_in(ByteView word) {
+Result<std::int64_t> integer_in(ByteView word) {
     const auto number = wire::parse_resp_integer(word);
     if (!number) {
         return refuse(kNotAnInteger);

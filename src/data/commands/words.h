@@ -12,30 +12,30 @@
 namespace distkv::commands {
 
 // The version of Redis whose commands are served. Clients decide by it what they may send.
-inline constexpr base::ByteView kRedisVersion = "7.2.0";
+inline constexpr ByteView kRedisVersion = "7.2.0";
 // Begins the line of keys in a script's INFO, where Redis has "db3:".
-inline constexpr base::ByteView kSelectedDatabase = "selected:";
+inline constexpr ByteView kSelectedDatabase = "selected:";
 
-inline constexpr base::ByteView kSyntaxError = "ERR syntax error";
-inline constexpr base::ByteView kNotAnInteger = "ERR value is not an integer or out of range";
+inline constexpr ByteView kSyntaxError = "ERR syntax error";
+inline constexpr ByteView kNotAnInteger = "ERR value is not an integer or out of range";
 
-inline std::unexpected<base::Error> refuse(base::ByteView text) {
-    return base::fail(base::Errc::kInvalid, std::string(text));
+inline std::unexpected<base::Error> refuse(ByteView text) {
+    return base::fail(Errc::kInvalid, std::string(text));
 }
 
 // Compares, ignoring case. `word` is as the client wrote it; `name` must be in capitals.
-bool says(base::ByteView word, base::ByteView name);
+bool says(ByteView word, ByteView name);
 // `names` has blanks between them. Case counts.
-bool is_among(base::ByteView name, base::ByteView names);
-std::string lower_case(base::ByteView word);
-std::string upper_case(base::ByteView word);
+bool is_among(ByteView name, ByteView names);
+std::string lower_case(ByteView word);
+std::string upper_case(ByteView word);
 
 // Accepts only the canonical form: no plus, no blanks, no leading zeros.
-base::Result<std::int64_t> integer_in(base::ByteView word);
+Result<std::int64_t> integer_in(ByteView word);
 
 // Quotes a client's word for an error message, cut short if it is long.
 // It must not be called `quoted`: for a std::string, newer standard libraries would find their own.
-std::string in_quotes(base::ByteView word);
+std::string in_quotes(ByteView word);
 
 using base::matches;
 

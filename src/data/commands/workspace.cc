@@ -12,10 +12,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using crdt::Tag;
 
 namespace {

@@ -61,10 +61,10 @@ struct PartOrder {
             return head <=> other.head;
         }
         return element.size() < sizeof head ? element.size() <=> other.element.size()
-                                            : base::ByteView(element) <=> other.element;
+                                            : ByteView(element) <=> other.element;
     }
 };
-using OpenParts = std::map<PartOrder<base::Bytes>, Part, std::less<>>;
+using OpenParts = std::map<PartOrder<Bytes>, Part, std::less<>>;
 
 struct OpenKey {
     model::KeyName name;
@@ -88,7 +88,7 @@ struct OpenKey {
 };
 
 struct Written {
-    base::Bytes changes;                   // An encoded storage::ChangeSet.
+    Bytes changes;                         // An encoded storage::ChangeSet.
     std::vector<crdt::Summary> summaries;  // What each change that has a summary replaces.
     struct Increment {
         std::size_t place = 0;  // Index into the changes.
@@ -135,12 +135,12 @@ public:
     void set_lag(time::Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
-    void set_notified(base::ByteView kinds) { notified_ = kinds; }
+    void set_notified(ByteView kinds) { notified_ = kinds; }
     // For a keyspace with a journal. Call it before anything is written.
     void make_labels() { events_.emplace(); }
 
     // A client's mistake is in the reply. An error means that the workspace is spoiled.
-    base::Result<model::OpReply> run(const model::Op& op);
+    Result<model::OpReply> run(const model::Op& op);
 
     // For the random choices of the next commands. Without a seed, the time is used.
     void set_seed(std::uint64_t seed) {
@@ -149,30 +149,29 @@ public:
     }
 
     // Loads all elements of a collection, unless it is larger than this. Returns whether it has.
-    base::Result<bool> load_whole(base::ByteView name, std::uint64_t elements_max,
-                                  std::uint64_t bytes_max);
+    Result<bool> load_whole(ByteView name, std::uint64_t elements_max, std::uint64_t bytes_max);
 
     // Whether a field of the hash has expired after `then`, and by now.
-    base::Result<bool> has_lost_fields_since(OpenKey& key, time::Hlc then);
+    Result<bool> has_lost_fields_since(OpenKey& key, time::Hlc then);
 
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
     [[nodiscard]] std::size_t written_bytes() const { return bytes_; }
     // Afterwards keys() are as the store will have them, and writer() has the last stamp.
-    base::Result<Written> finish();
-    [[nodiscard]] std::map<base::Bytes, OpenKey, std::less<>>& keys() { return keys_; }
+    Result<Written> finish();
+    [[nodiscard]] std::map<Bytes, OpenKey, std::less<>>& keys() { return keys_; }
 
     // ---- For commands. Elements are reached through collection.h.
 
     // Runs any row whose arity fits. An error leaves a part of a reply in `call.out`.
-    base::Result<void> run(const Command& command, Invocation& call);
+    Result<void> run(const Command& command, Invocation& call);
     // Runs an action other than a Call. An error in its answer is returned as kInvalid.
-    base::Result<model::OpReply> act(base::ByteView key, const model::Action& action);
+    Result<model::OpReply> act(ByteView key, const model::Action& action);
 
-    base::Result<OpenKey*> open(base::ByteView key);
-    base::Result<crdt::Type> type_of(base::ByteView key);
+    Result<OpenKey*> open(ByteView key);
+    Result<crdt::Type> type_of(ByteView key);
 
     // Merges effects on the core, which were made with next_writer().
-    base::Result<void> merge(OpenKey& key, crdt::Effects effects);
+    Result<void> merge(OpenKey& key, crdt::Effects effects);
     crdt::Writer next_writer();
     [[nodiscard]] crdt::Writer writer() const {
         return {.dot = dot_,
@@ -198,72 +197,71 @@ public:
     [[nodiscard]] lua::Spent& spent_by_scripts() { return spent_by_scripts_; }
 
     // Notes a keyspace notification. `kind` is its letter in notify-keyspace-events.
-    void notify(char kind, base::ByteView event, base::ByteView key);
-    base::Result<void> publish(model::Event message);
+    void notify(char kind, ByteView event, ByteView key);
+    Result<void> publish(model::Event message);
 
     // Tells the source of work (Source::spend), which may pause here.
-    base::Result<void> spend(std::uint64_t work) {
-        base::Result<void> spent = source_.spend(work);
+    Result<void> spend(std::uint64_t work) {
+        Result<void> spent = source_.spend(work);
         return spent ? spent : spoil(std::move(spent).error());
     }
     // Counts elements that were walked over, and spoils the workspace if they are too many.
-    base::Result<void> count_walked(std::uint64_t elements);
+    Result<void> count_walked(std::uint64_t elements);
     // The same for bytes of values that were read.
-    base::Result<void> count_read(std::size_t bytes);
+    Result<void> count_read(std::size_t bytes);
     std::unexpected<base::Error> spoil(base::Error why);
-    [[nodiscard]] base::Result<void> check_unspoiled() const;
+    [[nodiscard]] Result<void> check_unspoiled() const;
 
     // ---- For collections and their indexes
 
     // `is_new`: the caller knows that the store has nothing of it that matters.
-    base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
-                             bool is_new = false);
-    base::Result<void> write(OpenKey& key, Part& part, crdt::Effect&& effect);
+    Result<Part*> part(OpenKey& key, crdt::Tag tag, ByteView element, bool is_new = false);
+    Result<void> write(OpenKey& key, Part& part, crdt::Effect&& effect);
     // Returns an empty list for the effects on one part. It is valid until the next call.
     crdt::Effects& fresh_effects() {
         buffers_->effects.clear();
         return buffers_->effects;
     }
     // Notes that the key changes, by about that many bytes of an entry.
-    base::Result<void> count_written(OpenKey& key, std::size_t bytes);
+    Result<void> count_written(OpenKey& key, std::size_t bytes);
     // Returns the writer of the key's index and debris.
     [[nodiscard]] crdt::Writer derived_writer(const OpenKey& key) const {
         return {{dot_.hlc, key.is_active ? model::kLocalOrigin : dot_.origin}, seen_, now_};
     }
     // Begins to sweep each collection that `before` counts, and the key's summary does not.
-    base::Result<void> sweep_deleted(OpenKey& key, const crdt::Summary& before);
+    Result<void> sweep_deleted(OpenKey& key, const crdt::Summary& before);
     // Stores cells with earlier dots, which the caller has put into the key or its parts.
-    base::Result<void> store(OpenKey& key, const storage::KeyChange& change);
+    Result<void> store(OpenKey& key, const storage::KeyChange& change);
 
 private:
-    base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& asked);
+    Result<model::OpReply> evaluate(ByteView name, const model::Action& asked);
     [[nodiscard]] model::Action with_lag(model::Action action) const;
-    base::Result<model::OpReply> reap(OpenKey& key, const model::Reap& what);
-    base::Result<void> reap_strays(OpenKey& key, const model::Reap& what);
+    Result<model::OpReply> reap(OpenKey& key, const model::Reap& what);
+    Result<void> reap_strays(OpenKey& key, const model::Reap& what);
     bool merge_core(OpenKey& key, crdt::Effects&& effects);
     void overwrite_dead(std::span<const storage::RowName> dead);
-    base::Result<model::OpReply> evaluate_and_notify(const model::Op& op);
-    base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
-    base::Result<void> run_plan(MakePlan make, Invocation& call);
-    base::Result<void> count_written(std::size_t bytes);
-    base::Result<void> check_surely_lives(const OpenKey& key);
-    base::Result<void> finish_parts(OpenKey& key);
+    Result<model::OpReply> evaluate_and_notify(const model::Op& op);
+    Result<model::OpReply> call(ByteView name, const model::Call& call);
+    Result<void> run_plan(MakePlan make, Invocation& call);
+    Result<void> count_written(std::size_t bytes);
+    Result<void> check_surely_lives(const OpenKey& key);
+    Result<void> finish_parts(OpenKey& key);
     void end_change(OpenKey& key);
-    void finish(OpenKey& key, base::ByteView element, Part& part);
-    void notify_if_new(base::ByteView name);
-    void note_event(base::ByteView event, base::ByteView key);  // labels.cc
-    base::Result<std::vector<Label>> labels();
+    void finish(OpenKey& key, ByteView element, Part& part);
+    void notify_if_new(ByteView name);
+    void note_event(ByteView event, ByteView key);  // labels.cc
+    Result<std::vector<Label>> labels();
 
     Source& source_;
-    std::map<base::Bytes, OpenKey, std::less<>> keys_;
+    std::map<Bytes, OpenKey, std::less<>> keys_;
     OpenKey* last_opened_ = nullptr;  // A command asks for its key several times.
     time::Hlc now_;
     std::int64_t lag_ms_ = 0;
     time::Hlc first_;
     model::Dot dot_;
     model::VersionVector seen_;
-    base::ByteView notified_;
-    std::optional<std::map<base::Bytes, base::Bytes>> events_;  // Label::event, by key.
+    ByteView notified_;
+    std::optional<std::map<Bytes, Bytes>> events_;  // Label::event, by key.
     Written written_;
     Spare* spare_;
     Spare buffers_;
@@ -285,7 +283,7 @@ private:
 };
 
 // Whether a blocking command has waited, and finds no key of its type there (blocking.h).
-inline base::Result<bool> waits_on(Invocation& call, base::ByteView key, crdt::Type type) {
+inline Result<bool> waits_on(Invocation& call, ByteView key, crdt::Type type) {
     return call.has_waited && TRY(call.keys.type_of(key)) != type;
 }
 

@@ -14,10 +14,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using crdt::Tag;
 using model::OpReply;
 

@@ -8,13 +8,10 @@
 namespace distkv::commands {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 // It has no keys, and fails when its allowance is spent.
 struct TiringSource : WholeKeys {
     TiringSource() : WholeKeys([this](ByteView) { return &nothing; }) {}
-    base::Result<void> spend(std::uint64_t work) override { return allowance.spend(work); }
+    Result<void> spend(std::uint64_t work) override { return allowance.spend(work); }
 
     const crdt::KeyState nothing;
     Allowance allowance;

@@ -48,7 +48,7 @@ time::Duration patience_for(Verdict verdict, const Freshness& fresh) {
 
 base::Error refusal_for(Verdict verdict, const Freshness& fresh) {
     CHECK(verdict != Verdict::kAnswer);
-    constexpr base::Errc kElsewhere = base::Errc::kRedirect;
+    constexpr Errc kElsewhere = Errc::kRedirect;
     if (verdict == Verdict::kLacksWrites) {
         return {kElsewhere, "this replica has not caught up with the session"};
     }

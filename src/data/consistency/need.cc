@@ -17,18 +17,18 @@ Next downgrade(model::Context& context) {
 }  // namespace
 
 std::unexpected<base::Error> needs_replicas(std::string_view what) {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "ERR " + std::string(what) +
                           " needs a replicated log, and the level none has none; use eventual");
 }
 
 std::unexpected<base::Error> needs_primary(std::string_view what) {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "ERR " + std::string(what) +
                           " is not possible while every region writes; use a primary keyspace");
 }
 
-base::Result<void> check_for_active(const model::Context& context) {
+Result<void> check_for_active(const model::Context& context) {
     if (context.as_of) {
         return needs_primary("a read of the past");
     }
@@ -40,7 +40,7 @@ base::Result<void> check_for_active(const model::Context& context) {
     if (need.needs_home() || level == Level::kPrefix) {
         return needs_primary("the level " + std::string(name_of(level)));
     }
-    return need.counts_versions() ? needs_primary("a bound by versions") : base::Result<void>();
+    return need.counts_versions() ? needs_primary("a bound by versions") : Result<void>();
 }
 
 void catch_up(model::Context& context, time::Hlc until) {

@@ -88,7 +88,7 @@ std::unexpected<base::Error> needs_replicas(std::string_view what);
 std::unexpected<base::Error> needs_primary(std::string_view what);
 
 // Refuses what the client has asked for if it needs one order of all writes.
-base::Result<void> check_for_active(const model::Context& context);
+Result<void> check_for_active(const model::Context& context);
 
 // Returns the level of a client that brings a session token, and names none.
 inline model::Level level_with_token(model::Level of_keyspace) {

@@ -16,8 +16,8 @@ constexpr std::uint64_t kWorkOfBlock = 10;  // A block is allocated, marked and 
 constexpr std::size_t kBytesPerWork = 32;
 
 void note_bound(Run& run, const char* what) {
-    note_stop(run, {base::Errc::kInvalid, std::string("ERR the script ") + what +
-                                              "; it was aborted, and its writes were rolled back"});
+    note_stop(run, {Errc::kInvalid, std::string("ERR the script ") + what +
+                                        "; it was aborted, and its writes were rolled back"});
 }
 
 // `work` and `bytes` are about to be added.

@@ -10,7 +10,7 @@ namespace {
 
 using namespace distkv;
 
-constexpr base::ByteView kCode = R"(
+constexpr ByteView kCode = R"(
     local format, data = ARGV[1], ARGV[2]
     cmsgpack.pack(pcall(cmsgpack.unpack_one, data))
     pcall(struct.unpack, format, data)
@@ -20,8 +20,8 @@ constexpr base::ByteView kCode = R"(
     return 1)";
 
 class NoCommands final : public lua::Commands {
-    base::Result<void> run(wire::RespArguments, wire::RespVersion, base::Bytes&) override {
-        return base::fail(base::Errc::kInvalid, "there are no commands");
+    Result<void> run(wire::RespArguments, wire::RespVersion, Bytes&) override {
+        return base::fail(Errc::kInvalid, "there are no commands");
     }
     [[nodiscard]] bool knows(wire::RespArguments) const override { return false; }
 };
@@ -32,13 +32,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (size == 0) {
         return 0;
     }
-    const base::ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
+    const ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
     const std::size_t cut = std::min<std::size_t>(data[0], input.size());
-    const base::ByteView arguments[] = {input.substr(0, cut), input.substr(cut)};
+    const ByteView arguments[] = {input.substr(0, cut), input.substr(cut)};
     lua::Interpreter interpreter;
     NoCommands commands;
     lua::Spent spent;
-    base::Bytes reply;
+    Bytes reply;
     wire::RespWriter out(reply);
     const auto ran = interpreter.run({.code = kCode, .arguments = arguments}, commands, spent, out);
     CHECK(!ran || reply == ":1\r\n");

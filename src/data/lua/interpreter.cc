@@ -5,9 +5,6 @@
 
 namespace distkv::lua {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 // ---- These run under Lua's protection. They note in run.failure what the script does wrong.
@@ -21,7 +18,7 @@ int open_state(lua_State* lua) {
 
 // The handler of errors. It leaves "@user_script:3" in run.scratch.
 int note_place(lua_State* lua) {
-    base::Bytes& text = state_of(lua).run.scratch;
+    Bytes& text = state_of(lua).run.scratch;
     text.clear();
     lua_Debug place;
     for (int level = 1; level <= 4 && lua_getstack(lua, level, &place) != 0; ++level) {
@@ -149,7 +146,7 @@ Result<Run> perform(State& state, lua_CFunction what, Run run, Spent& spent) {
     state.run = std::move(run);
     count_instructions(state.lua);
     if (lua_cpcall(state.lua, what, nullptr) != 0) {
-        note_stop(state.run, {base::Errc::kInvalid, "ERR the script failed outside its own code"});
+        note_stop(state.run, {Errc::kInvalid, "ERR the script failed outside its own code"});
     }
     lua_settop(state.lua, 0);
     run = std::exchange(state.run, {});
@@ -170,7 +167,7 @@ Result<Run> examine(State& state, lua_CFunction what, ByteView code) {
     Spent spent;
     Run run = TRY(perform(state, what, {.script = &script}, spent));
     if (!run.failure.empty()) {
-        return base::fail(base::Errc::kInvalid, std::move(run.failure));
+        return base::fail(Errc::kInvalid, std::move(run.failure));
     }
     return run;
 }

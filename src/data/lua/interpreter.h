@@ -20,27 +20,27 @@
 namespace distkv::lua {
 
 // The flags that a script or a function declares. The name at index n stands for bit n.
-inline constexpr std::array<base::ByteView, 5> kFlagNames = {
-    "no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"};
+inline constexpr std::array<ByteView, 5> kFlagNames = {"no-writes", "allow-oom", "allow-stale",
+                                                       "no-cluster", "allow-cross-slot-keys"};
 inline constexpr unsigned kNoWrites = 1;
 inline constexpr unsigned kAllowOom = 2;
 // Returns 0 if there is none of that name.
-unsigned flag_named(base::ByteView name);
+unsigned flag_named(ByteView name);
 
 // Checks the name of a library or a function. kInvalid has Redis's text.
-base::Result<void> check_name(base::ByteView name);
+Result<void> check_name(ByteView name);
 
 // A function that a library has registered.
 struct Function {
-    base::Bytes name;
-    std::optional<base::Bytes> description;
+    Bytes name;
+    std::optional<Bytes> description;
     unsigned flags = 0;
 };
 
 struct Script {
-    base::ByteView sha;       // The code's SHA-1. It is trusted: it finds the compiled code.
-    base::ByteView code;      // A first line that begins with #! is skipped.
-    base::ByteView function;  // If not empty, the code is a library, and this function is called.
+    ByteView sha;       // The code's SHA-1. It is trusted: it finds the compiled code.
+    ByteView code;      // A first line that begins with #! is skipped.
+    ByteView function;  // If not empty, the code is a library, and this function is called.
     wire::RespArguments keys;
     wire::RespArguments arguments;
     std::uint64_t seed = 0;  // For math.random.
@@ -56,14 +56,14 @@ public:
 
     // Writes one reply, which may be an error, into the empty `reply`. An error that is returned
     // ends the script, which cannot catch it.
-    virtual base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
-                                   base::Bytes& reply) = 0;
+    virtual Result<void> run(wire::RespArguments words, wire::RespVersion version,
+                             Bytes& reply) = 0;
     [[nodiscard]] virtual bool knows(wire::RespArguments words) const = 0;
     // Whether the script's user may run that command, which must be known.
     [[nodiscard]] virtual bool allows(wire::RespArguments /*words*/) { return true; }
 
     // Hears of the script's own work, in units of about a microsecond. An error ends the script.
-    virtual base::Result<void> spend(std::uint64_t /*work*/) { return {}; }
+    virtual Result<void> spend(std::uint64_t /*work*/) { return {}; }
 };
 
 // The work and time that the scripts of one request have used. They share one bound.
@@ -87,16 +87,15 @@ public:
 
     // Writes the script's reply, or the error that it raised. Returns an error if `commands` did,
     // or kInvalid if a bound was exceeded: then the caller must drop the reply and all writes.
-    base::Result<void> run(const Script& script, Commands& commands, Spent& spent,
-                           wire::RespWriter& out);
+    Result<void> run(const Script& script, Commands& commands, Spent& spent, wire::RespWriter& out);
 
     // For reducer.h.
-    base::Result<void> run(const Script& script, Reduction& reduction, Spent& spent);
+    Result<void> run(const Script& script, Reduction& reduction, Spent& spent);
 
     // Returns kInvalid if the code does not compile.
-    base::Result<void> check(base::ByteView code);
+    Result<void> check(ByteView code);
     // Runs the top level of a library. Returns kInvalid if that fails.
-    base::Result<std::vector<Function>> functions_of(base::ByteView code);
+    Result<std::vector<Function>> functions_of(ByteView code);
 
     struct State;
 

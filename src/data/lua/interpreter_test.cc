@@ -10,23 +10,22 @@
 namespace distkv::lua {
 namespace {
 
-using base::Result;
 using namespace std::chrono_literals;
 
 class Scripts : public testing::Test, Commands {
 protected:
     // Returns the reply in RESP2, or why the script was ended.
-    std::string run(const std::string& code, base::ByteView function = "") {
+    std::string run(const std::string& code, ByteView function = "") {
         Spent spent;
         return run({.sha = wire::sha1_hex(code), .code = code, .function = function}, spent);
     }
     std::string run(const Script& script, Spent& spent) {
-        base::Bytes reply;
+        Bytes reply;
         wire::RespWriter out(reply);
         const Result<void> ran = interpreter_.run(script, *this, spent, out);
         return ran ? reply : "ended: " + ran.error().detail;
     }
-    void expect_all(std::initializer_list<const char*> codes, base::ByteView part) {
+    void expect_all(std::initializer_list<const char*> codes, ByteView part) {
         for (const char* code : codes) {
             const std::string reply = run(code);
             EXPECT_TRUE(reply.contains(part)) << code << "\n" << reply.substr(0, 200);
@@ -37,11 +36,10 @@ protected:
     time::Duration tick_{};
 
 private:
-    Result<void> run(wire::RespArguments words, wire::RespVersion, base::Bytes& reply) override {
+    Result<void> run(wire::RespArguments words, wire::RespVersion, Bytes& reply) override {
         ++commands_;
         reply = words[0] == "say" ? words[1] : ":1\r\n";
-        return words[0] == "cold" ? base::fail(base::Errc::kRetry, "not in memory")
-                                  : Result<void>();
+        return words[0] == "cold" ? base::fail(Errc::kRetry, "not in memory") : Result<void>();
     }
     [[nodiscard]] bool knows(wire::RespArguments) const override { return true; }
 

@@ -50,7 +50,7 @@ int encode(lua_State* lua) {
 // The decoder loses its buffer if an allocation fails.
 int decode(lua_State* lua) {
     constexpr std::size_t kValueBytes = 80;
-    const base::ByteView text = text_at(lua, 1);
+    const ByteView text = text_at(lua, 1);
     const std::size_t values = std::ranges::count_if(
         text, [](char each) { return each == ',' || each == '[' || each == '{'; });
     spend(lua, (text.size() / 2) + (4 * values));

@@ -28,7 +28,7 @@ bool is_in_class(unsigned char name, unsigned char byte) {
 }
 
 // `set` is what stands between the brackets.
-bool is_in_set(base::ByteView set, unsigned char byte) {
+bool is_in_set(ByteView set, unsigned char byte) {
     const bool is_inverted = set.starts_with('^');
     for (std::size_t i = is_inverted ? 1 : 0; i < set.size(); ++i) {
         const unsigned char first = set[i];

@@ -11,7 +11,7 @@ namespace distkv::lua {
 class Matcher {
 public:
     // As in Lua 5.1, the pattern ends at its first zero byte.
-    Matcher(lua_State* lua, base::ByteView text, const char* pattern)
+    Matcher(lua_State* lua, ByteView text, const char* pattern)
         : lua_(lua), run_(state_of(lua).run), text_(text), pattern_(pattern) {}
 
     // Whether a match begins at that offset, which is at most the size of the text.
@@ -19,7 +19,7 @@ public:
 
     // These describe the last match.
     [[nodiscard]] std::size_t end() const { return end_; }
-    [[nodiscard]] base::ByteView matched() const { return text_.substr(begin_, end_ - begin_); }
+    [[nodiscard]] ByteView matched() const { return text_.substr(begin_, end_ - begin_); }
     [[nodiscard]] int captures() const { return count_; }
     // If the pattern has no captures, the first one is the whole match.
     void push_capture(int index);
@@ -56,7 +56,7 @@ private:
 
     lua_State* lua_;
     Run& run_;
-    base::ByteView text_;
+    ByteView text_;
     const char* pattern_;
     std::size_t begin_ = 0;
     std::size_t end_ = 0;

@@ -6,9 +6,6 @@
 
 namespace distkv::lua {
 
-using base::Bytes;
-using base::ByteView;
-
 namespace {
 
 constexpr std::uint64_t kWorkOfItem = 6;

@@ -6,8 +6,6 @@
 
 namespace distkv::lua {
 
-using base::ByteView;
-
 namespace {
 
 // The third argument counts from 1, or backwards from the end.

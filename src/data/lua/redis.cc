@@ -6,8 +6,6 @@
 
 namespace distkv::lua {
 
-using base::ByteView;
-
 namespace {
 
 constexpr std::uint64_t kWorkOfCommand = 150;

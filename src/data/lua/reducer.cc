@@ -11,10 +11,6 @@
 
 namespace distkv::lua {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::uint64_t kSliceWork = kWorkMax / 20;
@@ -23,7 +19,7 @@ constexpr int kStateDepthMax = 32;
 constexpr std::size_t kFailureBytesMax = 512;
 
 std::unexpected<base::Error> unfit_state(ByteView what) {
-    return base::fail(base::Errc::kInvalid, fmt::format("its state {}", what));
+    return base::fail(Errc::kInvalid, fmt::format("its state {}", what));
 }
 
 // Writes a state as JSON, with the members of an object in the order of their names. It calls
@@ -226,7 +222,7 @@ Result<void> run_or_explain(Interpreter& interpreter, const Script& function, Re
     ByteView why = ran ? reduction.failure : ran.error().detail;
     why.remove_prefix(why.starts_with("ERR ") ? 4 : 0);
     const Event& last = reduction.events[std::max<std::size_t>(reduction.begun, 1) - 1];
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       fmt::format("REDUCER '{}' fails at version {}: {}", function.function,
                                   last.version, why.substr(0, kFailureBytesMax)));
 }
@@ -235,7 +231,7 @@ Result<void> run_or_explain(Interpreter& interpreter, const Script& function, Re
 
 Result<void> Reduction::run(wire::RespArguments /*words*/, wire::RespVersion /*version*/,
                             Bytes& /*reply*/) {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "it calls a command; put what it needs into the event instead");
 }
 

@@ -17,27 +17,27 @@ inline constexpr std::size_t kStateBytesMax = std::size_t{1} << 20;
 // The reducer gets a table with `version`, and a string for each field.
 struct Event {
     std::uint64_t version = 0;
-    std::vector<base::ByteView> fields;  // Each name is followed by its value.
+    std::vector<ByteView> fields;  // Each name is followed by its value.
 };
 
 struct Reduced {
     std::size_t events = 0;  // So many from the front were folded.
-    base::Bytes state;
+    Bytes state;
 };
 
 // Folds at least one of the events, and stops early after about 10 ms of work. `reducer` needs only
 // its sha, code and function. If it fails, kInvalid says at which version and why.
-base::Result<Reduced> reduce(Interpreter& interpreter, const Script& reducer, base::ByteView state,
-                             std::span<const Event> events, Spent& spent);
+Result<Reduced> reduce(Interpreter& interpreter, const Script& reducer, ByteView state,
+                       std::span<const Event> events, Spent& spent);
 
 // The keys of a view that an event changes.
-using Targets = std::vector<base::Bytes>;
+using Targets = std::vector<Bytes>;
 inline constexpr std::size_t kTargetsMax = 16;
 
 // A *route* is as pure as a reducer. It takes an event, and returns a key, a list of keys, or nil.
 // This returns the targets of the first events, and stops early like reduce(). It fails only if the
 // very first event does.
-base::Result<std::vector<Targets>> route(Interpreter& interpreter, const Script& function,
-                                         std::span<const Event> events);
+Result<std::vector<Targets>> route(Interpreter& interpreter, const Script& function,
+                                   std::span<const Event> events);
 
 }  // namespace distkv::lua

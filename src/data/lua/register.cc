@@ -6,8 +6,6 @@
 
 namespace distkv::lua {
 
-using base::ByteView;
-
 namespace {
 
 constexpr ByteView kBadName =
@@ -108,7 +106,7 @@ int register_function(lua_State* lua) {
     lua_pushvalue(lua, kName);
     lua_pushvalue(lua, kCallback);
     lua_rawset(lua, -3);
-    run.functions.push_back({.name = base::Bytes(name), .flags = flags});
+    run.functions.push_back({.name = Bytes(name), .flags = flags});
     if (!lua_isnil(lua, kDescription)) {
         run.functions.back().description = description;
     }
@@ -122,9 +120,8 @@ unsigned flag_named(ByteView name) {
     return found == kFlagNames.end() ? 0 : 1U << (found - kFlagNames.begin());
 }
 
-base::Result<void> check_name(ByteView name) {
-    return is_name(name) ? base::Result<void>()
-                         : base::fail(base::Errc::kInvalid, std::string(kBadName));
+Result<void> check_name(ByteView name) {
+    return is_name(name) ? Result<void>() : base::fail(Errc::kInvalid, std::string(kBadName));
 }
 
 void add_register_function(lua_State* lua) {

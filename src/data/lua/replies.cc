@@ -7,8 +7,6 @@
 
 namespace distkv::lua {
 
-using base::ByteView;
-
 namespace {
 
 constexpr std::uint64_t kWorkOfReply = 6;
@@ -118,7 +116,7 @@ void write_table(lua_State* lua, Run& run, int depth) {
 
 void check_length(Run& run) {
     if (run.out->bytes() > base::limits::kValueBytesMax) {
-        note_stop(run, {base::Errc::kInvalid,
+        note_stop(run, {Errc::kInvalid,
                         "ERR the script's reply is too long; its writes were rolled back"});
     }
 }

@@ -11,8 +11,6 @@ extern "C" {
 
 namespace distkv::lua {
 
-using base::ByteView;
-
 namespace {
 
 // ---- Tables that can only be read. A script gets an empty table that looks into the real one.

@@ -54,9 +54,9 @@ struct Run {
     std::optional<base::Rng> rng;
     bool is_registering = false;  // The top level of a library runs.
     std::vector<Function> functions;
-    std::vector<base::ByteView> words;
-    base::Bytes scratch;  // For functions that run no code of the script while they use it.
-    base::Bytes failure;  // The error that was raised, as text for the client.
+    std::vector<ByteView> words;
+    Bytes scratch;  // For functions that run no code of the script while they use it.
+    Bytes failure;  // The error that was raised, as text for the client.
 };
 
 struct Interpreter::State {
@@ -102,16 +102,16 @@ inline void spend(lua_State* lua, std::uint64_t work) {
 // ---- Values
 
 // Returns the text of a string or a number; empty for other values.
-inline base::ByteView text_at(lua_State* lua, int index) {
+inline ByteView text_at(lua_State* lua, int index) {
     std::size_t size = 0;
     const char* const text = lua_tolstring(lua, index, &size);
     return {text, size};
 }
-inline base::ByteView text_argument(lua_State* lua, int index) {
+inline ByteView text_argument(lua_State* lua, int index) {
     luaL_checkstring(lua, index);
     return text_at(lua, index);
 }
-inline void push(lua_State* lua, base::ByteView text) {
+inline void push(lua_State* lua, ByteView text) {
     lua_pushlstring(lua, text.empty() ? "" : text.data(), text.size());
 }
 // Cuts off the fraction. What does not fit becomes the lowest number, as in Redis on x86.
@@ -119,7 +119,7 @@ inline std::int64_t whole(double number) {
     return number >= -0x1p63 && number < 0x1p63 ? static_cast<std::int64_t>(number) : INT64_MIN;
 }
 // Pushes a field of the table on top and returns true, if the field has that type.
-inline bool push_field(lua_State* lua, base::ByteView name, int type) {
+inline bool push_field(lua_State* lua, ByteView name, int type) {
     push(lua, name);
     lua_rawget(lua, -2);
     if (lua_type(lua, -1) == type) {
@@ -141,15 +141,14 @@ bool push_registered(lua_State* lua, State& state);
 
 // A fold, or the routing of events. It refuses all commands.
 struct Reduction final : Commands {
-    base::ByteView state;
+    ByteView state;
     std::span<const Event> events;
     std::size_t begun = 0;  // Counts the events that the reducer has got.
-    base::Bytes reached;
+    Bytes reached;
     std::vector<Targets>* routed = nullptr;  // If set, the function is a route.
-    base::Bytes failure;
+    Bytes failure;
 
-    base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
-                           base::Bytes& reply) override;
+    Result<void> run(wire::RespArguments words, wire::RespVersion version, Bytes& reply) override;
     [[nodiscard]] bool knows(wire::RespArguments /*words*/) const override { return false; }
 };
 int run_reduction(lua_State* lua);
@@ -163,7 +162,7 @@ void set_library(lua_State* lua, const char* name);
 void guard(lua_State* lua, const char* name, lua_CFunction guard);
 int call_guarded(lua_State* lua);
 // Pushes the compiled code and returns true, or pushes what is wrong. Takes no binary chunks.
-bool compile(lua_State* lua, base::ByteView code, const char* name);
+bool compile(lua_State* lua, ByteView code, const char* name);
 
 // ---- Libraries. The `push_` functions push a new table, the others change the one on top.
 
@@ -177,11 +176,11 @@ int push_struct(lua_State* lua);
 // ---- redis.cc, replies.cc
 
 // Raises {err = text}.
-int raise_error(lua_State* lua, base::ByteView text);
+int raise_error(lua_State* lua, ByteView text);
 // Replaces the value on top by {name = value}.
 void put_in_table(lua_State* lua, const char* name);
 // Takes a reply from the front of what a command has written.
-void push_reply(lua_State* lua, base::ByteView& encoded);
+void push_reply(lua_State* lua, ByteView& encoded);
 // Pops a value, and writes it as the script's reply.
 void write_reply(lua_State* lua, Run& run, int depth = 0);
 

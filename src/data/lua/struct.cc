@@ -11,8 +11,6 @@
 
 namespace distkv::lua {
 
-using base::ByteView;
-
 namespace {
 
 // Walks over the fields of the format in the first argument.
@@ -92,7 +90,7 @@ private:
     std::size_t alignment_ = 1;
 };
 
-void append_field(lua_State* lua, const Format& field, int argument, base::Bytes& out) {
+void append_field(lua_State* lua, const Format& field, int argument, Bytes& out) {
     if (field.letter == 'c' || field.letter == 's') {
         const ByteView text = text_argument(lua, argument);
         luaL_argcheck(lua, text.size() >= field.width.bytes, argument + 1, "string too short");
@@ -114,7 +112,7 @@ void append_field(lua_State* lua, const Format& field, int argument, base::Bytes
 int pack_fields(lua_State* lua) {
     Format format(lua);
     lua_pushnil(lua);  // A missing argument is reported as nil.
-    base::Bytes& out = state_of(lua).run.scratch;
+    Bytes& out = state_of(lua).run.scratch;
     out.clear();
     for (int argument = 2; format.next();) {
         out.append(format.padding(out.size()), '\0');

@@ -4,10 +4,6 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 std::string value_in(const Settings& settings, std::string_view name) {
     for (const std::string& word : settings) {
         if (word.starts_with(std::string(name) + '=')) {

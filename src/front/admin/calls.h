@@ -25,20 +25,20 @@ public:
 
     // Returns a success. Once the node has answered, a call is repeated for up to a minute.
     // kInvalid: the node refuses. kNotFound: there is no such keyspace.
-    world::Task<base::Result<HttpCallResult>> send(HttpQuestion question);
+    Task<Result<HttpCallResult>> send(HttpQuestion question);
 
     template <class Request, class Answer>
-    world::Task<base::Result<Answer>> ask(Operation<Request, Answer> operation,
-                                          std::type_identity_t<Request> request) {
+    Task<Result<Answer>> ask(Operation<Request, Answer> operation,
+                             std::type_identity_t<Request> request) {
         const HttpCallResult said =
             CO_TRY(co_await send(question_for(operation, std::move(request), {})));
         co_return answer_in(operation, said);
     }
 
-    world::Task<base::Result<Settings>> settings_of(std::string keyspace);
+    Task<Result<Settings>> settings_of(std::string keyspace);
     // On success the node goes by the new setting.
-    world::Task<base::Result<void>> set(std::string keyspace, std::string word);
-    world::Task<base::Result<void>> create(std::string keyspace, Settings settings);
+    Task<Result<void>> set(std::string keyspace, std::string word);
+    Task<Result<void>> create(std::string keyspace, Settings settings);
 
 private:
     world::World& world_;

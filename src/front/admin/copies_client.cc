@@ -10,10 +10,6 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr time::Duration kCopiesPatience = std::chrono::minutes(1);
@@ -31,7 +27,7 @@ base::Error error_of_copy(const HttpCallResult& said) {
 }  // namespace
 
 // The question's target is what follows the name of the keyspace.
-Task<Result<base::Bytes>> CopiesClient::call(HttpQuestion question) const {
+Task<Result<Bytes>> CopiesClient::call(HttpQuestion question) const {
     std::string path = "/v1/copies";
     wire::append_path_segment(path, keyspace_);
     question.target.insert(0, path);
@@ -54,14 +50,14 @@ Task<Result<service::CopyPage>> CopiesClient::read(std::string from,
     HttpQuestion question{.target =
                               fmt::format("?wait_ms={}", patience / std::chrono::milliseconds(1))};
     wire::append_query_parameter(question.target, "from", from);
-    const base::Bytes body = CO_TRY(co_await call(std::move(question)));
+    const Bytes body = CO_TRY(co_await call(std::move(question)));
     co_return base::from_bytes<service::CopyPage>(body, {}, base::ByType{});
 }
 
 Task<Result<service::CopyPage>> CopiesClient::read(const service::NamedKeys& named) const {
     HttpQuestion question{
         .method = "POST", .target = "/keys", .body = base::to_bytes(named, base::ByType{})};
-    const base::Bytes body = CO_TRY(co_await call(std::move(question)));
+    const Bytes body = CO_TRY(co_await call(std::move(question)));
     co_return base::from_bytes<service::CopyPage>(body, {}, base::ByType{});
 }
 
@@ -70,7 +66,7 @@ Task<Result<void>> CopiesClient::change(HttpQuestion question) const {
     co_return Result<void>();
 }
 
-Task<Result<void>> CopiesClient::put_note(std::string name, base::Bytes text) const {
+Task<Result<void>> CopiesClient::put_note(std::string name, Bytes text) const {
     return change({.method = "PUT", .target = "/notes/" + name, .body = std::move(text)});
 }
 

@@ -13,32 +13,31 @@ namespace distkv::admin {
 class CopiesClient {
 public:
     // It adds the endpoint and the login. Its kInvalid is final.
-    using Send = std::function<world::Task<base::Result<HttpCallResult>>(HttpQuestion)>;
+    using Send = std::function<Task<Result<HttpCallResult>>(HttpQuestion)>;
 
     CopiesClient(world::World& world, Send send, std::string keyspace)
         : world_(world), send_(std::move(send)), keyspace_(std::move(keyspace)) {}
 
     // kSessionLost: a failover has lost what the cursor has passed. kInvalid: the cursor is too old
     // or of another keyspace, or the node refuses for another reason. kNotFound: no such keyspace.
-    world::Task<base::Result<service::CopyPage>> read(std::string from,
-                                                      time::Duration patience = {}) const;
+    Task<Result<service::CopyPage>> read(std::string from, time::Duration patience = {}) const;
 
-    world::Task<base::Result<service::CopyPage>> read(const service::NamedKeys& named) const;
+    Task<Result<service::CopyPage>> read(const service::NamedKeys& named) const;
 
-    world::Task<base::Result<void>> put_note(std::string name, base::Bytes text) const;
-    world::Task<base::Result<void>> fill(const commands::Fill& batch) const;
-    world::Task<base::Result<commands::FillCursor>> fill_cursor() const;
+    Task<Result<void>> put_note(std::string name, Bytes text) const;
+    Task<Result<void>> fill(const commands::Fill& batch) const;
+    Task<Result<commands::FillCursor>> fill_cursor() const;
     // Hidden keys count too, such as locks and sequences.
-    world::Task<base::Result<bool>> is_empty() const;
+    Task<Result<bool>> is_empty() const;
     // The same, but escrow counters do not count, since no client can remove them.
-    world::Task<base::Result<bool>> is_flushed() const;
+    Task<Result<bool>> is_flushed() const;
     // Removes all keys and cursors. The keyspace must be primary and closed.
-    world::Task<base::Result<void>> empty() const;
+    Task<Result<void>> empty() const;
 
 private:
-    world::Task<base::Result<bool>> has_only(bool (*fits)(const model::Change&)) const;
-    world::Task<base::Result<base::Bytes>> call(HttpQuestion question) const;
-    world::Task<base::Result<void>> change(HttpQuestion question) const;
+    Task<Result<bool>> has_only(bool (*fits)(const model::Change&)) const;
+    Task<Result<Bytes>> call(HttpQuestion question) const;
+    Task<Result<void>> change(HttpQuestion question) const;
 
     world::World& world_;
     Send send_;

@@ -12,15 +12,11 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{16} << 10;
 
-base::Bytes encode(const HttpQuestion& question) {
+Bytes encode(const HttpQuestion& question) {
     std::vector<wire::HttpField> fields;
     if (question.is_json) {
         fields.push_back({"Content-Type", "application/json"});
@@ -28,9 +24,9 @@ base::Bytes encode(const HttpQuestion& question) {
     for (const HttpText& field : question.fields) {
         fields.push_back({field.name, field.value});
     }
-    base::ByteView host = question.host.empty() ? question.endpoint : question.host;
+    ByteView host = question.host.empty() ? question.endpoint : question.host;
     host.remove_prefix(host.starts_with(kTlsScheme) ? kTlsScheme.size() : 0);
-    base::Bytes out;
+    Bytes out;
     wire::append_http_ask(out, {.method = question.method,
                                 .target = question.target,
                                 .host = host,
@@ -40,7 +36,7 @@ base::Bytes encode(const HttpQuestion& question) {
 }
 
 HttpCallResult said_in(const wire::HttpResponse& response) {
-    HttpCallResult said{.status = response.status, .body = base::Bytes(response.body)};
+    HttpCallResult said{.status = response.status, .body = Bytes(response.body)};
     for (const wire::HttpField& field : response.fields) {
         said.fields.push_back({std::string(field.name), std::string(field.value)});
     }
@@ -48,8 +44,8 @@ HttpCallResult said_in(const wire::HttpResponse& response) {
 }
 
 // Explains a wrong port. Users mix up ports, and the HTTP decoder can only say what it lacks.
-base::Error explain(const base::Bytes& begin, base::Error error) {
-    if (base::ByteView("HTTP/").starts_with(begin.substr(0, 5))) {
+base::Error explain(const Bytes& begin, base::Error error) {
+    if (ByteView("HTTP/").starts_with(begin.substr(0, 5))) {
         return error;
     }
     const bool redis = std::string_view("-+$*:%").contains(begin.front());
@@ -64,14 +60,14 @@ Task<void> pass_on_hang_up(const HangsUp& hangs_up, world::Stream& stream) {
 }
 
 Task<Result<HttpCallResult>> exchange(world::World& world, std::unique_ptr<world::Stream> stream,
-                                      base::Bytes request, const HangsUp& hangs_up) {
+                                      Bytes request, const HangsUp& hangs_up) {
     CO_TRY(co_await stream->write(std::move(request)));
     world::Scope watching(world.scheduler());
     if (hangs_up) {
         watching.spawn("pass_on_hang_up", pass_on_hang_up(hangs_up, *stream));
     }
     wire::HttpResponseDecoder decoder({.body_bytes_max = service::kCopyBytesMax});
-    base::Bytes begin;
+    Bytes begin;
     for (;;) {
         const auto response = decoder.next();
         if (!response) {
@@ -80,7 +76,7 @@ Task<Result<HttpCallResult>> exchange(world::World& world, std::unique_ptr<world
         if (*response) {
             co_return said_in(**response);
         }
-        const base::Bytes bytes = CO_TRY(co_await stream->read(kReadBytes));
+        const Bytes bytes = CO_TRY(co_await stream->read(kReadBytes));
         if (bytes.empty()) {
             decoder.close();
             const auto last = decoder.next();
@@ -120,7 +116,7 @@ bool HttpCallResult::is_problem(http::Problem kind) const {
 
 Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                        time::Budget budget, HangsUp hangs_up) {
-    base::Bytes request = encode(question);
+    Bytes request = encode(question);
     const time::MonoTime now = world.mono_now();
     const time::MonoTime connected_by = now + std::min(question.connects_within, budget.left(now));
     auto stream = co_await world::with_deadline(world.scheduler(), connected_by,

@@ -32,7 +32,7 @@ struct HttpQuestion {
 
 struct HttpCallResult {
     int status = 0;
-    base::Bytes body;
+    Bytes body;
     std::vector<HttpText> fields = {};
 
     // Returns the error's own description (RFC 9457), or else its status.
@@ -43,8 +43,8 @@ struct HttpCallResult {
 // Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
 // A call on behalf of a client has `hangs_up`. If that returns true, the call closes its own
 // sending side too, and still waits for the answer.
-using HangsUp = std::function<world::Task<bool>()>;
-world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
-                                                    time::Budget budget, HangsUp hangs_up = {});
+using HangsUp = std::function<Task<bool>()>;
+Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                       time::Budget budget, HangsUp hangs_up = {});
 
 }  // namespace distkv::admin

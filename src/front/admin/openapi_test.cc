@@ -12,7 +12,6 @@ namespace distkv::admin {
 namespace {
 
 using wire::Json;
-using world::Task;
 using world::World;
 
 Task<HttpCallResult> ask_node(World& world, std::string method, std::string target) {

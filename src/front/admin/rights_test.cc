@@ -12,7 +12,6 @@ namespace distkv::admin {
 namespace {
 
 using wire::Json;
-using world::Task;
 using world::World;
 using Names = std::set<std::string>;
 using namespace std::chrono_literals;

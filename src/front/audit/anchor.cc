@@ -6,10 +6,6 @@
 
 namespace distkv::audit {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr time::Duration kSignedWithin = std::chrono::seconds(30);

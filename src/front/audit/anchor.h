@@ -20,8 +20,8 @@ struct Client {
     std::function<void(std::uint64_t slots_done)> progress = [](std::uint64_t) {};
 
     template <class Request, class Answer>
-    world::Task<base::Result<Answer>> ask(admin::Operation<Request, Answer> operation,
-                                          std::type_identity_t<Request> request) const {
+    Task<Result<Answer>> ask(admin::Operation<Request, Answer> operation,
+                             std::type_identity_t<Request> request) const {
         co_return admin::answer_in(
             operation, CO_TRY(co_await send(admin::question_for(operation, request, {}))));
     }
@@ -30,8 +30,8 @@ struct Client {
 std::string identity_of(base::ClusterId cluster, model::KeyspaceId keyspace);
 
 // Joins all pages. With `insists`, it fails unless each partition is signed up to now.
-world::Task<base::Result<StatementPage>> all_statements(const Client& client, bool insists);
+Task<Result<StatementPage>> all_statements(const Client& client, bool insists);
 
-world::Task<base::Result<Anchor>> take_anchor(const Client& client);
+Task<Result<Anchor>> take_anchor(const Client& client);
 
 }  // namespace distkv::audit

@@ -49,16 +49,16 @@ void fix_last_link(std::vector<Link>& links, Hlc at) {
 
 }  // namespace
 
-void Link::add(base::ByteView change) {
-    hash = wire::digest_of(base::Bytes(hash.begin(), hash.end()).append(change));
+void Link::add(ByteView change) {
+    hash = wire::digest_of(Bytes(hash.begin(), hash.end()).append(change));
     ++changes;
 }
 
-base::Bytes Chain::encode() const {
+Bytes Chain::encode() const {
     return base::to_bytes(*this);
 }
 
-base::Result<Chain> Chain::decode(base::ByteView bytes) {
+Result<Chain> Chain::decode(ByteView bytes) {
     return base::from_bytes<Chain>(bytes, "a chain");
 }
 
@@ -109,20 +109,20 @@ void Chain::forget_old(Hlc now) {
 }
 
 Statement Statement::of(const Chain& chain, const wire::Digest& private_key) {
-    const base::Bytes text = chain.encode();
+    const Bytes text = chain.encode();
     return {chain.node, wire::to_base64(wire::public_key_of(private_key)), wire::to_base64(text),
             wire::to_base64(wire::signature_of(text, private_key))};
 }
 
-base::Result<Chain> Statement::open() const {
+Result<Chain> Statement::open() const {
     const auto bytes = [](const std::string& text) { return wire::from_base64(text).value_or(""); };
-    const base::Bytes text = bytes(chain);
+    const Bytes text = bytes(chain);
     if (wire::is_signed(text, {bytes(key), bytes(signature)})) {
         if (Chain opened = TRY(Chain::decode(text)); opened.node == node) {
             return opened;
         }
     }
-    return base::fail(base::Errc::kCorrupt,
+    return base::fail(Errc::kCorrupt,
                       fmt::format("a statement of node {} does not fit its signature", node));
 }
 

@@ -22,7 +22,7 @@ struct Link {
     std::uint64_t changes = 0;
     wire::Digest hash = {};
 
-    void add(base::ByteView change);
+    void add(ByteView change);
     bool operator==(const Link&) const = default;
 };
 
@@ -35,8 +35,8 @@ struct Chain {
     std::uint64_t checked = 0;  // The directory's revision. It has nothing that was lost by then.
     std::vector<Link> links = {{}, {}};  // At least two. Only the last one moves.
 
-    [[nodiscard]] base::Bytes encode() const;
-    static base::Result<Chain> decode(base::ByteView bytes);
+    [[nodiscard]] Bytes encode() const;
+    static Result<Chain> decode(ByteView bytes);
 
     [[nodiscard]] time::Hlc until() const { return links.back().at; }
     // What lies before this stamp may be trimmed from the journal.
@@ -65,7 +65,7 @@ struct Statement {
 
     static Statement of(const Chain& chain, const wire::Digest& private_key);
     // Fails with kCorrupt unless `key` has signed it.
-    [[nodiscard]] base::Result<Chain> open() const;
+    [[nodiscard]] Result<Chain> open() const;
 };
 
 }  // namespace distkv::audit

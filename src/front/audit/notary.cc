@@ -10,19 +10,16 @@
 
 namespace distkv::audit {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using partition::OwnPage;
 using time::Hlc;
-using world::Task;
 using namespace std::chrono_literals;
 
 struct Notary::Question {
     GroupId group;
     bool wants_statement = false;
     Hlc after = {};
-    std::optional<base::Bytes> key = {};
+    std::optional<Bytes> key = {};
 };
 
 namespace {
@@ -56,11 +53,11 @@ Task<Result<void>> until_woken(auto wait) {
 
 }  // namespace
 
-base::Bytes encode(const OwnPage& page) {
+Bytes encode(const OwnPage& page) {
     return model::encode(page) + (page.is_gap ? '\1' : '\0');
 }
 
-Result<OwnPage> decode_own_page(base::ByteView bytes) {
+Result<OwnPage> decode_own_page(ByteView bytes) {
     return OwnPage{TRY(model::decode_journal_page(bytes.substr(0, bytes.size() - 1))),
                    bytes.ends_with('\1')};
 }
@@ -80,10 +77,9 @@ std::vector<Notary::Replica> voters_of(const directory::State& state, GroupId ho
 }
 
 Notary::Notary(const Parts& parts) : parts_(parts) {
-    parts.calls.serve(peer::Service::kChains,
-                      [this](world::Address, base::Bytes question, time::Budget) {
-                          return serve(std::move(question));
-                      });
+    parts.calls.serve(peer::Service::kChains, [this](world::Address, Bytes question, time::Budget) {
+        return serve(std::move(question));
+    });
 }
 
 // ---- Which replicas it follows
@@ -275,16 +271,16 @@ Task<Result<Statement>> Notary::statement_of(Replica replica) {
         CO_TRY(co_await ask(replica.node, {.group = replica.group, .wants_statement = true})));
 }
 
-Task<Result<OwnPage>> Notary::page_of(Replica replica, Hlc after, std::optional<base::Bytes> key) {
+Task<Result<OwnPage>> Notary::page_of(Replica replica, Hlc after, std::optional<Bytes> key) {
     Question question{.group = replica.group, .after = after, .key = std::move(key)};
     co_return decode_own_page(CO_TRY(co_await ask(replica.node, std::move(question))));
 }
 
-Task<Result<base::Bytes>> Notary::ask(base::NodeId node, Question question) {
+Task<Result<Bytes>> Notary::ask(base::NodeId node, Question question) {
     if (node != world_.node() && !parts_.probes.is_up(node)) {
         co_return base::fail(Errc::kRetry, fmt::format("node {} is silent", node));
     }
-    Result<base::Bytes> answer = co_await parts_.calls.ask(
+    Result<Bytes> answer = co_await parts_.calls.ask(
         world::replica_address(parts_.copy.state(), question.group, node), peer::Service::kChains,
         base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin,
         {&question.group, question.wants_statement ? 0U : 1U});
@@ -292,7 +288,7 @@ Task<Result<base::Bytes>> Notary::ask(base::NodeId node, Question question) {
     co_return is_final ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
 }
 
-Task<Result<base::Bytes>> Notary::serve(base::Bytes bytes) {
+Task<Result<Bytes>> Notary::serve(Bytes bytes) {
     const auto question = CO_TRY(base::from_bytes<Question>(bytes, {}, kQuestionFields));
     if (question.wants_statement) {
         co_return admin::to_json(CO_TRY(co_await sign_now(question.group))).line();

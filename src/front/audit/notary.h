@@ -19,8 +19,8 @@ namespace distkv::audit {
 
 inline constexpr const char* kKeyFile = "signing.key";
 
-base::Bytes encode(const partition::OwnPage& page);
-base::Result<partition::OwnPage> decode_own_page(base::ByteView bytes);
+Bytes encode(const partition::OwnPage& page);
+Result<partition::OwnPage> decode_own_page(ByteView bytes);
 
 class Notary {
 public:
@@ -34,17 +34,17 @@ public:
     };
     explicit Notary(const Parts& parts);
 
-    world::Task<void> run();
+    Task<void> run();
 
     struct Replica {
         base::NodeId node;
         base::GroupId group;
     };
     // Its node signs up to now. If that takes seconds, it signs what it has.
-    world::Task<base::Result<Statement>> statement_of(Replica replica);
+    Task<Result<Statement>> statement_of(Replica replica);
     // The keyspace need not be audited. With a key, the page has only its changes, and flushes.
-    world::Task<base::Result<partition::OwnPage>> page_of(Replica replica, time::Hlc after,
-                                                          std::optional<base::Bytes> key);
+    Task<Result<partition::OwnPage>> page_of(Replica replica, time::Hlc after,
+                                             std::optional<Bytes> key);
 
     // For each audited keyspace with replicas here: the chains have all writes older than this.
     [[nodiscard]] std::map<model::KeyspaceId, time::Duration> lags() const;
@@ -68,19 +68,19 @@ private:
     };
 
     void follow_directory();
-    world::Task<void> remove_old_files();
-    world::Task<void> follow(base::GroupId group, Followed& one);
-    world::Task<base::Result<void>> load(Followed& one);
-    world::Task<base::Result<void>> catch_up(base::GroupId group, Followed& one);
+    Task<void> remove_old_files();
+    Task<void> follow(base::GroupId group, Followed& one);
+    Task<Result<void>> load(Followed& one);
+    Task<Result<void>> catch_up(base::GroupId group, Followed& one);
     bool take_losses(Chain& chain);
-    world::Task<base::Result<void>> save(Followed& one);
+    Task<Result<void>> save(Followed& one);
     [[nodiscard]] time::Hlc newest_of(base::GroupId group) const;
     [[nodiscard]] bool is_excused(base::GroupId group) const;
 
-    world::Task<base::Result<base::Bytes>> ask(base::NodeId node, Question question);
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes bytes);
-    world::Task<base::Result<Statement>> sign_now(base::GroupId group);
-    world::Task<base::Result<partition::OwnPage>> read(Question question);
+    Task<Result<Bytes>> ask(base::NodeId node, Question question);
+    Task<Result<Bytes>> serve(Bytes bytes);
+    Task<Result<Statement>> sign_now(base::GroupId group);
+    Task<Result<partition::OwnPage>> read(Question question);
 
     Parts parts_;
     world::World& world_ = parts_.world;

@@ -13,9 +13,6 @@
 namespace distkv::audit {
 
 using admin::Call;
-using base::Errc;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -121,7 +118,7 @@ std::vector<http::HttpRoute> routes(const admin::Parts& parts, Notary& notary) {
     parts.service.set_trace(std::bind_front(answer_command, all));
     http::HttpRoute trace = admin::route(kTraceKeys, all, answer_trace);
     trace.refuse = [](const http::HttpTurn& turn) {
-        const base::ByteView words[] = {"trace"};
+        const ByteView words[] = {"trace"};
         return turn.caller->check_command(turn.target.segments.at(2), words);
     };
     return {std::move(trace), admin::route(kListStatements, all, list_statements),

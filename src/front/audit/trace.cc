@@ -17,24 +17,21 @@
 
 namespace distkv::audit {
 
-using base::Errc;
-using base::Result;
 using model::RegionId;
 using time::Hlc;
-using world::Task;
 
 namespace {
 
 constexpr time::Duration kTraceReadsFor = std::chrono::seconds(3);
 constexpr std::size_t kTracedValueBytes = 64;
 
-std::string for_people(base::ByteView bytes) {
-    const base::ByteView start = bytes.substr(0, kTracedValueBytes);
+std::string for_people(ByteView bytes) {
+    const ByteView start = bytes.substr(0, kTracedValueBytes);
     return (wire::is_text(start) ? std::string(start) : base::quoted(start)) +
            (start.size() < bytes.size() ? "..." : "");
 }
 
-std::string element_text(base::ByteView name, base::ByteView value) {
+std::string element_text(ByteView name, ByteView value) {
     return fmt::format("{}{}{}", name, name.empty() || value.empty() ? "" : "=", value);
 }
 

@@ -8,7 +8,7 @@
 namespace distkv::audit {
 
 // The caller has checked the rights.
-world::Task<base::Result<Trace>> trace(const admin::Parts& parts, Notary& notary,
-                                       model::KeyspaceId keyspace, TraceKeys request);
+Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, model::KeyspaceId keyspace,
+                          TraceKeys request);
 
 }  // namespace distkv::audit

@@ -14,10 +14,7 @@
 
 namespace distkv::audit {
 
-using base::Errc;
-using base::Result;
 using time::Hlc;
-using world::Task;
 
 namespace {
 
@@ -54,7 +51,7 @@ void check_change(const model::Change& change, const Bound& bound, Verified& ver
         !base::matches(bound.match, change.key)) {
         return;
     }
-    const auto check = [&](const base::Bytes& value, const std::string& where) {
+    const auto check = [&](const Bytes& value, const std::string& where) {
         if (const auto number = base::to_number<double>(value);
             number && *number < *bound.never_below) {
             find(Verdict::kOversold, fmt::format("and left {}{}", *number, where));
@@ -116,7 +113,7 @@ private:
     // Most chains agree, and then one hash serves all.
     void add(const model::Change& change) {
         pass({change.at.word - 1});
-        const base::Bytes bytes = base::to_bytes(change, base::ByType{});
+        const Bytes bytes = base::to_bytes(change, base::ByType{});
         std::optional<Link> before;
         Link after;
         for (Reading& one : readings_) {

@@ -42,6 +42,6 @@ struct Bound {
 };
 
 // An error means that the anchor cannot be used, or that the node does not answer.
-world::Task<base::Result<Verified>> verify(const Client& client, const Anchor& anchor, Bound bound);
+Task<Result<Verified>> verify(const Client& client, const Anchor& anchor, Bound bound);
 
 }  // namespace distkv::audit

@@ -8,11 +8,6 @@
 
 namespace distkv::backup {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kUsualFileBytes = std::size_t{4} << 20;
@@ -56,12 +51,12 @@ std::string receipt_of(ByteView manifest) {
     return std::string(manifest.substr(0, manifest.rfind('.'))).append(Folder::kReceiptEnd);
 }
 
-base::Result<void> Archive::check_pin(const std::string& allow) const {
+Result<void> Archive::check_pin(const std::string& allow) const {
     if (allow == "any" ||
         (!region.contains(',') && ("," + allow + ",").contains("," + region + ","))) {
         return {};
     }
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "it is pinned to " + allow +
                           (region.empty() ? "; say with --region in which of these the place is"
                                           : ", and the place is in " + region));

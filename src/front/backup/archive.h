@@ -26,26 +26,26 @@ struct Archive {
     std::string region = {};  // Where the operator says that the place is; empty: not said.
 
     // Fails unless the place may get the keys of a keyspace with that value of `allow`.
-    [[nodiscard]] base::Result<void> check_pin(const std::string& allow) const;
+    [[nodiscard]] Result<void> check_pin(const std::string& allow) const;
 
     // Returns those that have a folder.
-    [[nodiscard]] base::Result<std::vector<std::string>> keyspaces() const;
+    [[nodiscard]] Result<std::vector<std::string>> keyspaces() const;
 
-    [[nodiscard]] base::Result<std::vector<std::string>> packs() const;  // Their names, sorted.
-    [[nodiscard]] base::Result<base::Bytes> read_pack(const std::string& name) const;
+    [[nodiscard]] Result<std::vector<std::string>> packs() const;  // Their names, sorted.
+    [[nodiscard]] Result<Bytes> read_pack(const std::string& name) const;
     // Returns its name, once it is durable and has been read back.
-    [[nodiscard]] base::Result<std::string> write_pack(base::ByteView pack) const;
+    [[nodiscard]] Result<std::string> write_pack(ByteView pack) const;
 };
 
 // The backups of one keyspace. It knows the names that were there when it was opened.
 class Folder {
 public:
-    static constexpr base::ByteView kManifestEnd = ".manifest";
-    static constexpr base::ByteView kDataEnd = ".data";
-    static constexpr base::ByteView kReceiptEnd = ".done";
+    static constexpr ByteView kManifestEnd = ".manifest";
+    static constexpr ByteView kDataEnd = ".data";
+    static constexpr ByteView kReceiptEnd = ".done";
 
     // Without a keyspace it is the cluster's. The archive must outlive it.
-    static base::Result<Folder> open(const Archive& archive, std::string keyspace);
+    static Result<Folder> open(const Archive& archive, std::string keyspace);
 
     [[nodiscard]] const std::string& keyspace() const { return keyspace_; }
     [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
@@ -53,22 +53,21 @@ public:
     [[nodiscard]] std::vector<std::string> backups() const;
 
     // Both fail with kCorrupt if the file is damaged, or is not the one that should be there.
-    [[nodiscard]] base::Result<Manifest> read(const std::string& name) const;
-    [[nodiscard]] base::Result<base::Bytes> read(const Manifest::File& file) const;
+    [[nodiscard]] Result<Manifest> read(const std::string& name) const;
+    [[nodiscard]] Result<Bytes> read(const Manifest::File& file) const;
     // kCorrupt: a receipt shows that a manifest is gone which reached further than all others, and
     // began no later than that moment.
-    [[nodiscard]] base::Result<void> check_has_newest(time::Hlc moment = time::kHlcMax) const;
+    [[nodiscard]] Result<void> check_has_newest(time::Hlc moment = time::kHlcMax) const;
     // kCorrupt names the first file that is missing.
-    [[nodiscard]] base::Result<void> check_has_files(const Manifest& manifest) const;
+    [[nodiscard]] Result<void> check_has_files(const Manifest& manifest) const;
 
-    [[nodiscard]] base::Result<void> remove(const std::string& name) const;
+    [[nodiscard]] Result<void> remove(const std::string& name) const;
 
 private:
     friend class Writer;
     Folder(const Archive& archive, std::string keyspace);
 
-    [[nodiscard]] base::Result<base::Bytes> unsealed(const std::string& name,
-                                                     base::ByteView digest) const;
+    [[nodiscard]] Result<Bytes> unsealed(const std::string& name, ByteView digest) const;
 
     const Archive* archive_;
     std::string keyspace_;
@@ -83,12 +82,12 @@ public:
     Writer(const Archive& archive, Manifest manifest, time::WallTime now, std::uint64_t run);
 
     [[nodiscard]] Manifest& manifest() { return manifest_; }
-    base::Result<void> add(const model::Change& change);
-    base::Result<void> finish();
+    Result<void> add(const model::Change& change);
+    Result<void> finish();
 
 private:
-    base::Result<void> end_file();
-    [[nodiscard]] base::Result<void> put(const std::string& name, base::Bytes sealed) const;
+    Result<void> end_file();
+    [[nodiscard]] Result<void> put(const std::string& name, Bytes sealed) const;
 
     Folder folder_;
     Manifest manifest_;
@@ -106,7 +105,7 @@ public:
         : folder_(folder), manifest_(manifest), moment_(moment) {}
 
     // Returns nullopt at the end.
-    base::Result<std::optional<model::Change>> next();
+    Result<std::optional<model::Change>> next();
     [[nodiscard]] std::size_t files_begun() const { return files_begun_; }
 
 private:
@@ -114,14 +113,14 @@ private:
     const Manifest& manifest_;
     time::Hlc moment_;
     std::size_t files_begun_ = 0;
-    base::Bytes file_;
+    Bytes file_;
     std::size_t offset_ = 0;
 };
 
 // The times in the name of a manifest, as time_in_name() writes them. from_in() also gives the
 // time in the name of a data file.
-base::ByteView from_in(base::ByteView name);
-base::ByteView until_in(base::ByteView name);
-std::string receipt_of(base::ByteView manifest);
+ByteView from_in(ByteView name);
+ByteView until_in(ByteView name);
+std::string receipt_of(ByteView manifest);
 
 }  // namespace distkv::backup

@@ -13,9 +13,6 @@
 namespace distkv::backup {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using model::Change;
 using Files = std::map<std::string, Bytes>;
 

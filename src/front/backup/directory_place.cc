@@ -12,15 +12,12 @@
 
 namespace distkv::backup {
 
-using base::Bytes;
-using base::Result;
-
 namespace {
 
 std::unexpected<base::Error> cannot(std::string_view what, const std::string& path,
                                     int error = errno) {
-    return base::fail(base::Errc::kUnknown, fmt::format("cannot {} {}: {}", what, path,
-                                                        std::generic_category().message(error)));
+    return base::fail(Errc::kUnknown, fmt::format("cannot {} {}: {}", what, path,
+                                                  std::generic_category().message(error)));
 }
 
 Result<void> sync_folder(const std::string& path) {
@@ -46,7 +43,7 @@ public:
         // A writer that was killed, or is still at work, may have a part of the same file.
         std::string part = whole + ".XXXXXX.part";
         const os::Fd file(::mkostemps(part.data(), sizeof ".part" - 1, O_CLOEXEC));
-        for (base::ByteView left = bytes; !left.empty();) {
+        for (ByteView left = bytes; !left.empty();) {
             const ssize_t written = file ? ::write(file.get(), left.data(), left.size()) : -1;
             if (written < 0) {
                 return cannot("write", part);

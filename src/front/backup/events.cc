@@ -12,11 +12,7 @@
 namespace distkv::backup {
 
 using admin::Calls;
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using wire::Json;
-using world::Task;
 
 namespace {
 

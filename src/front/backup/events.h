@@ -15,7 +15,7 @@ namespace distkv::backup {
 
 struct EventOptions {
     std::string keyspace;
-    base::Bytes key;
+    Bytes key;
     std::uint64_t version = 0;  // The last to archive, or the first to recall.
     bool is_forced = false;     // Also archives events that no saved state covers.
 };
@@ -26,10 +26,10 @@ struct MovedEvents {
     std::string reason = {};     // Why the next event stays, if more were wanted.
 };
 
-world::Task<base::Result<MovedEvents>> archive_events(admin::Calls& calls, const Archive& archive,
-                                                      EventOptions options, const Teller& teller);
-world::Task<base::Result<MovedEvents>> recall_events(admin::Calls& calls, const Archive& archive,
-                                                     EventOptions options, const Teller& teller);
+Task<Result<MovedEvents>> archive_events(admin::Calls& calls, const Archive& archive,
+                                         EventOptions options, const Teller& teller);
+Task<Result<MovedEvents>> recall_events(admin::Calls& calls, const Archive& archive,
+                                        EventOptions options, const Teller& teller);
 
 // Sees to it that the place of a backup has the archived events of its streams. The cluster no
 // longer has them, so they can only come from another place.
@@ -39,7 +39,7 @@ public:
     PackKeeper(const Archive& archive, const Archive* other) : archive_(archive), other_(other) {}
 
     // On success the place has that pack, and those before it.
-    base::Result<void> need(std::string name);
+    Result<void> need(std::string name);
 
 private:
     const Archive& archive_;

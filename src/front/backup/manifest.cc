@@ -33,18 +33,18 @@ void fields(auto& f, base::Like<Manifest> auto& manifest) {
     kText(f, manifest.shared);
 }
 
-base::Bytes encode(const Manifest& manifest) {
+Bytes encode(const Manifest& manifest) {
     return base::to_bytes(manifest);
 }
 
-base::Result<Manifest> decode_manifest(base::ByteView bytes) {
+Result<Manifest> decode_manifest(ByteView bytes) {
     return base::from_bytes<Manifest>(bytes);
 }
 
-bool is_plain_name(base::ByteView name) {
+bool is_plain_name(ByteView name) {
     return !name.empty() && name != "." && name != ".." && std::ranges::all_of(name, [](char each) {
         return std::isalnum(static_cast<unsigned char>(each)) != 0 ||
-               base::ByteView("-._").contains(each);
+               ByteView("-._").contains(each);
     });
 }
 

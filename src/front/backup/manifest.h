@@ -16,7 +16,7 @@ struct Manifest {
     // It holds encoded model::Changes, in the order of service/copies.h.
     struct File {
         std::string name;
-        base::Bytes digest;    // The end of its seal.
+        Bytes digest;          // The end of its seal.
         time::Hlc first = {};  // The stamp of its first change; 0 if that is of the scan.
 
         bool operator==(const File&) const = default;
@@ -36,16 +36,16 @@ struct Manifest {
     std::uint64_t stored_bytes = 0;
 
     std::vector<std::string> keyspaces = {};  // Of the cluster.
-    base::Bytes shared = {};                  // See admin::kReadSharedSettings.
+    Bytes shared = {};                        // See admin::kReadSharedSettings.
 
     bool operator==(const Manifest&) const = default;
 };
 
-base::Bytes encode(const Manifest& manifest);
-base::Result<Manifest> decode_manifest(base::ByteView bytes);
+Bytes encode(const Manifest& manifest);
+Result<Manifest> decode_manifest(ByteView bytes);
 
 // Whether it can name a keyspace's folder or a file, and so leads nowhere else.
-bool is_plain_name(base::ByteView name);
+bool is_plain_name(ByteView name);
 
 // "20261120T101500.123456Z". These sort as the times do.
 std::string time_in_name(time::WallTime time);

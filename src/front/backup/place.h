@@ -23,12 +23,12 @@ public:
     Place& operator=(const Place&) = delete;
 
     // The file appears whole or not at all, and is durable on success.
-    virtual base::Result<void> put(const std::string& path, base::Bytes bytes) = 0;
-    virtual base::Result<base::Bytes> get(const std::string& path) = 0;
+    virtual Result<void> put(const std::string& path, Bytes bytes) = 0;
+    virtual Result<Bytes> get(const std::string& path) = 0;
     // Succeeds if there is no such file.
-    virtual base::Result<void> remove(const std::string& path) = 0;
+    virtual Result<void> remove(const std::string& path) = 0;
     // Returns the names in a folder, sorted; none if it does not exist. Folders end in '/'.
-    virtual base::Result<std::vector<std::string>> list(const std::string& folder) = 0;
+    virtual Result<std::vector<std::string>> list(const std::string& folder) = 0;
 };
 
 // The first put() makes the directory, but not the one above it.
@@ -37,8 +37,8 @@ std::unique_ptr<Place> directory_place(std::string path);
 inline constexpr std::string_view kS3Scheme = "s3://";
 // `url` is "s3://bucket/prefix". `variable` returns an AWS_* variable, or "" if it is not set.
 // `note` gets a sentence now and then while S3 does not answer, on another thread.
-base::Result<std::unique_ptr<Place>> s3_place(
-    std::string_view url, const std::function<std::string(const char*)>& variable,
-    std::function<void(const std::string&)> note);
+Result<std::unique_ptr<Place>> s3_place(std::string_view url,
+                                        const std::function<std::string(const char*)>& variable,
+                                        std::function<void(const std::string&)> note);
 
 }  // namespace distkv::backup

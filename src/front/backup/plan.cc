@@ -9,8 +9,6 @@
 
 namespace distkv::backup {
 
-using base::Result;
-
 namespace {
 
 // Returns the cluster as the last run before the moment saw it, or else the first.
@@ -41,8 +39,7 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
             return Manifest{.keyspaces = {folder.keyspace()}};  // All others are its children.
         }
     }
-    return base::fail(base::Errc::kInvalid,
-                      "the place has several keyspaces; name one by --keyspace");
+    return base::fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
 Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
@@ -67,7 +64,7 @@ Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
             return Plan{std::move(folder), std::move(manifest), found};
         }
     }
-    return base::fail(base::Errc::kNotFound,
+    return base::fail(Errc::kNotFound,
                       fmt::format("no backup of keyspace {} has the moment {}; `distkv backup "
                                   "list` shows those that are kept",
                                   folder.keyspace(), wanted));
@@ -89,7 +86,7 @@ Result<void> Plan::examine(const Teller& teller) {
 
 std::uint64_t Plan::run() const {
     const std::string base = manifest.files.empty() ? "" : manifest.files.front().name;
-    const base::Bytes digest = sha256_of(fmt::format("{} {}", base, moment));
+    const Bytes digest = sha256_of(fmt::format("{} {}", base, moment));
     // It is not 0, and JSON has it exactly.
     return (base::Decoder(digest).fixed<std::uint64_t>().value() >> 12U) | 1U;
 }

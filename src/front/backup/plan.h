@@ -12,7 +12,7 @@
 namespace distkv::backup {
 
 // Returns a manifest that names the keyspaces. Only that of a cluster has shared settings.
-base::Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options);
+Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& options);
 
 struct Plan {
     Folder folder;
@@ -24,10 +24,10 @@ struct Plan {
 
     // Without a moment it takes the newest. A copy that was made without a journal also stands for
     // the time until the next backup, so the plan may have an earlier moment.
-    static base::Result<Plan> choose(Folder folder, std::optional<time::Hlc> moment);
+    static Result<Plan> choose(Folder folder, std::optional<time::Hlc> moment);
 
     // Reads all files that are needed, which shows that they are sound, and fills the last two.
-    base::Result<void> examine(const Teller& teller);
+    Result<void> examine(const Teller& teller);
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.
     [[nodiscard]] bool applies(const model::Change& change, std::uint64_t number) const {
         return !change.is_flush() && number > flushed.at(change.slot.value);

@@ -20,9 +20,6 @@ namespace distkv::backup {
 using admin::Calls;
 using admin::Settings;
 using admin::value_in;
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -356,7 +353,7 @@ private:
     bool was_done_ = false;   // An earlier restore has opened it.
 };
 
-Task<Result<void>> add_shared(Calls& calls, base::Bytes shared, const Teller& teller) {
+Task<Result<void>> add_shared(Calls& calls, Bytes shared, const Teller& teller) {
     admin::HttpQuestion question{.method = std::string(admin::kAddSharedSettings.method),
                                  .target = std::string(admin::kAddSharedSettings.path),
                                  .body = std::move(shared)};

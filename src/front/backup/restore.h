@@ -31,7 +31,7 @@ struct RestoreOutcome {
     std::string lacks = {};
 };
 
-world::Task<base::Result<RestoreOutcome>> restore(admin::Calls& calls, const Archive& archive,
-                                                  RestoreOptions options, const Teller& teller);
+Task<Result<RestoreOutcome>> restore(admin::Calls& calls, const Archive& archive,
+                                     RestoreOptions options, const Teller& teller);
 
 }  // namespace distkv::backup

@@ -21,9 +21,6 @@ namespace distkv::backup {
 using admin::Calls;
 using admin::Settings;
 using admin::value_in;
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -129,7 +126,7 @@ private:
         teller_.note(fmt::format("Keyspace {} {}", options_.keyspace, predicate));
     }
 
-    void omit(base::ByteView part, base::ByteView key, base::ByteView reason) {
+    void omit(ByteView part, ByteView key, ByteView reason) {
         const std::string what =
             fmt::format("{} {} ({})", part,
                         base::quoted(model::is_hidden(key) ? model::name_in(key) : key), reason);

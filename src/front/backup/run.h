@@ -36,7 +36,7 @@ struct Outcome {
 };
 
 // A key or a keyspace that fails does not keep the others from being backed up.
-world::Task<base::Result<Outcome>> run(admin::Calls& calls, const Archive& archive,
-                                       RunOptions options, const Teller& teller);
+Task<Result<Outcome>> run(admin::Calls& calls, const Archive& archive, RunOptions options,
+                          const Teller& teller);
 
 }  // namespace distkv::backup

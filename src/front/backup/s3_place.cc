@@ -12,10 +12,6 @@ namespace distkv::backup {
 
 using admin::HttpCallResult;
 using admin::HttpQuestion;
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 
 namespace {
 
@@ -56,7 +52,7 @@ ByteView element_in(ByteView xml, ByteView name) {
     return texts.empty() ? ByteView() : texts.front();
 }
 
-world::Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
+Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
     for (time::Duration waited = kS3NoteEvery;; waited += kS3NoteEvery) {
         co_await world.sleep_for(kS3NoteEvery);
         bucket.note(fmt::format("S3 at {} has not answered for {} s. The call fails after {}.",
@@ -66,8 +62,8 @@ world::Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
 }
 
 // Every request may be repeated.
-world::Task<Result<HttpCallResult>> ask_s3(world::World& world, const S3Bucket& bucket,
-                                           HttpQuestion& question) {
+Task<Result<HttpCallResult>> ask_s3(world::World& world, const S3Bucket& bucket,
+                                    HttpQuestion& question) {
     const time::Budget budget = time::Budget::starting(world.mono_now(), kS3CallTimeout);
     world::Scope notes(world.scheduler());
     notes.spawn("note_silence", note_silence(world, bucket));
@@ -148,7 +144,7 @@ private:
         }
         const std::unique_ptr<os::Node> node = TRY(os::Node::make(std::move(options)));
         Result<HttpCallResult> said;
-        node->start([&](world::World& world) -> world::Task<void> {
+        node->start([&](world::World& world) -> Task<void> {
             said = co_await ask_s3(world, bucket_, question);
         });
         node->join();

@@ -11,9 +11,6 @@
 
 namespace distkv::backup {
 
-using base::Bytes;
-using base::ByteView;
-
 namespace {
 
 Bytes hmac_of(ByteView key, ByteView text) {

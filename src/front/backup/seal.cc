@@ -9,11 +9,6 @@
 
 namespace distkv::backup {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr ByteView kSealFormat = "DKVB\x01";

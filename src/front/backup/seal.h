@@ -22,14 +22,14 @@ inline constexpr std::size_t kDigestBytes = 32;
 using Key = std::array<std::uint8_t, 32>;
 
 // Takes 64 hexadecimal digits, and a line's end.
-base::Result<Key> parse_key(base::ByteView text);
+Result<Key> parse_key(ByteView text);
 
-base::Bytes sha256_of(base::ByteView bytes);
+Bytes sha256_of(ByteView bytes);
 
-base::Bytes seal(base::ByteView plain, const std::optional<Key>& key);
+Bytes seal(ByteView plain, const std::optional<Key>& key);
 
 // kCorrupt: the file is damaged. kInvalid: the key does not fit, is missing, or is needless. The
 // detail goes on after the name of the file.
-base::Result<base::Bytes> unseal(base::ByteView sealed, const std::optional<Key>& key);
+Result<Bytes> unseal(ByteView sealed, const std::optional<Key>& key);
 
 }  // namespace distkv::backup

@@ -38,8 +38,8 @@ inline bool lists(std::string_view names, std::string_view name) {
 
 // A node of release 1.0 names children only in the list of all keyspaces, which needs another
 // right.
-inline world::Task<base::Result<std::vector<admin::ChildWords>>> children_of(admin::Calls& calls,
-                                                                             std::string parent) {
+inline Task<Result<std::vector<admin::ChildWords>>> children_of(admin::Calls& calls,
+                                                                std::string parent) {
     admin::SettingWords words = CO_TRY(co_await calls.ask(admin::kGetKeyspaceSettings, {parent}));
     if (words.children) {
         co_return *std::move(words.children);

@@ -12,9 +12,6 @@
 
 namespace distkv::backup {
 
-using base::Errc;
-using base::Result;
-
 namespace {
 
 struct Verifier {
@@ -120,8 +117,8 @@ Result<std::vector<std::string>> needless_in(const Folder& folder, const std::st
         }
     }
     // A run that began after the last one has ended may still be at work.
-    const base::ByteView abandoned =
-        backups.empty() ? "" : std::min<base::ByteView>(oldest, until_in(backups.back()));
+    const ByteView abandoned =
+        backups.empty() ? "" : std::min<ByteView>(oldest, until_in(backups.back()));
     std::vector<std::string> needless;
     for (const std::string& name : folder.names()) {
         const bool is_file = name.ends_with(Folder::kDataEnd) || name.ends_with(".part") ||
@@ -132,7 +129,7 @@ Result<std::vector<std::string>> needless_in(const Folder& folder, const std::st
             needless.push_back(name);
         }
     }
-    for (const base::ByteView end : {Folder::kManifestEnd, Folder::kReceiptEnd}) {
+    for (const ByteView end : {Folder::kManifestEnd, Folder::kReceiptEnd}) {
         std::ranges::stable_partition(
             needless, [end](const std::string& name) { return name.ends_with(end); });
     }

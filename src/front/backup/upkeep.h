@@ -12,7 +12,7 @@ namespace distkv::backup {
 
 // Opens the folder of that keyspace, and then those of its children; without one, all folders, the
 // cluster's first. It fails if they have no backup.
-base::Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string& keyspace);
+Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string& keyspace);
 
 struct Verified {
     std::uint64_t backups = 0;
@@ -23,12 +23,12 @@ struct Verified {
 
 // Reads every manifest, and every file of every backup. It notes each backup that is damaged.
 // It also reads all archived events. If `is_deep`, it rehearses each change as a step of a restore.
-base::Result<Verified> verify(const Archive& archive, const std::string& keyspace,
-                              const Teller& teller, bool is_deep = false);
+Result<Verified> verify(const Archive& archive, const std::string& keyspace, const Teller& teller,
+                        bool is_deep = false);
 
 // Removes what no restore to `oldest` or a later moment needs, and what killed runs have left
 // before then. The newest backup always stays. Returns how many files it has removed.
-base::Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,
-                                  time::WallTime oldest, const Teller& teller);
+Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,
+                            time::WallTime oldest, const Teller& teller);
 
 }  // namespace distkv::backup

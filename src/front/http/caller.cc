@@ -13,12 +13,8 @@
 
 namespace distkv::http {
 
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using commands::Denial;
 using service::AuditEntry;
-using world::Task;
 
 namespace {
 
@@ -216,7 +212,7 @@ HttpRoute login_route(service::Service& service) {
             .answers = {{200, {"Token"}}}};
 }
 
-world::Task<bool> HttpCaller::hangs_up() {
+Task<bool> HttpCaller::hangs_up() {
     return service::hangs_up(stream_, early_);
 }
 

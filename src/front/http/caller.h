@@ -15,7 +15,7 @@
 namespace distkv::http {
 
 // Returns how OpenAPI and errors name it: "monitor", "cluster-admin".
-base::ByteView name_of(Permission permission);
+ByteView name_of(Permission permission);
 
 class HttpCaller {
 public:
@@ -24,8 +24,7 @@ public:
         : service_(service), stream_(stream), peer_(stream.peer()) {}
 
     // Every request passes here before its body is read.
-    world::Task<std::optional<HttpReply>> admit(const wire::HttpRequest& head,
-                                                const HttpRoute& route);
+    Task<std::optional<HttpReply>> admit(const wire::HttpRequest& head, const HttpRoute& route);
 
     // The rest is for a request that was admitted to a route that needs a user.
     [[nodiscard]] service::Login& login() { return login_; }
@@ -33,25 +32,24 @@ public:
 
     // Judges the request as that Redis command, one of commands::table() or of a node.
     // Without words it asks only whether the user has anything to do with the keyspace.
-    std::optional<HttpReply> check_command(base::ByteView keyspace, wire::RespArguments words);
+    std::optional<HttpReply> check_command(ByteView keyspace, wire::RespArguments words);
     // For Permission::kKeyspaceAdmin. nullopt stands for all keyspaces. The same grant must allow
     // that use of all keys, if one is given. An error has the detail for kForbidden.
-    base::Result<void> check_keyspace(std::optional<base::ByteView> keyspace,
-                                      std::optional<access::KeyUse> all_keys = {});
+    Result<void> check_keyspace(std::optional<ByteView> keyspace,
+                                std::optional<access::KeyUse> all_keys = {});
     // As commands::may_show(), for "scan", "feed", "trace" or access::kKeyspaceAdmin.
-    [[nodiscard]] bool may_see(base::ByteView command, base::ByteView keyspace,
-                               base::ByteView key) const;
+    [[nodiscard]] bool may_see(ByteView command, ByteView keyspace, ByteView key) const;
 
     // Notes a request that changes the cluster.
     void note_act(const wire::HttpRequest& request);
 
     // For a request that waits: returns true when the client has gone. Returns false if it has sent
     // too much meanwhile. take_early() has those bytes.
-    world::Task<bool> hangs_up();
-    base::Bytes take_early() { return std::exchange(early_, {}); }
+    Task<bool> hangs_up();
+    Bytes take_early() { return std::exchange(early_, {}); }
 
 private:
-    world::Task<base::Result<void>> identify(base::ByteView authorization);
+    Task<Result<void>> identify(ByteView authorization);
     [[nodiscard]] bool is_own_host(const wire::HttpRequest& head) const;
     std::string note_denial(const commands::Denial& denial);
     HttpReply deny(const commands::Denial& denial);
@@ -62,7 +60,7 @@ private:
     service::Login login_;
     std::string authorization_;  // What `login_` was made of.
     bool has_token_ = false;
-    base::Bytes early_;
+    Bytes early_;
 };
 
 // POST /v1/login gives a bearer token.

@@ -10,7 +10,6 @@
 
 namespace distkv::http {
 
-using base::Result;
 using service::Cluster;
 using service::Consistency;
 using service::Service;
@@ -18,7 +17,7 @@ using wire::Json;
 
 namespace {
 
-constexpr base::ByteView kSession = "X-DistKV-Session";
+constexpr ByteView kSession = "X-DistKV-Session";
 
 // Returns the region that the client names, else that of its address; 0 if it is not known.
 Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
@@ -38,7 +37,7 @@ Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
     model::SessionToken seen;
     for (const wire::HttpField& field : fields) {
         if (wire::same_name(field.name, kSession)) {
-            base::ByteView tokens = field.value;
+            ByteView tokens = field.value;
             do {
                 seen = TRY(service::seen_with(cluster, seen, wire::take_item(tokens)));
             } while (!tokens.empty());
@@ -48,7 +47,7 @@ Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
 }
 
 Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
-                                      base::ByteView keyspace_name) {
+                                      ByteView keyspace_name) {
     Cluster& cluster = service.cluster();
     const service::Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
     const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
@@ -58,7 +57,7 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
                         .level = keyspace.level,
                         .seen = session.seen,
                         .snapshot = session.snapshot,
-                        .client = {base::Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
+                        .client = {Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
                                    TRY(region_of(cluster, turn))},
                         .on_partition = keyspace.on_partition,
                         .budget = turn.budget,
@@ -81,13 +80,13 @@ std::string token_of(Cluster& cluster, const HttpContext& context) {
 
 }  // namespace
 
-std::vector<base::ByteView> context_headers(std::vector<base::ByteView> more) {
+std::vector<ByteView> context_headers(std::vector<ByteView> more) {
     more.insert(more.begin(), {"X-Region", kSession, "Consistency"});
     return more;
 }
 
-OrProblem<HttpContext> http_context(Service& service, const HttpTurn& turn, base::ByteView keyspace,
-                                    std::initializer_list<base::ByteView> command) {
+OrProblem<HttpContext> http_context(Service& service, const HttpTurn& turn, ByteView keyspace,
+                                    std::initializer_list<ByteView> command) {
     if (auto refusal = turn.caller->check_command(keyspace, command)) {
         return std::unexpected(*std::move(refusal));
     }
@@ -123,7 +122,7 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
                                     model::Context& context) {
     if (const auto field = wire::find_field(turn.request.fields, "Consistency")) {
         if (said != Consistency{}) {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "the consistency level is given twice; use either the query or the "
                               "Consistency header");
         }
@@ -151,15 +150,14 @@ Result<bool> http_write_options(const HttpTurn& turn, model::Context& context) {
         wire::find_field(turn.request.fields, "Consistency").value_or("")));
     const auto in_query = turn.target.find("write_level");
     if (in_query && !TRY(service::take_parameter("write_level", *in_query, said))) {
-        return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
+        return base::fail(Errc::kInvalid, "the write level is given twice; give it once");
     }
     const auto level = turn.target.find("level");
     if (level && !TRY(service::take_parameter("level", *level, said))) {
-        return base::fail(base::Errc::kInvalid, "the level is given twice; give it once");
+        return base::fail(Errc::kInvalid, "the level is given twice; give it once");
     }
     if (level && !consistency::is_scratch(*said.level) && !consistency::is_scratch(context.level)) {
-        return base::fail(base::Errc::kInvalid,
-                          "only the level none changes a write; use write_level");
+        return base::fail(Errc::kInvalid, "only the level none changes a write; use write_level");
     }
     TRY(service::check_for_write(said));
     context.level = said.level.value_or(context.level);
@@ -177,7 +175,7 @@ void add_session(HttpReply& reply, Service& service, const HttpContext& context)
     const bool has_it =
         std::ranges::any_of(reply.fields, [](const auto& field) { return field.name == kSession; });
     if (!has_it && (context.seen != time::Hlc{} || context.has_token)) {
-        reply.fields.push_back({base::Bytes(kSession), token_of(service.cluster(), context)});
+        reply.fields.push_back({Bytes(kSession), token_of(service.cluster(), context)});
     }
 }
 

@@ -18,7 +18,7 @@
 namespace distkv::http {
 
 // For HttpRoute::headers: those that a route with a context takes, followed by `more`.
-std::vector<base::ByteView> context_headers(std::vector<base::ByteView> more = {});
+std::vector<ByteView> context_headers(std::vector<ByteView> more = {});
 
 struct HttpContext : model::Context {
     std::unique_ptr<model::SessionToken> at_stake;  // Owns `session`, which must not move.
@@ -29,8 +29,7 @@ struct HttpContext : model::Context {
 // The context gets the keyspace's level. An error is the answer to the request. The caller must be
 // allowed `command`, which is what the request would be over RESP (HttpCaller::check_command).
 OrProblem<HttpContext> http_context(service::Service& service, const HttpTurn& turn,
-                                    base::ByteView keyspace,
-                                    std::initializer_list<base::ByteView> command);
+                                    ByteView keyspace, std::initializer_list<ByteView> command);
 
 // Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
 // A query for versions carries no session, so its caller asks again afterwards.
@@ -42,16 +41,16 @@ HttpReply http_failure(service::Service& service, HttpContext& context, const ba
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
 // session if it has a token, else the one that `context` had.
-base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
-                                         model::Context& context);
+Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
+                                   model::Context& context);
 
 // Only sets the level, in the same way. `said` is what the query names.
-base::Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Consistency said,
-                                                   model::Context& context);
+Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Consistency said,
+                                             model::Context& context);
 
 // Makes `context` that of a write, at the write level that the request names. Returns whether it
 // asks for a certificate.
-base::Result<bool> http_write_options(const HttpTurn& turn, model::Context& context);
+Result<bool> http_write_options(const HttpTurn& turn, model::Context& context);
 
 // Records that the client has seen what happened up to `at`.
 void note_seen(HttpContext& context, time::Hlc at);

@@ -7,11 +7,9 @@
 
 namespace distkv::http {
 
-using world::Task;
-
 namespace {
 
-bool is_everywhere(base::ByteView name) {
+bool is_everywhere(ByteView name) {
     return name == "Date" || name == "Cache-Control" || name == "Content-Length";
 }
 
@@ -29,7 +27,7 @@ std::string described(const wire::HttpResponse& response) {
 
 }  // namespace
 
-Task<void> HttpClient::send(base::Bytes bytes) {
+Task<void> HttpClient::send(Bytes bytes) {
     const auto sent = co_await stream_->write(std::move(bytes));
     EXPECT_TRUE(sent.has_value());
 }
@@ -72,8 +70,8 @@ Task<std::string> HttpClient::ask(std::string line, std::string fields, std::str
     co_return co_await answer(head_only);
 }
 
-Task<base::Bytes> HttpClient::rest() {
-    base::Bytes all;
+Task<Bytes> HttpClient::rest() {
+    Bytes all;
     for (;;) {
         const auto more = co_await stream_->read(100'000);
         if (!more || more->empty()) {

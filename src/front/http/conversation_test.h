@@ -16,18 +16,18 @@ class HttpClient {
 public:
     explicit HttpClient(std::unique_ptr<world::Stream> stream) : stream_(std::move(stream)) {}
 
-    world::Task<void> send(base::Bytes bytes);
+    Task<void> send(Bytes bytes);
 
     // Returns the next answer: its status, a line for each field, and the body. Fields that all
     // answers have are left out. Returns "closed" if there is no answer.
-    world::Task<std::string> answer(bool head_only = false);
-    world::Task<int> status();
+    Task<std::string> answer(bool head_only = false);
+    Task<int> status();
 
     // Sends a request such as "GET /a" with these fields and body, and returns answer().
-    world::Task<std::string> ask(std::string line, std::string fields = "", std::string body = "");
+    Task<std::string> ask(std::string line, std::string fields = "", std::string body = "");
 
     // Returns all bytes until the other side closes.
-    world::Task<base::Bytes> rest();
+    Task<Bytes> rest();
     void hang_up() { stream_.reset(); }
 
 private:
@@ -44,9 +44,9 @@ struct HttpStage {
     std::string& waits_for;  // What /health reports as missing.
     std::string& warning;    // The warning in /health.
 
-    world::Task<HttpClient> connect();
+    Task<HttpClient> connect();
 };
-using HttpStory = std::function<world::Task<void>(HttpStage& stage)>;
+using HttpStory = std::function<Task<void>(HttpStage& stage)>;
 
 // Runs the story to its end.
 void play_http(const HttpStory& story, service::Server::Options options = {});

@@ -5,7 +5,7 @@
 #include "base/format.h"
 
 namespace distkv::http {
-base::Bytes http_date(time::WallTime wall) {
+Bytes http_date(time::WallTime wall) {
     using std::chrono::days;
     const auto day = std::chrono::floor<days>(wall.time_since_epoch());
     const std::chrono::sys_days date(day);

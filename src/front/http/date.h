@@ -6,6 +6,6 @@
 
 namespace distkv::http {
 
-base::Bytes http_date(time::WallTime wall);
+Bytes http_date(time::WallTime wall);
 
 }  // namespace distkv::http

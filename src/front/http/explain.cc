@@ -54,9 +54,8 @@ bool is_recorded(const service::Service& service, const HttpTurn& turn, const Ht
             std::ranges::find(route.query, "explain") != route.query.end());
 }
 
-world::Task<HttpReply> answer_recorded(service::Service& service, HttpTurn turn,
-                                       const HttpRoute& route) {
-    const base::Result<bool> is_asked_for = http_flag(turn.target, "explain");
+Task<HttpReply> answer_recorded(service::Service& service, HttpTurn turn, const HttpRoute& route) {
+    const Result<bool> is_asked_for = http_flag(turn.target, "explain");
     if (!is_asked_for) {
         co_return http_problem(is_asked_for.error(), false);
     }

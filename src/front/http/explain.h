@@ -10,7 +10,6 @@ namespace distkv::http {
 bool is_recorded(const service::Service& service, const HttpTurn& turn, const HttpRoute& route);
 
 // Answers by the route. With ?explain=true, the answer gets the member "explanation".
-world::Task<HttpReply> answer_recorded(service::Service& service, HttpTurn turn,
-                                       const HttpRoute& route);
+Task<HttpReply> answer_recorded(service::Service& service, HttpTurn turn, const HttpRoute& route);
 
 }  // namespace distkv::http

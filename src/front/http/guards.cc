@@ -9,8 +9,6 @@
 
 namespace distkv::http {
 
-using base::ByteView;
-using base::Result;
 using commands::Verdict;
 
 namespace {
@@ -57,7 +55,7 @@ Result<std::vector<ByteView>> guard_words(wire::HttpFields fields) {
         } else if (wire::same_name(field.name, kFenceHeader)) {
             const std::size_t blank = value.rfind(' ');
             if (blank == ByteView::npos) {
-                return base::fail(base::Errc::kInvalid,
+                return base::fail(Errc::kInvalid,
                                   "X-DistKV-Fence needs the name of a lock, a blank and a token");
             }
             words.insert(words.end(), {"fence", value.substr(0, blank), value.substr(blank + 1)});
@@ -68,7 +66,7 @@ Result<std::vector<ByteView>> guard_words(wire::HttpFields fields) {
 
 OrProblem<commands::Guard> http_guard(const HttpTurn& turn, ByteView keyspace, ByteView command) {
     const std::vector<ByteView> words = TRY(guard_words(turn.request.fields));
-    commands::Guard guard{.command = base::Bytes(command)};
+    commands::Guard guard{.command = Bytes(command)};
     for (wire::RespArguments rest = words; !rest.empty();) {
         if (auto refusal = turn.caller->check_command(keyspace, rest)) {
             return std::unexpected(*std::move(refusal));
@@ -78,10 +76,9 @@ OrProblem<commands::Guard> http_guard(const HttpTurn& turn, ByteView keyspace, B
     return guard;
 }
 
-world::Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext& context,
-                                                const commands::Guard& guard,
-                                                std::vector<model::Op> ops,
-                                                std::vector<model::Watched> watched) {
+Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext& context,
+                                         const commands::Guard& guard, std::vector<model::Op> ops,
+                                         std::vector<model::Watched> watched) {
     if (!guard.is_empty()) {
         model::Op one = CO_TRY(commands::guarded(guard, std::exchange(ops, {})));
         ops.push_back(std::move(one));

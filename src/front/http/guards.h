@@ -15,22 +15,20 @@
 namespace distkv::http {
 
 // For HttpRoute::headers: those of a context and of a guard, followed by `more`.
-std::vector<base::ByteView> guard_headers(std::vector<base::ByteView> more = {});
+std::vector<ByteView> guard_headers(std::vector<ByteView> more = {});
 
 // Returns the refusal if the request has a guard that the route would ignore.
 std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head, const HttpRoute& route);
 
 // Returns the words that would stand before a command over RESP. They are views of the fields.
-base::Result<std::vector<base::ByteView>> guard_words(wire::HttpFields fields);
+Result<std::vector<ByteView>> guard_words(wire::HttpFields fields);
 
 // The caller must be allowed IDEMPOTENT and FENCE with those names. An error is the answer.
-OrProblem<commands::Guard> http_guard(const HttpTurn& turn, base::ByteView keyspace,
-                                      base::ByteView command);
+OrProblem<commands::Guard> http_guard(const HttpTurn& turn, ByteView keyspace, ByteView command);
 
 // Runs the operations under the guard, which may be empty, and adds the write to the session.
-world::Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext& context,
-                                                const commands::Guard& guard,
-                                                std::vector<model::Op> ops,
-                                                std::vector<model::Watched> watched = {});
+Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext& context,
+                                         const commands::Guard& guard, std::vector<model::Op> ops,
+                                         std::vector<model::Watched> watched = {});
 
 }  // namespace distkv::http

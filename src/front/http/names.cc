@@ -7,8 +7,6 @@
 
 namespace distkv::http {
 
-using base::Errc;
-
 std::string alternatives(const std::vector<std::string>& names) {
     std::string all;
     for (std::size_t i = 0; i < names.size(); ++i) {
@@ -30,7 +28,7 @@ base::Error repeated_name(std::string_view kind, std::string_view name) {
     return {Errc::kInvalid, fmt::format("{} '{}' is given twice; give it once", kind, name)};
 }
 
-base::Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known) {
+Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known) {
     if (body.members() == nullptr) {
         return base::fail(Errc::kInvalid, "the body must be a JSON object");
     }

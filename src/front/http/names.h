@@ -19,6 +19,6 @@ base::Error unknown_name(std::string_view kind, std::string_view name,
 base::Error repeated_name(std::string_view kind, std::string_view name);
 
 // Refuses a body that is no object, or has an unknown or repeated member.
-base::Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known);
+Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known);
 
 }  // namespace distkv::http

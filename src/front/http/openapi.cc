@@ -13,7 +13,6 @@
 
 namespace distkv::http {
 
-using base::ByteView;
 using wire::Json;
 
 namespace {
@@ -163,7 +162,7 @@ private:
 
 }  // namespace
 
-base::Bytes openapi(const std::vector<const HttpRoute*>& routes) {
+Bytes openapi(const std::vector<const HttpRoute*>& routes) {
     OpenApiWriter writer;
     std::vector<std::pair<std::string, Json::Object>> paths;  // In the order of the table.
     for (const HttpRoute* const route : routes) {

@@ -8,6 +8,6 @@
 namespace distkv::http {
 
 // A name without a schema gets the schema null. Tests look for that.
-base::Bytes openapi(const std::vector<const HttpRoute*>& routes);
+Bytes openapi(const std::vector<const HttpRoute*>& routes);
 
 }  // namespace distkv::http

@@ -8,10 +8,6 @@
 
 namespace distkv::http {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-
 namespace {
 
 constexpr auto kProblemKinds = std::to_array<ProblemKind>({
@@ -163,7 +159,7 @@ HttpReply http_problem(const wire::HttpError& error) {
     return problem_as(*kind, error.what);
 }
 
-world::Task<HttpReply> or_problem(world::Task<OrProblem<HttpReply>> answering) {
+Task<HttpReply> or_problem(Task<OrProblem<HttpReply>> answering) {
     OrProblem<HttpReply> reply = co_await std::move(answering);
     co_return reply ? *std::move(reply) : HttpReply(std::move(reply).error());
 }

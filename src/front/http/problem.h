@@ -58,17 +58,17 @@ enum class Problem : std::uint8_t {
 };
 
 struct ProblemKind {
-    base::ByteView name;  // The last segment of its type.
+    ByteView name;  // The last segment of its type.
     int status;
-    base::ByteView title;
-    base::ByteView advice;  // What it means for the client.
+    ByteView title;
+    ByteView advice;  // What it means for the client.
 };
 std::span<const ProblemKind> problem_kinds();  // In the order of Problem.
 
-inline constexpr base::ByteView kProblemPath = "/v1/problems/";
+inline constexpr ByteView kProblemPath = "/v1/problems/";
 
 // `detail` says what is wrong with this one, and what would be right.
-HttpReply http_problem(Problem kind, base::ByteView detail);
+HttpReply http_problem(Problem kind, ByteView detail);
 
 // For an error of the cluster (cluster.h says what its errors mean).
 HttpReply http_problem(const base::Error& error, bool writes);
@@ -88,6 +88,6 @@ template <class T>
 using OrProblem = std::expected<T, HttpRefusal>;
 
 // Returns the reply, or else the refusal.
-world::Task<HttpReply> or_problem(world::Task<OrProblem<HttpReply>> answering);
+Task<HttpReply> or_problem(Task<OrProblem<HttpReply>> answering);
 
 }  // namespace distkv::http

@@ -12,19 +12,16 @@
 
 namespace distkv::http {
 
-using base::Result;
-
 namespace {
 
 constexpr double kMillisMax = 1000.0 * 366 * 86'400 * 1000;  // A thousand years.
 
 std::unexpected<base::Error> wrong(const std::string& what) {
-    return base::fail(base::Errc::kInvalid, what);
+    return base::fail(Errc::kInvalid, what);
 }
 
 // Rounds up to whole milliseconds, so that no key expires early.
-Result<model::Lifetime> lifetime_in(const std::string& name, base::ByteView said,
-                                    double millis_each) {
+Result<model::Lifetime> lifetime_in(const std::string& name, ByteView said, double millis_each) {
     double amount = 0;
     const char* end = said.data() + said.size();
     const auto [stopped, error] =
@@ -77,16 +74,16 @@ Result<service::Consistency> http_consistency(const wire::HttpTarget& target) {
     return said;
 }
 
-Result<bool> http_flag(const wire::HttpTarget& target, base::ByteView name) {
-    const base::ByteView said = target.find(name).value_or("false");
+Result<bool> http_flag(const wire::HttpTarget& target, ByteView name) {
+    const ByteView said = target.find(name).value_or("false");
     if (said != "true" && said != "false") {
         return wrong(fmt::format("{} must be true or false", name));
     }
     return said == "true";
 }
 
-Result<std::optional<std::uint64_t>> http_number(const wire::HttpTarget& target,
-                                                 base::ByteView name, HttpRange range) {
+Result<std::optional<std::uint64_t>> http_number(const wire::HttpTarget& target, ByteView name,
+                                                 HttpRange range) {
     const auto said = target.find(name);
     if (!said) {
         return std::nullopt;

@@ -23,7 +23,6 @@
 namespace distkv::http {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 constexpr const char* kPage = "docs/reference/http.md";

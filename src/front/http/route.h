@@ -7,8 +7,8 @@
 //                       .name = "getNode",
 //                       .answers = {{200, {"Node"}}}});
 //
-//     world::Task<HttpReply> Node::tell(const HttpTurn& turn) {
-//         const base::Bytes& node = turn.target.segments[3];
+//     Task<HttpReply> Node::tell(const HttpTurn& turn) {
+//         const Bytes& node = turn.target.segments[3];
 //         ...
 //         co_return http_json(...);  // or http_problem(Problem::kNoSuchPath, "...")
 //     }
@@ -48,7 +48,7 @@ struct HttpTurn {
     const wire::HttpRequest& request;
     const wire::HttpTarget& target;
     time::Budget budget;
-    base::ByteView peer;  // The client's address.
+    ByteView peer;  // The client's address.
     HttpCaller* caller = nullptr;
     model::Explanation* explanation = nullptr;  // Set if the request is explained or traced.
 };
@@ -56,22 +56,22 @@ struct HttpTurn {
 // The session adds the framing fields, Date and Cache-Control.
 struct HttpReply {
     struct Field {
-        base::Bytes name;
-        base::Bytes value;
+        Bytes name;
+        Bytes value;
     };
     int status = 200;
     std::vector<Field> fields = {};
-    base::Bytes body = {};
+    Bytes body = {};
     // If set, the body goes on with what this returns, until it returns nullopt. The request is
     // gone by then, but not the caller.
-    std::function<world::Task<std::optional<base::Bytes>>()> more = nullptr;
+    std::function<Task<std::optional<Bytes>>()> more = nullptr;
 };
 
 struct HttpRoute {
-    base::Bytes method;
-    base::Bytes path;  // "{name}" is a segment of any text.
-    base::Bytes what;  // A one-line description.
-    std::function<world::Task<HttpReply>(const HttpTurn& turn)> answer;
+    Bytes method;
+    Bytes path;  // "{name}" is a segment of any text.
+    Bytes what;  // A one-line description.
+    std::function<Task<HttpReply>(const HttpTurn& turn)> answer;
     Permission permission = Permission::kClusterAdmin;
 
     // Checks the head of a request before its body is read, so `turn` has no body. Returns the
@@ -84,22 +84,22 @@ struct HttpRoute {
     // `schemas` or else in schemas.cc. The views are of literals.
     struct Success {
         int status = 200;
-        std::vector<base::ByteView> bodies = {};  // One for each media type.
-        std::vector<base::ByteView> headers = {};
+        std::vector<ByteView> bodies = {};  // One for each media type.
+        std::vector<ByteView> headers = {};
     };
-    base::Bytes name = {};                // Of its function in a generated client: "getKey".
-    std::vector<base::Bytes> query = {};  // Any other parameter is refused.
-    std::vector<base::ByteView> headers = {};
-    base::ByteView body = {};
+    Bytes name = {};                // Of its function in a generated client: "getKey".
+    std::vector<Bytes> query = {};  // Any other parameter is refused.
+    std::vector<ByteView> headers = {};
+    ByteView body = {};
     std::vector<Success> answers = {};
     std::function<wire::Json()> schemas = nullptr;  // Returns an object of schemas by name.
-    base::Bytes json = {};                          // An example body, if the route takes JSON.
+    Bytes json = {};                                // An example body, if the route takes JSON.
 
     // Returns `what`, followed by how the body looks.
-    [[nodiscard]] base::Bytes line() const;
+    [[nodiscard]] Bytes line() const;
 };
 
-HttpReply http_json(base::Bytes json);
-HttpReply http_text(base::Bytes text);
+HttpReply http_json(Bytes json);
+HttpReply http_text(Bytes text);
 
 }  // namespace distkv::http

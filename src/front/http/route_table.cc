@@ -14,8 +14,6 @@
 
 namespace distkv::http {
 
-using base::Bytes;
-using base::ByteView;
 using wire::HttpTarget;
 
 namespace {
@@ -85,7 +83,7 @@ Bytes path_of(const HttpTarget& target) {
 }
 
 // With a misspelt ?ttl= a value would stay for ever, and a misspelt ?keyspace= would mean all.
-base::Result<void> check_query(const HttpRoute& route, const HttpTarget& target) {
+Result<void> check_query(const HttpRoute& route, const HttpTarget& target) {
     for (const HttpTarget::Parameter& each : target.query) {
         if (std::ranges::count(route.query, each.name) == 0) {
             return std::unexpected(unknown_name("parameter", each.name, route.query));
@@ -113,9 +111,8 @@ HttpReply http_text(Bytes text) {
 
 HttpRoutes::HttpRoutes(std::vector<HttpRoute> routes) {
     const auto list = [this](HttpReply (*as)(Bytes), Bytes (HttpRoutes::*what)() const) {
-        return [this, as, what](const HttpTurn&) -> world::Task<HttpReply> {
-            co_return as((this->*what)());
-        };
+        return
+            [this, as, what](const HttpTurn&) -> Task<HttpReply> { co_return as((this->*what)()); };
     };
     routes.insert(routes.begin(), {{.method = "GET",
                                     .path = "/",

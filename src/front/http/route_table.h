@@ -19,18 +19,18 @@ public:
     // Returns the route; or a problem that names the path's methods, the nearest paths, or a
     // parameter that is unknown or repeated.
     [[nodiscard]] std::expected<const HttpRoute*, HttpReply> find(
-        base::ByteView method, const wire::HttpTarget& target) const;
+        ByteView method, const wire::HttpTarget& target) const;
 
-    [[nodiscard]] base::Bytes text() const;
-    [[nodiscard]] base::Bytes json() const;
-    [[nodiscard]] base::Bytes openapi() const;
+    [[nodiscard]] Bytes text() const;
+    [[nodiscard]] Bytes json() const;
+    [[nodiscard]] Bytes openapi() const;
 
 private:
     struct Entry {
         HttpRoute route;
-        std::vector<base::Bytes> segments;
+        std::vector<Bytes> segments;
     };
-    [[nodiscard]] base::Bytes nearest(const wire::HttpTarget& target) const;
+    [[nodiscard]] Bytes nearest(const wire::HttpTarget& target) const;
 
     std::vector<Entry> entries_;
 };

@@ -10,7 +10,7 @@ using wire::Json;
 
 namespace {
 
-constexpr base::ByteView kParameterSchemas = R"json({
+constexpr ByteView kParameterSchemas = R"json({
 "keyspace": {"type": "string", "description": "The name of a keyspace.", "examples": ["default"]},
 "note": {"type": "string", "description": "The name of a note.", "examples": ["import"]},
 "name": {"type": "string", "description": "The name of a keyspace.", "examples": ["default"]},
@@ -81,7 +81,7 @@ constexpr base::ByteView kParameterSchemas = R"json({
 "Allow": {"type": "string", "description": "The methods of the path."}
 })json";
 
-constexpr base::ByteView kBodySchemas = R"json({
+constexpr ByteView kBodySchemas = R"json({
 "Bytes": {"type": "string", "format": "binary", "contentMediaType": "application/octet-stream"},
 "Text": {"type": "string", "contentMediaType": "text/plain"},
 "Html": {"type": "string", "contentMediaType": "text/html"},
@@ -236,7 +236,7 @@ constexpr base::ByteView kBodySchemas = R"json({
 Json problem_type_schema() {
     Json::Array types;
     for (const ProblemKind& kind : problem_kinds()) {
-        types.emplace_back(base::Bytes(kProblemPath).append(kind.name));
+        types.emplace_back(Bytes(kProblemPath).append(kind.name));
     }
     return Json::Object{{"title", "ProblemType"}, {"type", "string"}, {"enum", std::move(types)}};
 }
@@ -245,7 +245,7 @@ Json problem_type_schema() {
 
 Json shared_schemas() {
     Json::Object all{{"ProblemType", problem_type_schema()}};
-    for (const base::ByteView text : {kParameterSchemas, kBodySchemas}) {
+    for (const ByteView text : {kParameterSchemas, kBodySchemas}) {
         const auto some = wire::parse_json(text);
         CHECK(some.has_value());
         all.insert(all.end(), some->members()->begin(), some->members()->end());

@@ -28,8 +28,8 @@ std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
 
 }  // namespace
 
-base::Bytes too_many_clients(world::World& world) {
-    base::Bytes out;
+Bytes too_many_clients(world::World& world) {
+    Bytes out;
     append_http_reply(out, http_problem(Problem::kTooManyClients, {}), {.keep_alive = false},
                       world.wall_now());
     return out;
@@ -48,9 +48,9 @@ HttpServer::HttpServer(service::Service& service, service::Server::Options optio
                        return std::make_unique<HttpSession>(service, routes_, stream, unchecked);
                    }}) {}
 
-void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
+void append_http_reply(Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
                        time::WallTime now, wire::HttpStreamWriter* stream) {
-    const base::Bytes date = http_date(now);
+    const Bytes date = http_date(now);
     // A cache may keep an answer, but has to ask whether it still holds.
     std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};
     for (const HttpReply::Field& field : reply.fields) {

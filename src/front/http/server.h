@@ -23,8 +23,8 @@ public:
                std::vector<HttpRoute> more_routes = {});
 
     // See Server.
-    world::Task<base::Result<void>> start() { return server_.start(); }
-    world::Task<void> stop() { return server_.stop(); }
+    Task<Result<void>> start() { return server_.start(); }
+    Task<void> stop() { return server_.stop(); }
     void set_connections_max(std::size_t most) { server_.set_connections_max(most); }
     [[nodiscard]] std::uint16_t port() const { return server_.port(); }
     [[nodiscard]] std::size_t connections() const { return server_.connections(); }
@@ -36,10 +36,10 @@ private:
 
 // Appends an answer of this server, dated `now`.
 // With a stream, it writes only the head.
-void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
+void append_http_reply(Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
                        time::WallTime now, wire::HttpStreamWriter* stream = nullptr);
 
 // The answer to a connection for which there is no room.
-base::Bytes too_many_clients(world::World& world);
+Bytes too_many_clients(world::World& world);
 
 }  // namespace distkv::http

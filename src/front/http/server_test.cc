@@ -9,7 +9,6 @@
 namespace distkv::http {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 TEST(HttpServer, ListsWhatCanBeAsked) {
@@ -86,7 +85,7 @@ TEST(HttpServer, AnswersWhatOthersAdd) {
                             .what = "Greets.",
                             .answer = [](const HttpTurn& turn) -> Task<HttpReply> {
                                 co_return http_text(turn.target.segments[2] + " hears " +
-                                                    base::Bytes(turn.request.body));
+                                                    Bytes(turn.request.body));
                             },
                             .body_bytes_max = 5}});
         EXPECT_TRUE((co_await server.start()).has_value());
@@ -117,7 +116,7 @@ TEST(HttpServer, ConnectionsAreBounded) {
             static_cast<void>(co_await one.ask("GET /"));
             static_cast<void>(co_await two.ask("GET /"));
             HttpClient three = co_await stage.connect();
-            const base::Bytes told = co_await three.rest();
+            const Bytes told = co_await three.rest();
             EXPECT_TRUE(told.starts_with("HTTP/1.1 503 ")) << told;
             EXPECT_TRUE(told.contains("\r\nRetry-After: 1\r\n")) << told;
             EXPECT_TRUE(told.contains("/v1/problems/too-many-clients")) << told;
@@ -148,7 +147,7 @@ TEST(HttpServer, WhatIsUnderWayIsAnsweredWhenItStops) {
         EXPECT_EQ(co_await idle.rest(), "");
         co_await slow.send("ue");
         for (HttpClient* each : {&busy, &slow}) {
-            const base::Bytes all = co_await each->rest();
+            const Bytes all = co_await each->rest();
             EXPECT_TRUE(all.starts_with("HTTP/1.1 20")) << all;
             EXPECT_TRUE(all.contains("\r\nConnection: close\r\n")) << all;
             each->hang_up();

@@ -14,12 +14,9 @@
 
 namespace distkv::http {
 
-using base::ByteView;
-using base::Result;
 using wire::HttpManner;
 using wire::HttpRequest;
 using wire::HttpRequestDecoder;
-using world::Task;
 
 namespace {
 
@@ -51,9 +48,9 @@ Result<time::Duration> timeout_in(const HttpRequest& request) {
     }
     const auto timeout = time::parse_duration(*said);
     if (!timeout || *timeout <= time::Duration::zero() || *timeout > time::kDefaultTimeout) {
-        return base::fail(base::Errc::kInvalid,
-                          "X-DistKV-Timeout must be a duration above 0, at most " +
-                              time::to_text(time::kDefaultTimeout) + ", like 250ms or 1.5s");
+        return base::fail(Errc::kInvalid, "X-DistKV-Timeout must be a duration above 0, at most " +
+                                              time::to_text(time::kDefaultTimeout) +
+                                              ", like 250ms or 1.5s");
     }
     return *timeout;
 }
@@ -97,7 +94,7 @@ Task<void> HttpSession::run() {
             static_cast<void>(caller_.login().hold(0));
         }
         begin_waiting();
-        Result<base::Bytes> received = caller_.take_early();
+        Result<Bytes> received = caller_.take_early();
         if (received->empty()) {
             received = co_await stream_.read(kReadBytes);
         }
@@ -221,7 +218,7 @@ Task<void> HttpSession::stream(HttpReply reply, HttpManner manner) {
     wire::HttpStreamWriter out;
     append_http_reply(replies_, reply, manner, service_.world().wall_now(), &out);
     service::Login& login = caller_.login();
-    const auto may_send = [&](const base::Bytes& piece) {
+    const auto may_send = [&](const Bytes& piece) {
         return login.is_valid() && login.rights_version() == rights_version_ &&
                piece.size() <= login.reply_bytes_max() && login.hold(piece.size());
     };

@@ -30,22 +30,22 @@ public:
     HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream,
                 world::Tally unchecked);
 
-    world::Task<void> run() override;
+    Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
     // The next answer is the last, and says so; a request that has begun to arrive gets it.
     void leave() override { leaving_ = true; }
 
 private:
-    world::Task<bool> answer_all();
+    Task<bool> answer_all();
     bool keep_unfinished();
-    world::Task<bool> take_in(const wire::HttpRequest& head);
-    world::Task<bool> answer(const wire::HttpRequest& request);
+    Task<bool> take_in(const wire::HttpRequest& head);
+    Task<bool> answer(const wire::HttpRequest& request);
     std::optional<HttpReply> find_route(const wire::HttpRequest& head);
-    world::Task<std::optional<HttpReply>> judge(const wire::HttpRequest& head);
-    world::Task<void> stream(HttpReply reply, wire::HttpManner manner);
+    Task<std::optional<HttpReply>> judge(const wire::HttpRequest& head);
+    Task<void> stream(HttpReply reply, wire::HttpManner manner);
     void limit_reply(HttpReply& reply);
     void append(const HttpReply& reply, const wire::HttpManner& manner);
-    world::Task<bool> send();
+    Task<bool> send();
 
     service::Service& service_;
     const HttpRoutes& routes_;
@@ -54,7 +54,7 @@ private:
     HttpCaller caller_;
     wire::HttpRequestDecoder decoder_;
     service::UncheckedBytes unchecked_;
-    base::Bytes replies_;
+    Bytes replies_;
     service::Stopwatch stopwatch_;
     // These three belong to the request that was judged last.
     wire::HttpTarget target_;

@@ -16,9 +16,6 @@
 namespace distkv::http {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 // One answer may exceed the limit: the metrics, or a value.
 constexpr std::size_t kWriteBytesMax = HttpSession::kRepliesBytesMax + (std::size_t{1} << 20);
 

@@ -9,7 +9,6 @@
 namespace distkv::http {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 std::string host_line() {
@@ -58,7 +57,7 @@ TEST(HttpSession, BytesMayComeInPieces) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
         for (const char each : put("a", "1") + get("a")) {
-            co_await client.send(base::Bytes(1, each));
+            co_await client.send(Bytes(1, each));
             co_await stage.world.sleep_for(1ms);
         }
         EXPECT_EQ(co_await client.status(), 201);
@@ -70,7 +69,7 @@ TEST(HttpSession, TheConnectionEndsWhenTheClientWantsIt) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
         co_await client.send("GET /health" + host_line() + "Connection: close\r\n\r\n" + get("a"));
-        const base::Bytes all = co_await client.rest();
+        const Bytes all = co_await client.rest();
         EXPECT_TRUE(all.contains("\r\nConnection: close\r\n")) << all;
         EXPECT_FALSE(all.contains("404")) << "what follows is not answered";
         HttpClient old = co_await stage.connect();
@@ -95,7 +94,7 @@ TEST(HttpSession, ABodyIsAskedForWhenItsHeadIsGood) {
 
         const std::string bad = put("a?tll=5", "value", asks);
         co_await client.send(bad.substr(0, bad.size() - 5));
-        const base::Bytes all = co_await client.rest();
+        const Bytes all = co_await client.rest();
         EXPECT_TRUE(all.starts_with("HTTP/1.1 400 ")) << all;
         EXPECT_TRUE(all.contains("\r\nConnection: close\r\n")) << all;
     });
@@ -130,7 +129,7 @@ TEST(HttpSession, WhatIsTooLongIsRefusedBeforeItsBody) {
         play_http([&](HttpStage& stage) -> Task<void> {
             HttpClient client = co_await stage.connect();
             co_await client.send(sent);
-            const base::Bytes all = co_await client.rest();
+            const Bytes all = co_await client.rest();
             EXPECT_TRUE(all.starts_with(begin)) << all;
             EXPECT_TRUE(all.contains(limit)) << all;
             EXPECT_EQ(stage.cluster.requests, 0U);

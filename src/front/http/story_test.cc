@@ -25,8 +25,6 @@
 namespace distkv::http {
 namespace {
 
-using world::Task;
-
 class Told {
 public:
     std::string with_short_moments(const std::string& text) {
@@ -103,7 +101,6 @@ public:
 
 private:
     Task<void> arrange(std::string what, std::string how) {
-        using base::Errc;
         const std::map<std::string, Errc> errors = {
             {"unknown", Errc::kUnknown}, {"retry", Errc::kRetry},     {"redirect", Errc::kRedirect},
             {"full", Errc::kFull},       {"corrupt", Errc::kCorrupt},

@@ -11,10 +11,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kOpenBytesMax = std::size_t{32} << 20;
@@ -33,7 +29,7 @@ Digest as_of(std::uint64_t now_ms, const Digest& digest) {
 
 }  // namespace
 
-void Comparison::touch(base::ByteView key) {
+void Comparison::touch(ByteView key) {
     if (open_.insert_or_assign(Bytes(key), std::nullopt).second) {
         open_bytes_ += kBesideOpenKeyBytes + key.size();
         ++owed_;

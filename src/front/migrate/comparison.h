@@ -19,15 +19,15 @@ class Comparison {
 public:
     explicit Comparison(const Keyspace& keyspace) : keyspace_(&keyspace) {}
 
-    void touch(base::ByteView key);
+    void touch(ByteView key);
 
     // Each does a bounded part. `applied` is the source's offset that the keyspace has reached.
     // They fail with kInvalid, naming the key, if one differs for good.
-    world::Task<base::Result<void>> sweep_on(Source& source);
+    Task<Result<void>> sweep_on(Source& source);
     // Takes open keys in rounds, with a rest after each. It keeps up with touch().
-    world::Task<base::Result<void>> compare_some(Source& source, std::uint64_t applied);
+    Task<Result<void>> compare_some(Source& source, std::uint64_t applied);
     // Takes all open keys.
-    world::Task<base::Result<void>> compare_rest(Source& source, std::uint64_t applied);
+    Task<Result<void>> compare_rest(Source& source, std::uint64_t applied);
 
     [[nodiscard]] bool has_swept() const { return !source_cursor_ && !keyspace_cursor_; }
     [[nodiscard]] std::size_t open() const { return open_.size(); }
@@ -35,17 +35,17 @@ public:
     [[nodiscard]] std::uint64_t compared() const { return compared_; }
 
 private:
-    base::Result<Words> next_open(std::size_t count, std::uint64_t applied, bool takes_large);
-    world::Task<base::Result<void>> compare(Source& source, Words keys);
+    Result<Words> next_open(std::size_t count, std::uint64_t applied, bool takes_large);
+    Task<Result<void>> compare(Source& source, Words keys);
 
     const Keyspace* keyspace_;
-    std::optional<base::Bytes> source_cursor_ = "0";
-    std::optional<base::Bytes> keyspace_cursor_ = "snapshot";
+    std::optional<Bytes> source_cursor_ = "0";
+    std::optional<Bytes> keyspace_cursor_ = "snapshot";
     // With an offset, the key differed at or before it. A command up to there must explain that.
-    std::map<base::Bytes, std::optional<std::uint64_t>, std::less<>> open_;
+    std::map<Bytes, std::optional<std::uint64_t>, std::less<>> open_;
     std::size_t open_bytes_ = 0;
-    std::set<base::Bytes> large_;  // DUMP of these stalls the source. They wait for compare_rest().
-    base::Bytes round_at_;         // The first key that this round has not taken.
+    std::set<Bytes> large_;  // DUMP of these stalls the source. They wait for compare_rest().
+    Bytes round_at_;         // The first key that this round has not taken.
     time::MonoTime rests_until_;
     std::size_t owed_ = 0;  // Keys that were opened since the last step.
     std::uint64_t swept_ = 0;

@@ -8,8 +8,6 @@
 
 namespace distkv::migrate {
 
-using base::ByteView;
-using base::Result;
 namespace parts = commands::stream_parts;
 
 namespace {

@@ -17,7 +17,7 @@ struct Digest {
     commands::stream_parts::Id last_id = {};
     std::optional<std::uint64_t> emptied_ms = {};  // When its last element expires.
 
-    base::Result<void> add(const model::Change& piece);
+    Result<void> add(const model::Change& piece);
     bool operator==(const Digest&) const = default;
 };
 

@@ -18,12 +18,8 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using crdt::Type;
 using service::CopyPage;
-using world::Task;
 
 namespace {
 

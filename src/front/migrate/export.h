@@ -13,7 +13,7 @@ struct Export {
     const Keyspace& from;
     // It then also writes the changes, until the keyspace takes no more and all are written.
     bool follows = false;
-    std::function<base::Result<void>(base::ByteView commands)> write;
+    std::function<Result<void>(ByteView commands)> write;
     Report report;
     bool takes_children = true;
     std::string region = {};  // Where the operator says that Redis is. A pinned child needs it.
@@ -26,6 +26,6 @@ struct Exported {
     std::uint64_t omitted = 0;  // Keys, events and children that Redis lacks. Each is reported.
 };
 
-world::Task<base::Result<Exported>> export_keyspace(const Export& job);
+Task<Result<Exported>> export_keyspace(const Export& job);
 
 }  // namespace distkv::migrate

@@ -7,10 +7,7 @@
 
 namespace distkv::migrate {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -9,11 +9,7 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using Stage = Note::Stage;
 using namespace std::chrono_literals;
 
@@ -230,7 +226,7 @@ Task<Result<void>> Follower::apply(wire::RespArguments words, Place& place) {
     }
     for (Words& each : made.steps) {
         commands::Fill::Step step{.words = std::move(each)};
-        for (const base::ByteView key : CO_TRY(commands::keys_of(step))) {
+        for (const ByteView key : CO_TRY(commands::keys_of(step))) {
             comparison_.touch(key);
         }
         CO_TRY(co_await load_.add(std::move(step.words)));

@@ -11,8 +11,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
 using crdt::Sketch;
 
 namespace {

@@ -8,7 +8,7 @@
 namespace distkv::migrate {
 
 // Returns nullopt if the string is no valid HyperLogLog.
-std::optional<crdt::Sketch> sketch_in(base::ByteView string);
-base::Bytes string_for(const crdt::Sketch& sketch);
+std::optional<crdt::Sketch> sketch_in(ByteView string);
+Bytes string_for(const crdt::Sketch& sketch);
 
 }  // namespace distkv::migrate

@@ -9,11 +9,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 // Returns how many bytes it has given to the reader.

@@ -28,17 +28,17 @@ struct Imported {
 struct RdbFile {
     std::uint64_t bytes = 0;
     // Returns some bytes from that offset on; none at the end.
-    std::function<base::Result<base::Bytes>(std::uint64_t offset)> read;
+    std::function<Result<Bytes>(std::uint64_t offset)> read;
 };
 
 // Checks the whole file before it changes anything.
-world::Task<base::Result<Imported>> import_file(const Import& import, RdbFile file);
-world::Task<base::Result<Imported>> import_once(const Import& import, Server source);
+Task<Result<Imported>> import_file(const Import& import, RdbFile file);
+Task<Result<Imported>> import_once(const Import& import, Server source);
 // Returns once finish_import() has had it open the keyspace. It goes on where an earlier call,
 // in any process, has stopped.
-world::Task<base::Result<Imported>> import_and_follow(const Import& import, Server source);
+Task<Result<Imported>> import_and_follow(const Import& import, Server source);
 
 // Returns how many keys were left to compare.
-world::Task<base::Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report);
+Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report);
 
 }  // namespace distkv::migrate

@@ -8,11 +8,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
-using world::Task;
-
 Task<Result<std::optional<Keyspace::Settings>>> Keyspace::settings() const {
     const auto list = CO_TRY(co_await calls_.ask(admin::kListKeyspaces, {.rpo = false}));
     for (const admin::KeyspaceInfo& each : list.keyspaces) {

@@ -30,30 +30,28 @@ public:
         bool evicts = false;
     };
     // Returns nullopt if there is no such keyspace.
-    world::Task<base::Result<std::optional<Settings>>> settings() const;
+    Task<Result<std::optional<Settings>>> settings() const;
     struct Child {
         std::string name;
         std::string allow;  // As the setting has it.
     };
-    world::Task<base::Result<std::vector<Child>>> children() const;
+    Task<Result<std::vector<Child>>> children() const;
     [[nodiscard]] Keyspace other(std::string name) const {
         return {calls_, node_, std::move(name)};
     }
-    world::Task<base::Result<void>> create_closed() const {
-        return calls_.create(name_, {"access=closed"});
-    }
-    world::Task<base::Result<void>> set_access(const std::string& access) const {
+    Task<Result<void>> create_closed() const { return calls_.create(name_, {"access=closed"}); }
+    Task<Result<void>> set_access(const std::string& access) const {
         return calls_.set(name_, "access=" + access);
     }
 
     // Gives the pieces of each key in order; a missing key is one change without a type. Returns a
     // stamp after the reads.
-    using Sink = std::function<base::Result<void>(const model::Change&)>;
-    world::Task<base::Result<time::Hlc>> read(const Words& keys, const Sink& sink) const;
-    world::Task<base::Result<std::optional<base::Bytes>>> note(std::string name) const;
+    using Sink = std::function<Result<void>(const model::Change&)>;
+    Task<Result<time::Hlc>> read(const Words& keys, const Sink& sink) const;
+    Task<Result<std::optional<Bytes>>> note(std::string name) const;
 
     // Libraries belong to the cluster. So this refuses to replace one that has other code.
-    world::Task<base::Result<void>> add_libraries(const Words& codes) const;
+    Task<Result<void>> add_libraries(const Words& codes) const;
 
 private:
     mutable admin::Calls calls_;  // It only remembers that the node has answered.

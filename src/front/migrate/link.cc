@@ -11,12 +11,7 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -7,11 +7,8 @@
 
 namespace distkv::migrate {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using commands::Fill;
-using world::Task;
 
 namespace {
 
@@ -167,8 +164,8 @@ void Load::rewind() {
 }
 
 Task<Result<void>> Load::add(Words step) {
-    for (const base::Bytes& word : step) {
-        batch_bytes_ += sizeof(base::Bytes) + word.size();
+    for (const Bytes& word : step) {
+        batch_bytes_ += sizeof(Bytes) + word.size();
     }
     batch_.steps.push_back({++batch_.until, std::move(step)});
     co_return batch_bytes_ < kBatchBytes ? Result<void>() : co_await flush();

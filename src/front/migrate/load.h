@@ -9,9 +9,9 @@
 namespace distkv::migrate {
 
 // Counts what is in another database. Fails unless the user has chosen one.
-base::Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts);
+Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts);
 // Refuses a source with keys that would be left out silently, or says what is.
-base::Result<void> check_source(const Import& import, const SourceFacts& facts);
+Result<void> check_source(const Import& import, const SourceFacts& facts);
 
 class Load {
 public:
@@ -20,24 +20,24 @@ public:
 
     // Changes nothing. Refuses a keyspace with keys, unless an unfinished import has left them.
     // The note then has the place of that import, if this one can go on from there.
-    world::Task<base::Result<void>> inspect();
+    Task<Result<void>> inspect();
     // Creates or closes the keyspace, and empties it. The note has no place afterwards.
-    world::Task<base::Result<void>> begin(std::uint64_t keys_expected);
+    Task<Result<void>> begin(std::uint64_t keys_expected);
     // Forgets the steps after the note's cursor. They get the same positions when they come again.
     void rewind();
 
-    world::Task<base::Result<void>> add(Words step);
-    world::Task<base::Result<void>> add(model::Change change);
+    Task<Result<void>> add(Words step);
+    Task<Result<void>> add(model::Change change);
     // Adds what the reader has of the chosen database.
-    world::Task<base::Result<void>> add_all(RdbReader& reader);
+    Task<Result<void>> add_all(RdbReader& reader);
     // Writes all that was added. The note then says that the keyspace has reached `place`.
-    world::Task<base::Result<void>> reach(Place place);
+    Task<Result<void>> reach(Place place);
     // Fails if the keyspace may have lost some of what was written.
-    world::Task<base::Result<void>> check_whole();
+    Task<Result<void>> check_whole();
     // Fails if a later import has taken over, as it does while this one is paused. This one must
     // then write nothing more.
-    world::Task<base::Result<void>> check_not_replaced();
-    world::Task<base::Result<void>> open_keyspace();
+    Task<Result<void>> check_not_replaced();
+    Task<Result<void>> open_keyspace();
     // Adds to an error what has become of the keyspace.
     [[nodiscard]] std::unexpected<base::Error> as_stop(base::Error error) const;
 
@@ -45,10 +45,10 @@ public:
     Imported& counts() { return counts_; }
 
 private:
-    world::Task<base::Result<void>> check_ended(Note left) const;
-    world::Task<base::Result<bool>> has_reached(commands::FillCursor wanted) const;
-    world::Task<base::Result<void>> take_keyspace();
-    world::Task<base::Result<void>> flush();
+    Task<Result<void>> check_ended(Note left) const;
+    Task<Result<bool>> has_reached(commands::FillCursor wanted) const;
+    Task<Result<void>> take_keyspace();
+    Task<Result<void>> flush();
 
     const Import& import_;
     bool has_keyspace_ = false;

@@ -5,9 +5,6 @@
 
 namespace distkv::migrate {
 
-using base::Result;
-using world::Task;
-
 void fields(auto& f, base::Like<Note> auto& note) {
     f.version(1);
     f.choice(note.stage, Note::Stage::kIsDone, "stage");
@@ -24,16 +21,16 @@ constexpr const char* kImportNote = "import";
 
 }  // namespace
 
-base::Bytes encode(const Note& note) {
+Bytes encode(const Note& note) {
     return base::to_bytes(note);
 }
 
-Result<Note> decode_note(base::ByteView bytes) {
+Result<Note> decode_note(ByteView bytes) {
     return base::from_bytes<Note>(bytes);
 }
 
 Task<Result<std::optional<Note>>> read_note(const Keyspace& keyspace) {
-    const std::optional<base::Bytes> text = CO_TRY(co_await keyspace.note(kImportNote));
+    const std::optional<Bytes> text = CO_TRY(co_await keyspace.note(kImportNote));
     if (!text) {
         co_return std::nullopt;
     }

@@ -13,7 +13,7 @@ inline constexpr const char* kFinishNote = "finish";
 
 // A place in the commands that a Redis sends to its replicas.
 struct Place {
-    base::Bytes history = {};  // Its replication id. Empty: nowhere.
+    Bytes history = {};  // Its replication id. Empty: nowhere.
     std::uint64_t offset = 0;
     std::uint64_t selected = 0;  // The database of the next command.
 };
@@ -35,15 +35,15 @@ struct Note {
     std::uint64_t beat = 0;  // It changes while the import runs.
     std::uint64_t done = 0;  // The keys of this stage.
     std::uint64_t total = 0;
-    base::Bytes answered = {};  // The last request to finish.
-    std::uint64_t rest = 0;     // The keys that were compared for it.
-    base::Bytes problem = {};   // Why that was refused, or why the import has stopped.
+    Bytes answered = {};     // The last request to finish.
+    std::uint64_t rest = 0;  // The keys that were compared for it.
+    Bytes problem = {};      // Why that was refused, or why the import has stopped.
 };
 
-base::Bytes encode(const Note& note);
-base::Result<Note> decode_note(base::ByteView bytes);
+Bytes encode(const Note& note);
+Result<Note> decode_note(ByteView bytes);
 
-world::Task<base::Result<std::optional<Note>>> read_note(const Keyspace& keyspace);
-world::Task<base::Result<void>> write_note(const Keyspace& keyspace, const Note& note);
+Task<Result<std::optional<Note>>> read_note(const Keyspace& keyspace);
+Task<Result<void>> write_note(const Keyspace& keyspace, const Note& note);
 
 }  // namespace distkv::migrate

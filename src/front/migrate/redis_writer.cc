@@ -9,8 +9,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Result;
 using crdt::Type;
 namespace parts = commands::stream_parts;
 
@@ -27,7 +25,7 @@ std::string count_text(std::uint64_t count) {
 }  // namespace
 
 void RedisWriter::command(const Words& words) {
-    wire::append_resp_request(out_, std::vector<base::ByteView>(words.begin(), words.end()));
+    wire::append_resp_request(out_, std::vector<ByteView>(words.begin(), words.end()));
 }
 
 Result<void> RedisWriter::add(const model::Change& change) {

@@ -14,14 +14,14 @@ class RedisWriter {
 public:
     // Takes a whole change, or a further piece of the last one, or a change to some elements of a
     // hash, set or sorted set. kInvalid: Redis has no such type.
-    base::Result<void> add(const model::Change& change);
+    Result<void> add(const model::Change& change);
     // No further piece of the last key follows.
     void end_key();
     // Deletes what was written of the last key, and ignores its further pieces.
     void drop_key();
     void command(const Words& words);
 
-    base::Bytes take() { return std::exchange(out_, {}); }
+    Bytes take() { return std::exchange(out_, {}); }
 
 private:
     using Id = commands::stream_parts::Id;
@@ -38,13 +38,13 @@ private:
     };
 
     void add_elements(const model::Change& change);
-    base::Result<void> add_part(const commands::stream_parts::Part& part);
+    Result<void> add_part(const commands::stream_parts::Part& part);
     void add_entry(const commands::stream_parts::Entry& entry);
     void add_stand_ins(std::optional<Id> below);
     void end_stream();
 
-    base::Bytes out_;
-    std::optional<base::Bytes> key_;
+    Bytes out_;
+    std::optional<Bytes> key_;
     crdt::Type type_ = crdt::Type::kNone;
     std::optional<std::uint64_t> expires_ms_;
     Stream stream_;

@@ -7,12 +7,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr ByteView kUntilMark = "$EOF:";

@@ -11,9 +11,9 @@ struct SyncAnswer {
 };
 
 // Asks for the commands from that place on. kInvalid: the source refuses.
-world::Task<base::Result<SyncAnswer>> ask_to_sync(Link& link, Place from);
+Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from);
 
 // Loads the RDB, and returns its reader. The link is then at the first command.
-world::Task<base::Result<RdbReader>> load_rdb(Link& link, Load& load);
+Task<Result<RdbReader>> load_rdb(Link& link, Load& load);
 
 }  // namespace distkv::migrate

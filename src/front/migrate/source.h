@@ -22,30 +22,29 @@ struct SourceFacts {
 
 class Source {
 public:
-    using Sink = std::function<world::Task<base::Result<void>>(model::Change)>;
+    using Sink = std::function<Task<Result<void>>(model::Change)>;
 
-    static world::Task<base::Result<Source>> open(world::World& world, Server server,
-                                                  std::uint64_t database);
+    static Task<Result<Source>> open(world::World& world, Server server, std::uint64_t database);
 
     [[nodiscard]] const SourceFacts& facts() const { return facts_; }  // As of open().
     // Returns how far the commands for replicas have come.
-    world::Task<base::Result<std::uint64_t>> offset();
-    world::Task<base::Result<std::uint64_t>> now_ms();
-    world::Task<base::Result<Words>> libraries();
+    Task<Result<std::uint64_t>> offset();
+    Task<Result<std::uint64_t>> now_ms();
+    Task<Result<Words>> libraries();
 
     struct Page {
-        base::Bytes cursor;  // "0" at the end.
+        Bytes cursor;  // "0" at the end.
         Words keys = {};
     };
-    world::Task<base::Result<Page>> scan(base::Bytes cursor);
+    Task<Result<Page>> scan(Bytes cursor);
     // Gives the pieces of those keys that exist, in order.
-    world::Task<base::Result<void>> dump(const Words& keys, const Sink& sink);
-    world::Task<base::Result<Words>> missing_among(const Words& keys);
+    Task<Result<void>> dump(const Words& keys, const Sink& sink);
+    Task<Result<Words>> missing_among(const Words& keys);
 
 private:
     explicit Source(Link link) : link_(std::move(link)) {}
 
-    world::Task<base::Result<std::int64_t>> integer();
+    Task<Result<std::int64_t>> integer();
 
     Link link_;
     SourceFacts facts_;

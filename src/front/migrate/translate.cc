@@ -13,9 +13,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using commands::refuse;
 using commands::says;
 using wire::RespArguments;

@@ -20,6 +20,6 @@ struct Databases {
 };
 
 // Fails with kInvalid, naming the command, if DistKV cannot do the same.
-base::Result<Translation> translate(wire::RespArguments words, Databases& databases);
+Result<Translation> translate(wire::RespArguments words, Databases& databases);
 
 }  // namespace distkv::migrate

@@ -8,7 +8,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     static_cast<void>(migrate::decode_note(bytes));
     wire::RespRequestDecoder decoder({});
     decoder.feed(bytes);

@@ -11,18 +11,18 @@ namespace distkv::migrate {
 namespace {
 
 std::string translated(std::string_view line, std::uint64_t selected = 0) {
-    std::vector<base::ByteView> words;
+    std::vector<ByteView> words;
     for (const auto word : std::views::split(line, ' ')) {
         words.emplace_back(word);
     }
     Databases databases{.selected = selected};
-    const base::Result<Translation> made = translate(words, databases);
+    const Result<Translation> made = translate(words, databases);
     if (!made) {
         return made.error().detail;
     }
     std::string text = made->empties ? "empties" : "";
     for (const Words& step : made->steps) {
-        for (const base::Bytes& word : step) {
+        for (const Bytes& word : step) {
             text += word + (&word == &step.back() ? ";" : " ");
         }
     }

@@ -13,8 +13,6 @@
 
 namespace distkv::resp {
 
-using base::Errc;
-using base::Result;
 using model::Done;
 using model::OpReply;
 using model::Reply;
@@ -40,7 +38,7 @@ model::RegionId region_of(const Turn& turn) {
     return turn.client.region->id;
 }
 
-void count_hit(RespService& service, const Connection& client, base::ByteView key, bool is_hit) {
+void count_hit(RespService& service, const Connection& client, ByteView key, bool is_hit) {
     ++(is_hit ? service.statistics().traffic.hits : service.statistics().traffic.misses);
     if (!is_hit) {
         service.channels().notify_of_miss(*client.keyspace, key);
@@ -196,7 +194,7 @@ Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
 
 Result<model::Context> context_of(const Turn& turn) {
     Connection& client = turn.client;
-    const base::ByteView name = client.name.empty() ? client.peer : client.name;
+    const ByteView name = client.name.empty() ? client.peer : client.name;
     const model::KeyspaceId keyspace = TRY(keyspace_of(turn));
     client.at_stake.seen = client.session();
     model::Context context{
@@ -205,7 +203,7 @@ Result<model::Context> context_of(const Turn& turn) {
         .seen = client.at_stake.seen,
         .snapshot = client.at_stake.snapshot,
         .as_of = {},
-        .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), region_of(turn)},
+        .client = {Bytes(name.substr(0, model::kClientNameBytesMax)), region_of(turn)},
         .on_partition = client.keyspace->on_partition,
         .reply_bytes_max = client.login.reply_bytes_max(),
         .budget = turn.service.budget(),
@@ -263,7 +261,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     return fmt::format("MOVED {} {}:{}", to_string(slot), leader->host, leader->port);
 }
 
-bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
+bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot) {
     Connection& client = turn.client;
     if (client.tracked || client.outer != nullptr || (!client.keyspace && !keyspace_of(turn)) ||
         client.keyspace->is_view) {
@@ -296,7 +294,7 @@ bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
     return true;
 }
 
-world::Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
+Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
     const bool writes = plan.writes();
     const std::size_t ops = plan.ops.size();
     service::Cluster& cluster = turn.service.cluster();
@@ -316,7 +314,7 @@ world::Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
         co_return;
     }
     const model::KeyspaceId keyspace = context.keyspace;
-    std::vector<base::Bytes> awaited;
+    std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
     std::vector<model::Op> sent = writes ? std::move(plan.ops) : plan.ops;  // A miss needs its key.
     const auto reply = co_await cluster.run(std::move(context), std::move(sent), {});

@@ -11,23 +11,23 @@
 namespace distkv::resp {
 
 // Fills an empty plan for a command that is_planned(). kInvalid has the text for the client.
-base::Result<void> make_plan(const Turn& turn, Plan& plan);
+Result<void> make_plan(const Turn& turn, Plan& plan);
 
 // PUBLISH, or a script without keys: any node and any partition may run it.
 bool is_keyless(const model::Op& op);
 
 // Returns the client's keyspace; fails with kNotFound or kRetry like Cluster::find_keyspace().
-base::Result<model::KeyspaceId> keyspace_of(const Turn& turn);
+Result<model::KeyspaceId> keyspace_of(const Turn& turn);
 
 // Returns the consistency level of the client's reads.
 model::Level level_of(const Connection& client);
 
 // Returns the context for the client's next request, which must see all that its session has.
 // Errors are those of keyspace_of().
-base::Result<model::Context> context_of(const Turn& turn);
+Result<model::Context> context_of(const Turn& turn);
 // The same for these operations. If they only read, they need not see what the client has written
 // to other keys.
-base::Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops);
+Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops);
 
 // Adds the result of an operation to the client's session.
 void learn(Connection& client, const model::Action& action, model::SlotId slot,
@@ -47,10 +47,10 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan);
 
 // The short way of GET: it answers from memory, without a plan or a request. Returns false, and
 // writes nothing, if that is not enough.
-bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot);
+bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot);
 
 // Runs a plan outside of any pipeline. It takes the operations out of the plan.
-world::Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context);
+Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context);
 
 // Counts the read of a single key as a hit or a miss, and notifies of a miss.
 void count_lookup(RespService& service, const Connection& client, const model::Op& op,

@@ -15,7 +15,6 @@
 namespace distkv::resp {
 
 using Release = Waiters::Waiter::Release;
-using world::Task;
 
 namespace {
 
@@ -49,8 +48,8 @@ Task<void> RespSession::block(Turn& turn) {
     }
     const time::MonoTime began = service_.world().mono_now();
     model::Op& op = plan_.ops.front();
-    std::vector<base::ByteView> keys = command_->keys.in(turn.words);
-    std::vector<base::Bytes> destination;
+    std::vector<ByteView> keys = command_->keys.in(turn.words);
+    std::vector<Bytes> destination;
     if (command_->name == "blmove" || command_->name == "brpoplpush") {
         destination.emplace_back(keys.back());
         keys.pop_back();  // In its destination's line it would take another client's turn.
@@ -63,7 +62,7 @@ Task<void> RespSession::block(Turn& turn) {
     client_.blocked_in = &turn;
     world::Scope watching(service_.world().scheduler());
     for (bool is_first = true;; is_first = false) {
-        const base::Result<model::Done> done = co_await attempt(turn, waiter);
+        const Result<model::Done> done = co_await attempt(turn, waiter);
         if (!done) {
             say_failure(turn, done.error(), plan_.writes());
             co_return;
@@ -105,7 +104,7 @@ Task<void> RespSession::block(Turn& turn) {
     }
 }
 
-Task<base::Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& waiter) {
+Task<Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& waiter) {
     service_.tracking().note_reads(client_, plan_.ops);
     model::Context context = CO_TRY(context_of(turn, plan_.ops));  // A view may have gone.
     CO_TRY(co_await waiter.begin_attempt(context));

@@ -25,9 +25,9 @@ struct Turn {
     wire::RespWriter& out;
     const Command* inner = nullptr;  // A prefix such as WITH sets this to the command behind it.
 };
-using PlanHere = base::Result<void> (*)(const Turn& turn, commands::Plan& plan);
+using PlanHere = Result<void> (*)(const Turn& turn, commands::Plan& plan);
 using AnswerNow = void (*)(Turn& turn);
-using AnswerLater = world::Task<void> (*)(Turn& turn);
+using AnswerLater = Task<void> (*)(Turn& turn);
 
 using commands::Container;
 using commands::MakePlan;

@@ -392,7 +392,7 @@ constexpr Row kCommands[] = {
 static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
 // Queued commands are executed together, without waiting in between. These four then run at the
 // partition (commands/keys/all_keys.cc).
-constexpr base::ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "scan"};
+constexpr ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "scan"};
 static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
     return !std::holds_alternative<AnswerLater>(each.how) || only_asks_reactors(each) ||
            (each.flags & (kNoMulti | kNotQueued)) != 0 ||
@@ -400,7 +400,7 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
 }));
 
 // ACL SETUSER and ACL LOG RESET note themselves.
-constexpr base::ByteView kActs[] = {
+constexpr ByteView kActs[] = {
     "acl|deluser",      "client|kill",   "client|unblock",  "config|resetstat", "config|set",
     "flushall",         "flushdb",       "function|delete", "function|flush",   "function|load",
     "function|restore", "saga|abandon",  "script|flush",    "slowlog|reset",    "client|pause",

@@ -17,11 +17,11 @@ inline std::span<const Command> all_commands() {
 }
 
 inline bool is_subcommand(const Command& command) {
-    return command.name.find('|') != base::ByteView::npos;
+    return command.name.find('|') != ByteView::npos;
 }
 
 // "fast", "write", ...: what Redis calls these.
-std::vector<base::ByteView> flag_names(const Command& command);
+std::vector<ByteView> flag_names(const Command& command);
 std::vector<std::string> category_names(const Command& command);  // "@read", ...
 
 }  // namespace distkv::resp

@@ -12,7 +12,6 @@ namespace distkv::resp {
 namespace {
 
 TEST(ErrorText, BeginsWithACode) {
-    using base::Errc;
     EXPECT_EQ(error_text({Errc::kInvalid, "WRONGTYPE of a key"}, true), "WRONGTYPE of a key");
     EXPECT_EQ(error_text({Errc::kInvalid, "A key"}, true), "A key");
     EXPECT_EQ(error_text({Errc::kInvalid, "a key"}, true), "ERR a key");
@@ -36,24 +35,24 @@ TEST(CommandTable, IsFoundByName) {
 
 // Clients find the keys of a command through the table, so the table must match the plan.
 TEST(CommandTable, PlansTouchTheKeysThatItNames) {
-    const std::vector<base::ByteView> kWords = {"", "7", "8", "9", "9", "9", "9"};
+    const std::vector<ByteView> kWords = {"", "7", "8", "9", "9", "9", "9"};
     for (const Command& command : all_commands()) {
         const auto* make = std::get_if<MakePlan>(&command.how);
         if (make == nullptr) {
             continue;
         }
-        std::vector<base::ByteView> words = kWords;
+        std::vector<ByteView> words = kWords;
         words[0] = command.name;
         words.resize(command.arity < 0 ? static_cast<std::size_t>(-command.arity)
                                        : static_cast<std::size_t>(command.arity));
         Plan plan;
         ASSERT_TRUE((*make)(words, plan).has_value()) << command.name;
         ASSERT_NE(plan.say, nullptr) << command.name;
-        std::vector<base::ByteView> touched;
+        std::vector<ByteView> touched;
         for (const model::Op& op : plan.ops) {
             touched.emplace_back(op.key);
         }
-        const std::vector<base::ByteView> named = command.keys.in(words);
+        const std::vector<ByteView> named = command.keys.in(words);
         EXPECT_EQ(touched, command.name == "getwithttl" ? std::vector(2, named[0]) : named)
             << command.name;
         EXPECT_EQ(plan.writes() || command.name == "getex", (command.flags & flag::kWrite) != 0)
@@ -67,8 +66,7 @@ TEST(CommandTable, AScriptMayUseACommandOrHearsThatItMayNot) {
             continue;
         }
         const std::size_t bar = command.name.find('|');
-        std::vector<base::ByteView> words{command.name.substr(0, bar),
-                                          command.name.substr(bar + 1)};
+        std::vector<ByteView> words{command.name.substr(0, bar), command.name.substr(bar + 1)};
         words.resize(std::abs(command.arity), "0");
         const auto row = commands::admit(commands::table(), words, commands::Caller::kScript);
         EXPECT_TRUE(row || row.error().detail.contains("not allowed from script")) << command.name;

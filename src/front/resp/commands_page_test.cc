@@ -27,13 +27,13 @@ std::string commands_page() {
         std::ranges::replace(name, '|', ' ');
         const std::string words = command.arity < 0 ? std::to_string(-command.arity) + " or more"
                                                     : std::to_string(command.arity);
-        const base::ByteView keys = command.keys.find != nullptr              ? "many"
-                                    : command.keys.step == 0                  ? "none"
-                                    : command.keys.last == command.keys.first ? "one"
-                                    : command.keys.step == 2                  ? "many, with values"
-                                                                              : "many";
-        for (const base::ByteView cell :
-             {base::ByteView(name), base::ByteView(words), keys, command.since, command.summary,
+        const ByteView keys = command.keys.find != nullptr              ? "many"
+                              : command.keys.step == 0                  ? "none"
+                              : command.keys.last == command.keys.first ? "one"
+                              : command.keys.step == 2                  ? "many, with values"
+                                                                        : "many";
+        for (const ByteView cell :
+             {ByteView(name), ByteView(words), keys, command.since, command.summary,
               commands::merge_rule_of(command.name, command.group, command.flags)}) {
             page += "| ";
             page += cell;

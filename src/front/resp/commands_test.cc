@@ -6,8 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
-
 const std::string kWrongType =
     "(error) WRONGTYPE Operation against a key holding the wrong kind of value";
 
@@ -232,7 +230,6 @@ TEST(Commands, AKeyspace) {
 }
 
 TEST(Commands, WhatTheClusterCannotDoIsSaid) {
-    using base::Errc;
     const std::vector<std::tuple<Errc, std::string, std::string>> kTable = {
         {Errc::kRetry, "TRYAGAIN nothing happened, try again later: why",
          "TRYAGAIN nothing happened, try again later: why"},

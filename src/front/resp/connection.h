@@ -31,7 +31,7 @@ struct Turn;
 // A command of a transaction. It owns its words: the received bytes are gone by EXEC.
 struct Queued {
     const Command* command;
-    std::vector<base::Bytes> words;  // Empty if it has become a plan.
+    std::vector<Bytes> words;  // Empty if it has become a plan.
     commands::Plan plan;
     std::size_t answers = 0;  // How many its plan gets.
     std::string refusal;      // What is wrong with its words; EXEC reports it, as Redis does.
@@ -53,7 +53,7 @@ struct OpenSnapshot {
     bool only_reads = false;
     std::optional<std::string> failure;  // Its first error. After that it can only be rolled back.
 
-    void fail(base::ByteView why) {
+    void fail(ByteView why) {
         if (!failure) {
             failure = why;
         }
@@ -68,7 +68,7 @@ struct Subscriptions {
     enum Kind : std::uint8_t { kChannel, kPattern, kShard, kKinds };
     static constexpr std::size_t kBytesOfEach = 256;  // The overhead besides its name.
 
-    std::array<std::set<base::Bytes, std::less<>>, kKinds> names;
+    std::array<std::set<Bytes, std::less<>>, kKinds> names;
     model::KeyspaceId space;
     std::string keyspace;  // The one that the client had selected.
     std::size_t bytes = 0;
@@ -83,7 +83,7 @@ struct Tracked {
     std::uint64_t redirect = 0;
     bool is_broken = false;  // An invalidation has found that client gone.
     bool broadcasts = false;
-    std::vector<base::Bytes> prefixes;
+    std::vector<Bytes> prefixes;
     Opt opt = Opt::kNo;
     bool opts_next = false;  // CLIENT CACHING was the last command,
     bool is_opted = false;   // or the one before this command or transaction.
@@ -145,21 +145,21 @@ struct Connection {
 
     std::optional<OpenSnapshot> open;
     std::optional<Transaction> transaction;
-    std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.
+    std::map<Bytes, model::Version> watched;  // All in the keyspace above.
     std::size_t watched_bytes = 0;  // Of their names; it counts only while there are some.
 
     Subscriptions subscribed;
     std::optional<Tracked> tracked;
 
     // A push never overtakes the reply to a command that has begun.
-    base::Bytes pushes;
+    Bytes pushes;
     std::function<void()> on_push;
     std::function<void()> hang_up;  // Closes the connection as soon as the caller waits.
 
     bool has_told_reactors = false;  // Its next reply waits until they have heard.
     bool closing = false;            // Close after the reply to this command.
 
-    void push(base::ByteView encoded) {
+    void push(ByteView encoded) {
         if (pushes.size() > kPushesBytesMax) {
             hang_up();
             return;
@@ -174,7 +174,7 @@ struct Connection {
     }
 
     // Whatever transaction it is in will not commit.
-    void fail_transaction(base::ByteView why) {
+    void fail_transaction(ByteView why) {
         if (transaction) {
             transaction->refused = true;
         } else if (open) {
@@ -182,13 +182,13 @@ struct Connection {
         }
     }
 
-    [[nodiscard]] base::ByteView keyspace_name() const {
-        return keyspace ? base::ByteView(keyspace->name) : service::kDefaultKeyspace;
+    [[nodiscard]] ByteView keyspace_name() const {
+        return keyspace ? ByteView(keyspace->name) : service::kDefaultKeyspace;
     }
     // Whether that command may tell it of a key that it has not named.
     template <class How>
-    [[nodiscard]] bool may_see(const commands::Row<How>& command, base::ByteView its_keyspace,
-                               base::ByteView key) const {
+    [[nodiscard]] bool may_see(const commands::Row<How>& command, ByteView its_keyspace,
+                               ByteView key) const {
         return login &&
                (permit.is_unlimited() ||
                 commands::may_show(login.user().rights, facts_of(command), its_keyspace, key));

@@ -6,8 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
-
 TEST(Connections, Greetings) {
     expect_dialogue({
         {"PING", "PONG"},

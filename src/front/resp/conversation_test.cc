@@ -6,9 +6,7 @@
 
 namespace distkv::resp {
 
-using world::Task;
-
-Task<void> Client::send(base::Bytes bytes) {
+Task<void> Client::send(Bytes bytes) {
     const auto sent = co_await stream_->write(std::move(bytes));
     EXPECT_TRUE(sent.has_value());
 }
@@ -40,8 +38,8 @@ Task<std::string> Client::ask(std::string line) {
     co_return co_await reply();
 }
 
-Task<base::Bytes> Client::rest() {
-    base::Bytes all;
+Task<Bytes> Client::rest() {
+    Bytes all;
     for (;;) {
         const auto more = co_await stream_->read(100'000);
         if (!more || more->empty()) {

@@ -18,14 +18,14 @@ public:
     explicit Client(std::unique_ptr<world::Stream> stream) : stream_(std::move(stream)) {}
 
     // Sends a line as a person would type it, and returns the reply as one line.
-    world::Task<std::string> ask(std::string line);
+    Task<std::string> ask(std::string line);
 
-    world::Task<void> send(base::Bytes bytes);
+    Task<void> send(Bytes bytes);
     // Returns the next reply, or "closed" if there is none.
-    world::Task<std::string> reply();
-    world::Task<wire::RespValue> value();
+    Task<std::string> reply();
+    Task<wire::RespValue> value();
     // Returns all bytes until the other side closes.
-    world::Task<base::Bytes> rest();
+    Task<Bytes> rest();
     void hang_up() { stream_.reset(); }
 
 private:
@@ -39,19 +39,19 @@ struct Stage {
     RespService& service;
     RespServer& server;
 
-    world::Task<Client> connect();
+    Task<Client> connect();
 };
-using Story = std::function<world::Task<void>(Stage& stage)>;
+using Story = std::function<Task<void>(Stage& stage)>;
 
 // Runs the story to its end.
 void play(const Story& story, RespServer::Options options = {}, Clients clients = Clients::kAny);
 
 // The same, with a client that has connected.
-void talk(const std::function<world::Task<void>(Stage&, Client&)>& story);
+void talk(const std::function<Task<void>(Stage&, Client&)>& story);
 
 // Sends the dialogue's lines on one connection, and checks each reply.
 using Dialogue = std::vector<std::pair<std::string, std::string>>;
 void expect_dialogue(const Dialogue& dialogue);
-world::Task<void> speak(Client& client, Dialogue dialogue);
+Task<void> speak(Client& client, Dialogue dialogue);
 
 }  // namespace distkv::resp

@@ -5,8 +5,6 @@
 
 namespace distkv::resp {
 
-using base::Errc;
-
 namespace {
 
 // "WRONGTYPE Operation ...": a word of capitals, then more.

@@ -6,7 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 std::string set_of_bytes(std::size_t bytes) {

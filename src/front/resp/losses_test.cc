@@ -6,8 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
-
 TEST(Losses, AConnectionHearsItOnce) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SET a 1", "OK"}});

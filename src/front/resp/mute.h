@@ -21,20 +21,20 @@ public:
     [[nodiscard]] bool skips_one() const { return mode_ == Replies::kSkipThis; }
 
     // Removes what was written since the client stopped listening, or since keep().
-    void drop(base::Bytes& replies) const {
+    void drop(Bytes& replies) const {
         if (kept_) {
             replies.resize(*kept_);
         }
     }
     // Call it after adding a push, and after sending.
-    void keep(const base::Bytes& replies) {
+    void keep(const Bytes& replies) {
         if (kept_) {
             kept_ = replies.size();
         }
     }
 
     // Call it after each command that has run outside a pipeline.
-    void end_command(base::Bytes& replies) {
+    void end_command(Bytes& replies) {
         if (mode_ != Replies::kOn) {
             drop(replies);
             mode_ = mode_ == Replies::kSkipNext ? Replies::kSkipThis

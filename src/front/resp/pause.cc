@@ -10,10 +10,10 @@ namespace distkv::resp {
 namespace {
 
 // These have no flag that says so, but may write.
-constexpr base::ByteView kMayWrite[] = {"commit", "exec", "explain", "with"};
+constexpr ByteView kMayWrite[] = {"commit", "exec", "explain", "with"};
 // An operator must be able to log in, see the pause, and end it.
-constexpr base::ByteView kNeverPaused[] = {"auth",  "client|pause", "client|unpause",
-                                           "hello", "info",         "shutdown"};
+constexpr ByteView kNeverPaused[] = {"auth",  "client|pause", "client|unpause",
+                                     "hello", "info",         "shutdown"};
 
 }  // namespace
 
@@ -45,14 +45,14 @@ bool Pause::still_holds(const Command& command) {
                               std::ranges::count(kMayWrite, command.name) > 0;
 }
 
-world::Task<base::Result<void>> Pause::await_lift() {
+Task<Result<void>> Pause::await_lift() {
     if (until_) {
         co_await lifted_.wait();
     }
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
-world::Task<void> Pause::await_turn(const Command& command) {
+Task<void> Pause::await_turn(const Command& command) {
     while (holds(command)) {
         static_cast<void>(co_await world::with_deadline(world_.scheduler(), *until_, await_lift()));
     }

@@ -18,14 +18,14 @@ public:
     void lift();
 
     [[nodiscard]] bool holds(const Command& command) { return until_ && still_holds(command); }
-    world::Task<void> await_turn(const Command& command);
+    Task<void> await_turn(const Command& command);
 
     [[nodiscard]] time::Duration left();  // Zero if there is no pause.
     [[nodiscard]] bool holds_reads() const { return holds_reads_; }
 
 private:
     bool still_holds(const Command& command);
-    world::Task<base::Result<void>> await_lift();
+    Task<Result<void>> await_lift();
 
     world::World& world_;
     world::Signal lifted_;

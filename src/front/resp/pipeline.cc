@@ -12,10 +12,7 @@
 #include "resp/words.h"
 namespace distkv::resp {
 
-using base::Errc;
-using base::Result;
 using model::Done;
-using world::Task;
 
 namespace {
 
@@ -149,7 +146,7 @@ std::optional<Pipeline::Said> Pipeline::say_next(wire::RespWriter& out) {
         waiting_.clear();
         done_.clear();
         if (answered_.capacity() > 2 * kAnsweredBytesMax) {
-            base::Bytes().swap(answered_);  // There were large values.
+            Bytes().swap(answered_);  // There were large values.
         }
         answered_.clear();
         said_ = bytes_ = 0;
@@ -171,7 +168,7 @@ std::optional<Pipeline::Said> Pipeline::say_next(wire::RespWriter& out) {
     ++said_;
     const bool is_last = said_ == waiting_.size();
     const std::size_t until = is_last ? answered_.size() : waiting_[said_].answered_from;
-    return Said{*waiting_[said_ - 1].command, base::ByteView(answered_).substr(from, until - from)};
+    return Said{*waiting_[said_ - 1].command, ByteView(answered_).substr(from, until - from)};
 }
 
 }  // namespace distkv::resp

@@ -39,7 +39,7 @@ public:
     // Whether a message would share a request with a wide operation, if this one were added.
     [[nodiscard]] bool would_divert_message(const model::Op& op) const;
     // The buffer for the replies to commands that were answered meanwhile.
-    [[nodiscard]] base::Bytes& answered() { return answered_; }
+    [[nodiscard]] Bytes& answered() { return answered_; }
 
     [[nodiscard]] bool is_empty() const { return ops_.empty(); }
     [[nodiscard]] bool is_full() const;
@@ -50,14 +50,13 @@ public:
 
     // Runs a round, and adds each result to the client's session. Without a context, the
     // operations of that round fail.
-    world::Task<void> run(RespService& service, base::Result<model::Context> context,
-                          Connection& client);
+    Task<void> run(RespService& service, Result<model::Context> context, Connection& client);
 
     // Writes the reply to the next command of the pipeline. Returns nullopt if that needs another
     // round, or if all are written. The pipeline is then empty.
     struct Said {
         const Command& command;
-        base::ByteView behind;  // The held replies that follow it.
+        ByteView behind;  // The held replies that follow it.
     };
     std::optional<Said> say_next(wire::RespWriter& out);
 
@@ -77,8 +76,8 @@ private:
 
     std::vector<model::Op> ops_;
     std::vector<Waiting> waiting_;
-    std::vector<base::Result<model::Done>> done_;  // One per operation, from the first round on.
-    base::Bytes answered_;
+    std::vector<Result<model::Done>> done_;  // One per operation, from the first round on.
+    Bytes answered_;
     bool has_wide_ = false;
     std::size_t said_ = 0;
     std::size_t bytes_ = 0;  // The size of the operations.

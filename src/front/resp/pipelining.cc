@@ -12,7 +12,6 @@ namespace distkv::resp {
 
 using wire::RespArguments;
 using wire::RespWriter;
-using world::Task;
 
 bool RespSession::can_join_pipeline() const {
     return is_planned(*command_) && !blocks(*command_) && !client_.open &&
@@ -104,7 +103,7 @@ Task<bool> RespSession::answer_pipeline() {
             service_,
             client_.rights_version == rights_version
                 ? context_of(first, pipeline_.ops())
-                : base::fail(base::Errc::kRetry, "the user's rights have changed meanwhile"),
+                : base::fail(Errc::kRetry, "the user's rights have changed meanwhile"),
             client_);
         if (!awaited_.empty() && !pipeline_.needs_round()) {
             co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));

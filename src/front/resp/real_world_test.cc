@@ -13,7 +13,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

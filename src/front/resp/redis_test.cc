@@ -28,7 +28,6 @@ namespace {
 
 using base::Rng;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -281,7 +280,7 @@ std::string any_rules(Rng& rng) {
 // The differences are in docs/guide/users.md. Redis judges the patterns of SORT only when it runs,
 // and Redis 7.0 finds no key in a PFMERGE without sources.
 bool is_judged_as_in_redis(const Command& command, const std::string& line) {
-    const base::ByteView name = command.name;
+    const ByteView name = command.name;
     return command.since != "-" && command.since < "7.2" && name != "xreadgroup" &&
            !name.ends_with("claim") && !name.starts_with("flush") &&
            (name != "pfmerge" || std::ranges::count(line, ' ') > 1) &&
@@ -296,7 +295,7 @@ TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
     beside_redis([&](World&, Client& ours, Client& redis) -> Task<void> {
         Rng rng(number_from("DISTKV_COMPARE_SEED", 1));
         std::map<bool, int> verdicts;
-        std::set<base::ByteView> differing;
+        std::set<ByteView> differing;
         for (int users = 0; users < 150; ++users) {
             const std::string rules = "ACL SETUSER u reset" + any_rules(rng) +
                                       (users % 2 == 0 ? "" : " (" + any_rules(rng).substr(1) + ")");
@@ -309,7 +308,7 @@ TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
             EXPECT_EQ(said == "OK", is_user) << rules;
             for (int lines = 0; is_user && lines < 200; ++lines) {
                 const std::string line = grammar.any_line(rng).text;
-                const std::vector<base::ByteView> words = access::split(line, ' ');
+                const std::vector<ByteView> words = access::split(line, ' ');
                 const Command* const command = command_table().row_for(words);
                 const RespValue theirs = co_await ask(redis, "ACL DRYRUN u " + line);
                 if (command == nullptr || theirs.kind == RespValue::Kind::kError ||

@@ -10,8 +10,6 @@
 
 namespace distkv::resp {
 
-using base::ByteView;
-using base::Result;
 using service::AuditEntry;
 
 namespace {
@@ -40,8 +38,7 @@ Result<void> log_in_by_connection(RespService& service, Connection& client) {
 }
 
 Result<void> refuse_stranger(const base::Error& why) {
-    return refuse(why.code == base::Errc::kNotFound ? "NOAUTH " + why.detail
-                                                    : error_text(why, false));
+    return refuse(why.code == Errc::kNotFound ? "NOAUTH " + why.detail : error_text(why, false));
 }
 
 bool keeps_subscriptions(Connection& client) {
@@ -114,8 +111,7 @@ Result<void> check_rights(RespService& service, Connection& client, const Comman
         return {};
     }
     if (const Result<void> known = log_in_by_connection(service, client); !known) {
-        client.closing =
-            known.error().code == base::Errc::kRetry && governs_later_commands(command);
+        client.closing = known.error().code == Errc::kRetry && governs_later_commands(command);
         return refuse_stranger(known.error());
     }
     const auto denial = client.permit.check(command_table(), command, words);

@@ -7,18 +7,18 @@
 namespace distkv::resp {
 
 // The part of admit() for a stranger, or a user with limited rights.
-base::Result<void> check_rights(RespService& service, Connection& client, const Command& command,
-                                wire::RespArguments words);
+Result<void> check_rights(RespService& service, Connection& client, const Command& command,
+                          wire::RespArguments words);
 
 // The gate (commands/gate.h) for the commands of a connection.
-inline base::Result<const Command*> admit(RespService& service, Connection& client,
-                                          wire::RespArguments words) {
+inline Result<const Command*> admit(RespService& service, Connection& client,
+                                    wire::RespArguments words) {
     using commands::Caller;
     const Caller caller = client.transaction             ? Caller::kTransaction
                           : client.is_resp2_subscriber() ? Caller::kSubscriber
                                                          : Caller::kClient;
     const commands::Table<Command>& table = command_table();
-    base::Result<const Command*> command = commands::admit(table, words, caller);
+    Result<const Command*> command = commands::admit(table, words, caller);
     if (command &&
         !(client.login && client.permit.allows_at_once(
                               static_cast<std::size_t>(*command - table.all().data()), words))) {
@@ -31,7 +31,7 @@ inline base::Result<const Command*> admit(RespService& service, Connection& clie
 void log_in(RespService& service, Connection& client, service::Login login);
 
 // Logs a stranger in if it needs no password. kInvalid has the text for the client.
-base::Result<void> recognise(RespService& service, Connection& client);
+Result<void> recognise(RespService& service, Connection& client);
 
 // Resets the client to its identity before any AUTH; that may be a stranger.
 void start_afresh(RespService& service, Connection& client);

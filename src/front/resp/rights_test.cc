@@ -10,7 +10,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 using TwoClients = std::function<Task<void>(Stage&, Client& admin, Client& app)>;

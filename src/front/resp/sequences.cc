@@ -6,11 +6,8 @@
 
 namespace distkv::resp {
 
-using base::Result;
-using world::Task;
-
 // Returns null if there is no room.
-Sequences::Block* Sequences::find_or_add(model::KeyspaceId keyspace, base::ByteView name) {
+Sequences::Block* Sequences::find_or_add(model::KeyspaceId keyspace, ByteView name) {
     const time::MonoTime now = service_.world().mono_now();
     if (now >= sweeps_from_) {
         sweeps_from_ = now + kLapsesAfter;
@@ -18,14 +15,14 @@ Sequences::Block* Sequences::find_or_add(model::KeyspaceId keyspace, base::ByteV
             return each.second.callers == 0 && now >= each.second.lapses;
         });
     }
-    std::pair key(keyspace, base::Bytes(name));
+    std::pair key(keyspace, Bytes(name));
     if (blocks_.size() >= kBlocksMax && !blocks_.contains(key)) {
         return nullptr;
     }
     return &blocks_.try_emplace(std::move(key), service_.world().scheduler()).first->second;
 }
 
-Task<Result<Sequences::Number>> Sequences::next(model::Context context, base::ByteView name) {
+Task<Result<Sequences::Number>> Sequences::next(model::Context context, ByteView name) {
     Block own(service_.world().scheduler());
     Block* const shared = find_or_add(context.keyspace, name);
     Block& block = shared != nullptr ? *shared : own;
@@ -48,7 +45,7 @@ Task<Result<Sequences::Number>> Sequences::next(model::Context context, base::By
 }
 
 // A block that was used up in time is followed by one of twice its size.
-Task<Result<void>> Sequences::renew(Block& block, model::Context context, base::ByteView name) {
+Task<Result<void>> Sequences::renew(Block& block, model::Context context, ByteView name) {
     struct Leasing {
         Block& block;
         ~Leasing() {
@@ -71,7 +68,7 @@ Task<Result<void>> Sequences::renew(Block& block, model::Context context, base::
     if (const auto* const refusal = std::get_if<base::Error>(&answer)) {
         co_return std::unexpected(*refusal);
     }
-    const base::ByteView line = std::get<model::MaybeBytes>(answer).value();  // ":12\r\n"
+    const ByteView line = std::get<model::MaybeBytes>(answer).value();  // ":12\r\n"
     block.last = {base::to_number<std::int64_t>(line.substr(1, line.size() - 3)).value(), reply.at};
     block.size = size;
     block.left = MUTANT(ids_reuse_a_block) ? size + 1 : size;

@@ -27,7 +27,7 @@ public:
     explicit Sequences(service::Service& service) : service_(service) {}
 
     // The caller sets the deadline: this may wait for the leases of others.
-    world::Task<base::Result<Number>> next(model::Context context, base::ByteView name);
+    Task<Result<Number>> next(model::Context context, ByteView name);
     void lapse_all(model::KeyspaceId keyspace);
 
 private:
@@ -43,12 +43,11 @@ private:
         world::Signal leased;
     };
 
-    Block* find_or_add(model::KeyspaceId keyspace, base::ByteView name);
-    world::Task<base::Result<void>> renew(Block& block, model::Context context,
-                                          base::ByteView name);
+    Block* find_or_add(model::KeyspaceId keyspace, ByteView name);
+    Task<Result<void>> renew(Block& block, model::Context context, ByteView name);
 
     service::Service& service_;
-    std::map<std::pair<model::KeyspaceId, base::Bytes>, Block> blocks_;
+    std::map<std::pair<model::KeyspaceId, Bytes>, Block> blocks_;
     time::MonoTime sweeps_from_;
 };
 

@@ -9,7 +9,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 TEST(Sequences, APersonSeesNoGaps) {
@@ -58,7 +57,7 @@ TEST(Sequences, CallersShareALease) {
 TEST(Sequences, AnUnknownLeaseGivesNoNumber) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         EXPECT_EQ(co_await client.ask("SEQUENCE s"), "1");
-        stage.cluster.fails = base::Error{base::Errc::kUnknown, "silence"};
+        stage.cluster.fails = base::Error{Errc::kUnknown, "silence"};
         for (int i = 0; i < 2; ++i) {
             EXPECT_TRUE((co_await client.ask("SEQUENCE s")).starts_with("(error) TRYAGAIN"));
         }

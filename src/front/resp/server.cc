@@ -17,7 +17,7 @@ RespService::RespService(world::World& world, service::Cluster& cluster, time::D
     users().on_change = [this] { apply_user_changes(*this); };
 }
 
-world::Task<void> RespService::await_reactors() {
+Task<void> RespService::await_reactors() {
     static_cast<void>(
         co_await reactors_.ask_all([](RespService&) { return true; }, std::chrono::seconds(2)));
 }

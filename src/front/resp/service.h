@@ -69,13 +69,13 @@ public:
         reactors_.tell_all(work);
         client.has_told_reactors = !reactors_.is_alone();
     }
-    world::Task<void> await_reactors();
+    Task<void> await_reactors();
 
     void count_errors(const wire::RespWriter& out, const Command* command = nullptr) {
         if (command != nullptr && out.errors() > 0) {
             ++statistics_.calls_of(*command).failed;
         }
-        for (const base::Bytes& code : out.error_codes()) {
+        for (const Bytes& code : out.error_codes()) {
             ++counters().errors;
             counters().sold_out += code == "SOLDOUT" ? 1 : 0;
             counters().wrong_versions += code == "WRONGVERSION" ? 1 : 0;

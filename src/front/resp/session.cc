@@ -20,7 +20,6 @@ namespace distkv::resp {
 using wire::RespArguments;
 using wire::RespRequestDecoder;
 using wire::RespWriter;
-using world::Task;
 
 namespace {
 
@@ -116,7 +115,7 @@ void RespSession::greet() {
 }
 
 // Returns false, with an error among the replies, if there is no room for the request.
-bool RespSession::take_in(base::ByteView received) {
+bool RespSession::take_in(ByteView received) {
     if (!is_greeted_) {
         greet();
     }
@@ -135,14 +134,13 @@ bool RespSession::take_in(base::ByteView received) {
 }
 
 // Replaces a large reply by an error if it exceeds a limit. What a write returns is never dropped.
-void RespSession::limit_reply(base::Bytes& replies, std::size_t from, const Command& command) {
+void RespSession::limit_reply(Bytes& replies, std::size_t from, const Command& command) {
     const std::size_t bytes = replies.size() - std::min(from, replies.size());
     if (bytes <= access::kSmallBytes || !client_.login) {
         return;
     }
     const std::size_t most = client_.login.reply_bytes_max();
-    const base::Result<void> held =
-        client_.login.hold(std::max(client_.login.held(), replies.size()));
+    const Result<void> held = client_.login.hold(std::max(client_.login.held(), replies.size()));
     if (may_lose_reply(command) && (bytes > most || !held)) {
         replies.resize(from);
         replies.shrink_to_fit();
@@ -161,7 +159,7 @@ void RespSession::note_command(const Turn& turn) {
 
 void RespSession::note_act(const Turn& turn) {
     std::string arguments = "in " + std::string(client_.keyspace_name()) + ":";
-    for (const base::ByteView word : turn.words.subspan(is_subcommand(turn.command) ? 2 : 1)) {
+    for (const ByteView word : turn.words.subspan(is_subcommand(turn.command) ? 2 : 1)) {
         if (arguments.size() < service::AuditLog::kObjectBytesMax) {
             arguments.append(" ").append(word.substr(0, 128));
         }
@@ -186,7 +184,7 @@ Task<bool> RespSession::answer_all() {
             }
             continue;
         }
-        base::Result<const Command*> command = admit(service_, client_, words);
+        Result<const Command*> command = admit(service_, client_, words);
         if (const bool is_held = command && is_paused(**command);
             is_held || !pipeline_.is_empty()) {
             if (command && !is_held && join_pipeline(**command, words)) {
@@ -411,7 +409,7 @@ Task<void> RespSession::push_notices() {
     // ioredis gives up a move that begins before its handshake has ended with INFO.
     co_await service_.world().sleep_for(kHandshakeTakes);
     for (;;) {
-        base::Bytes push = co_await listener.next();
+        Bytes push = co_await listener.next();
         while (writing_) {
             co_await written_.wait();
         }

@@ -35,7 +35,7 @@ public:
     [[nodiscard]] Connection& client() { return client_; }
     [[nodiscard]] const CommandWatch& watch() const { return watch_; }
 
-    world::Task<void> run() override;
+    Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
     void leave() override { leaving_ = true; }
 
@@ -44,20 +44,20 @@ private:
     Begun begin(Turn& turn);
     bool answers_get(Turn& turn) const;
     void reject(wire::RespArguments words, const base::Error& why, wire::RespWriter& out);
-    world::Task<void> wait_for(Turn& turn);
-    world::Task<bool> answer_all();
+    Task<void> wait_for(Turn& turn);
+    Task<bool> answer_all();
     void answer_protocol_error();
     void greet();
-    bool take_in(base::ByteView received);
-    void limit_reply(base::Bytes& replies, std::size_t from, const Command& command);
+    bool take_in(ByteView received);
+    void limit_reply(Bytes& replies, std::size_t from, const Command& command);
     void note_command(const Turn& turn);
     void note_act(const Turn& turn);
-    world::Task<bool> send();
-    world::Task<void> push_notices();
+    Task<bool> send();
+    Task<void> push_notices();
     void begin_command();
     void take_pushes();
     void become_idle();
-    world::Task<void> send_pushes();
+    Task<void> send_pushes();
 
     [[nodiscard]] std::size_t bytes_held() const {
         return client_.queued_bytes() + decoder_.pending();
@@ -72,26 +72,26 @@ private:
     [[nodiscard]] bool would_reorder_messages() const;
     [[nodiscard]] bool may_precede_offer(const Command& command) const;
     void add_to_pipeline(const Turn& turn);
-    world::Task<bool> read_on();
-    world::Task<bool> answer_pipeline();
+    Task<bool> read_on();
+    Task<bool> answer_pipeline();
 
     // blocking.cc
-    world::Task<bool> sit_out_pause(const Command& command);
-    world::Task<void> block(Turn& turn);
-    world::Task<base::Result<model::Done>> attempt(Turn& turn, Waiters::Waiter& waiter);
-    world::Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
-    world::Task<void> watch_client(Waiters::Waiter& waiter);
+    Task<bool> sit_out_pause(const Command& command);
+    Task<void> block(Turn& turn);
+    Task<Result<model::Done>> attempt(Turn& turn, Waiters::Waiter& waiter);
+    Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
+    Task<void> watch_client(Waiters::Waiter& waiter);
 
     RespService& service_;
     world::Stream& stream_;
     Connection client_;
     wire::RespRequestDecoder decoder_;
-    base::Bytes early_;  // Received while a command blocks, whose words are in the decoder.
-    base::Bytes replies_;
+    Bytes early_;  // Received while a command blocks, whose words are in the decoder.
+    Bytes replies_;
     std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
     Plan plan_;
     Pipeline pipeline_;
-    std::vector<base::Bytes> awaited_;  // Keys that the pipeline will offer to waiters.
+    std::vector<Bytes> awaited_;  // Keys that the pipeline will offer to waiters.
     service::Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The command that is being waited for.

@@ -14,9 +14,6 @@
 namespace distkv::resp {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 // One reply may exceed the limit: an echo of the input, or the description of all commands.
 constexpr std::size_t kWriteBytesMax = RespSession::kRepliesBytesMax + (std::size_t{1} << 20);
 

@@ -9,7 +9,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 // Sends a pipeline in which some requests are answered at once and others wait. Returns whether the
@@ -17,7 +16,7 @@ using namespace std::chrono_literals;
 bool replies_stand_in_order() {
     bool in_order = true;
     talk([&](Stage&, Client& client) -> Task<void> {
-        base::Bytes pipeline;
+        Bytes pipeline;
         for (int i = 0; i < 300; ++i) {
             pipeline +=
                 "SET a " + std::to_string(i) + "\r\nGET a\r\nECHO " + std::to_string(i) + "\r\n";
@@ -48,7 +47,7 @@ TEST(RespSession, ReadsOfAPipelineWaitForNobody) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.round = 10s;
         const auto begin = stage.world.mono_now();
-        base::Bytes pipeline;
+        Bytes pipeline;
         for (int i = 0; i < 1000; ++i) {
             pipeline += "GET a\r\n";
         }
@@ -150,7 +149,7 @@ TEST(RespSession, ALaterRoundOfAPipelineNeedsTheRightsOfTheFirst) {
 TEST(RespSession, BytesMayComeInPieces) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         for (const char each : std::string("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2\r\n\r\n\r\n")) {
-            co_await client.send(base::Bytes(1, each));
+            co_await client.send(Bytes(1, each));
             co_await stage.world.sleep_for(1ms);
         }
         EXPECT_EQ(co_await client.reply(), "OK");
@@ -195,7 +194,7 @@ TEST(RespSession, WhoDoesNotSpeakRespIsSentAway) {
 TEST(RespSession, ACommandTakesSoManyKeys) {
     talk([](Stage&, Client& client) -> Task<void> {
         constexpr std::size_t kKeys = base::limits::kCommandElementsMax + 1;
-        base::Bytes request = "*" + std::to_string(1 + kKeys) + "\r\n$3\r\nDEL\r\n";
+        Bytes request = "*" + std::to_string(1 + kKeys) + "\r\n$3\r\nDEL\r\n";
         for (std::size_t i = 0; i < kKeys; ++i) {
             request += "$1\r\na\r\n";
         }
@@ -209,7 +208,7 @@ TEST(RespSession, ACommandTakesSoManyKeys) {
 TEST(RespSession, WhoDoesNotReadIsNotListenedTo) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"SETRANGE a 99999 x", "100000"}});
-        base::Bytes pipeline;
+        Bytes pipeline;
         for (int i = 0; i < 2000; ++i) {
             pipeline += "GET a\r\n";
         }

@@ -18,7 +18,7 @@ constexpr std::size_t kSpikesMax = 160;
 constexpr std::size_t kWordBytesMax = 128;
 constexpr std::size_t kErrorCodesMax = 128;  // Scripts make up their own.
 
-constexpr base::ByteView kKnownErrors[] = {
+constexpr ByteView kKnownErrors[] = {
     "ABORTED",   "ARCHIVED",  "BUSYGROUP",    "BUSYKEY", "CONFLICT", "CROSSPREFIX", "ERR",
     "EXECABORT", "EXPIRED",   "FENCED",       "LAGGING", "LOADING",  "LOST",        "MISMATCH",
     "MOVED",     "NOAUTH",    "NOGROUP",      "NOPERM",  "NOPROTO",  "NOSCRIPT",    "OOM",
@@ -31,9 +31,9 @@ std::string more(std::size_t count, const char* what) {
 
 }  // namespace
 
-bool may_precede_secret(base::ByteView word) {
-    constexpr base::ByteView kWords[] = {"AUTH", "SETUSER", "REQUIREPASS", "MASTERAUTH"};
-    return std::ranges::any_of(kWords, [word](base::ByteView each) { return says(word, each); });
+bool may_precede_secret(ByteView word) {
+    constexpr ByteView kWords[] = {"AUTH", "SETUSER", "REQUIREPASS", "MASTERAUTH"};
+    return std::ranges::any_of(kWords, [word](ByteView each) { return says(word, each); });
 }
 
 void SlowLog::trim() {
@@ -69,12 +69,12 @@ Statistics::Statistics(world::World& world)
     : calls(all_commands().size()),
       slow_ids(world.shared_tally("slow commands")),
       reactors(world, *this) {
-    for (const base::ByteView code : kKnownErrors) {
+    for (const ByteView code : kKnownErrors) {
         known_errors[code] = 0;  // Prometheus misses the first error of a series that is new.
     }
 }
 
-void Statistics::count_error(base::ByteView code) {
+void Statistics::count_error(ByteView code) {
     ++known_errors.at(known_errors.contains(code) ? code : "other");
     const std::string name(code);
     if (errors.size() < kErrorCodesMax || errors.contains(name)) {

@@ -21,7 +21,7 @@ struct Connection;
 
 // Whether a password may follow this word, even in a command that is refused: "requirepass", or an
 // AUTH behind WITH. Logs leave out the rest.
-bool may_precede_secret(base::ByteView word);
+bool may_precede_secret(ByteView word);
 
 struct SlowLog {
     static constexpr std::int64_t kEntriesMax = 10'000;  // Each takes 5 KiB at most.
@@ -84,14 +84,14 @@ struct Statistics {
     };
     explicit Statistics(world::World& world);
 
-    void count_error(base::ByteView code);
+    void count_error(ByteView code);
     Calls& calls_of(const Command& command);
 
     std::vector<Calls> calls;  // In the order of all_commands().
     std::map<std::string, std::uint64_t> errors;
     // For Prometheus: no reset clears these two. A code that a script has made up may be a user's
     // data, so it counts as "other".
-    std::map<base::ByteView, std::uint64_t> known_errors;
+    std::map<ByteView, std::uint64_t> known_errors;
     // Writes that followed a weaker read, by their keyspace and by the level of that read.
     std::map<std::pair<std::string, model::Level>, std::uint64_t> mixed_levels;
     service::Counters

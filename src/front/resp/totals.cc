@@ -57,7 +57,7 @@ Totals totals_of_reactor(RespService& service) {
 
 }  // namespace
 
-world::Task<Totals> totals_of_node(RespService& service) {
+Task<Totals> totals_of_node(RespService& service) {
     const std::vector<Totals> each = co_await service.reactors().ask_all(&totals_of_reactor);
     Totals all;
     for (const Totals& one : each) {

@@ -14,12 +14,12 @@ struct Totals {
         std::optional<metrics::Histogram> latencies;
     };
 
-    std::map<base::ByteView, std::uint64_t> fields;  // By their names in INFO; kbps in bytes.
-    std::map<std::size_t, Calls> calls;              // By their places in all_commands().
+    std::map<ByteView, std::uint64_t> fields;  // By their names in INFO; kbps in bytes.
+    std::map<std::size_t, Calls> calls;        // By their places in all_commands().
     std::map<std::string, std::uint64_t> errors;
 };
 
 // Leaves out a reactor that does not answer.
-world::Task<Totals> totals_of_node(RespService& service);
+Task<Totals> totals_of_node(RespService& service);
 
 }  // namespace distkv::resp

@@ -14,7 +14,7 @@ bool is_power_of_ten(std::uint64_t number) {
 }
 
 void drop_one_of_busiest_user(std::deque<AuditEntry>& newest_first) {
-    std::map<base::ByteView, std::size_t> counts;
+    std::map<ByteView, std::size_t> counts;
     std::size_t most = 0;
     auto oldest = newest_first.begin();
     for (auto each = oldest; each != newest_first.end(); ++each) {
@@ -28,8 +28,8 @@ void drop_one_of_busiest_user(std::deque<AuditEntry>& newest_first) {
 
 }  // namespace
 
-base::ByteView AuditEntry::kind_name() const {
-    constexpr base::ByteView kNames[] = {"login", "refusal", "act"};
+ByteView AuditEntry::kind_name() const {
+    constexpr ByteView kNames[] = {"login", "refusal", "act"};
     return kNames[kind];
 }
 

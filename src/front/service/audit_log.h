@@ -33,11 +33,11 @@ struct AuditEntry {
     time::WallTime first = {};
     time::WallTime last = {};
 
-    [[nodiscard]] base::ByteView kind_name() const;
+    [[nodiscard]] ByteView kind_name() const;
 };
 
 // Returns "10.0.0.7" of "10.0.0.7:51234".
-inline base::ByteView host_of_peer(base::ByteView peer) {
+inline ByteView host_of_peer(ByteView peer) {
     return peer.substr(0, peer.rfind(':'));
 }
 

@@ -43,7 +43,7 @@
 namespace distkv::service {
 
 // The keyspace of a client that has chosen none.
-inline constexpr base::ByteView kDefaultKeyspace = "default";
+inline constexpr ByteView kDefaultKeyspace = "default";
 
 struct Keyspace {
     model::KeyspaceId id;
@@ -65,14 +65,14 @@ struct ScanFrom {
     bool may_leave_out = false;  // A child that is pinned to other regions does not fail the scan.
 };
 struct ScannedKey {
-    base::Bytes key;
+    Bytes key;
     std::uint8_t type = 0;  // crdt::Type
 };
 struct ScanPage {
     std::uint64_t next = 0;  // Where the next page begins; 0: there is none.
     std::vector<ScannedKey> keys;
-    time::Hlc at;                            // It shows nothing that was written later.
-    std::vector<base::Bytes> left_out = {};  // The prefixes of such children.
+    time::Hlc at;                      // It shows nothing that was written later.
+    std::vector<Bytes> left_out = {};  // The prefixes of such children.
 };
 
 // What a feed must know of its keyspace.
@@ -81,7 +81,7 @@ struct Journal {
     std::string name;
     std::uint64_t revision = 0;                // Cluster::losses() has all losses up to this one.
     model::Mode mode = model::Mode::kPrimary;  // The strictest of its partitions.
-    base::Result<void> is_kept = {};           // kInvalid, with the remedy, if there is no journal.
+    Result<void> is_kept = {};                 // kInvalid, with the remedy, if there is no journal.
 };
 
 struct Region {
@@ -130,17 +130,15 @@ public:
     // The operations take effect together and in order, unless a watched key has changed. The keys
     // may be in any partitions. The reply has one answer per operation, of the kind that its action
     // has; or none if a watched key changed.
-    virtual world::Task<base::Result<model::Reply>> run(model::Context context,
-                                                        std::vector<model::Op> ops,
-                                                        std::vector<model::Watched> watched) = 0;
+    virtual Task<Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                           std::vector<model::Watched> watched) = 0;
 
     // Counts the expired keys that this node has removed.
     [[nodiscard]] virtual std::uint64_t expired_keys() const { return 0; }
 
     // The fast path of most GETs. Returns nullopt if the key has to be read by a request.
     virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
-                                                    model::SlotId /*slot*/,
-                                                    base::ByteView /*key*/) {
+                                                    model::SlotId /*slot*/, ByteView /*key*/) {
         return std::nullopt;
     }
 
@@ -148,18 +146,17 @@ public:
     // partition take effect together and in order, those of different ones independently. The level
     // applies to reads that go with no write. `ops` must stay in place until the task ends.
     // In a pipeline, some operations may be left for later, but never all (model::Done::is_left).
-    virtual world::Task<std::vector<base::Result<model::Done>>> run_each(
-        model::Context context, std::span<const model::Op> ops) = 0;
+    virtual Task<std::vector<Result<model::Done>>> run_each(model::Context context,
+                                                            std::span<const model::Op> ops) = 0;
 
     // Begins an interactive transaction, as of this node's clock or the session if that is later.
-    virtual world::Task<base::Result<std::unique_ptr<Snapshot>>> begin(model::Context /*context*/) {
-        co_return base::fail(base::Errc::kInvalid, "this cluster keeps no past");
+    virtual Task<Result<std::unique_ptr<Snapshot>>> begin(model::Context /*context*/) {
+        co_return base::fail(Errc::kInvalid, "this cluster keeps no past");
     }
 
     // The versions that a key has had, up to that stamp (0: up to now), newest first.
-    virtual world::Task<base::Result<model::PastPage>> versions(model::Context context,
-                                                                base::Bytes key, time::Hlc until,
-                                                                std::uint64_t versions_max) = 0;
+    virtual Task<Result<model::PastPage>> versions(model::Context context, Bytes key,
+                                                   time::Hlc until, std::uint64_t versions_max) = 0;
 
     // A keyspace may have children, which have the keys of one prefix each (model/prefixes.h). The
     // functions above and the four on all keys find them by themselves, unless the context passes a
@@ -168,43 +165,40 @@ public:
     // Returns the children that this node may serve.
     virtual std::vector<model::KeyspaceId> children(model::KeyspaceId /*keyspace*/) { return {}; }
     // Returns the region that takes the writes of that key; empty if there is no such one region.
-    virtual std::string home_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/) {
-        return {};
-    }
+    virtual std::string home_of(model::KeyspaceId /*keyspace*/, ByteView /*key*/) { return {}; }
     // kInvalid, with a text that begins PINNED: the keyspace is pinned to other regions.
-    virtual base::Result<void> check_is_here(model::KeyspaceId /*keyspace*/) { return {}; }
+    virtual Result<void> check_is_here(model::KeyspaceId /*keyspace*/) { return {}; }
 
     // The slots of each partition; none if there is no such keyspace.
     virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;
     // Waits a while for events of one partition. After an error the caller may ask again.
-    virtual world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) = 0;
+    virtual Task<Result<model::EventPage>> listen(model::EventQuery query) = 0;
 
     // As this node knows it.
-    virtual base::Result<Journal> journal_of(model::KeyspaceId /*keyspace*/) {
-        return base::fail(base::Errc::kInvalid, "this cluster keeps no journal");
+    virtual Result<Journal> journal_of(model::KeyspaceId /*keyspace*/) {
+        return base::fail(Errc::kInvalid, "this cluster keeps no journal");
     }
     // The query names Journal::keyspace.
-    virtual world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) {
+    virtual Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) {
         co_return std::unexpected(journal_of(query.context.keyspace).error());
     }
 
     // Returns the encoded View (views.h); empty for other keyspaces. Valid until the caller waits.
-    virtual base::ByteView view_of(model::KeyspaceId /*keyspace*/) { return {}; }
+    virtual ByteView view_of(model::KeyspaceId /*keyspace*/) { return {}; }
 
     // The next three read at the level of the context.
     // Returns kInvalid if there is no such cursor.
-    virtual world::Task<base::Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
+    virtual Task<Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
     // Gives `take` every key, perhaps twice, until it fails. Returns a stamp like ScanPage::at.
-    using TakeKey = std::function<base::Result<void>(base::Bytes key)>;
-    virtual world::Task<base::Result<time::Hlc>> walk_keys(model::Context context,
-                                                           TakeKey take) = 0;
-    virtual world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) = 0;
+    using TakeKey = std::function<Result<void>(Bytes key)>;
+    virtual Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) = 0;
+    virtual Task<Result<model::KeyCount>> count_keys(model::Context context) = 0;
     // Removes every key that is there when it begins; answers when the last has gone.
-    virtual world::Task<base::Result<time::Hlc>> flush(model::Context context) = 0;
+    virtual Task<Result<time::Hlc>> flush(model::Context context) = 0;
 
     // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
     // always found: the id stands for its keyspace even if there is none yet.
-    virtual base::Result<Keyspace> find_keyspace(base::ByteView name) = 0;
+    virtual Result<Keyspace> find_keyspace(ByteView name) = 0;
 
     // Whether the keyspace has the setting atomic=keyspace, as this node knows it.
     virtual bool is_atomic(model::KeyspaceId /*keyspace*/) { return false; }
@@ -212,13 +206,13 @@ public:
     // Returns the limit as this node knows it.
     virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
     // On success, limit_of() shows the change or a later one.
-    virtual world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
-                                                      LimitChange change, time::Budget budget) = 0;
+    virtual Task<Result<void>> set_limit(model::KeyspaceId keyspace, LimitChange change,
+                                         time::Budget budget) = 0;
     // How many replicas are certain to have each acknowledged write; at least 1.
     virtual std::uint64_t copies_certain(model::KeyspaceId keyspace) = 0;
 
     // Returns this node's view, in order of slots, without gaps or overlaps.
-    virtual base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) = 0;
+    virtual Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) = 0;
     // Returns the slot's leader if that is another node, and clients may be sent there.
     virtual std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) = 0;
     virtual NodeFacts facts() = 0;
@@ -227,11 +221,11 @@ public:
     virtual const model::SharedSettings& settings() = 0;
     // As SharedSettings::change(). On success, settings() shows the changes or later ones. With no
     // changes it only brings the copy up to date.
-    virtual world::Task<base::Result<void>> change_settings(
-        std::vector<model::SettingChange> changes, time::Budget budget) = 0;
+    virtual Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                               time::Budget budget) = 0;
 
     // Waits for a stamp that this reactor has never made. Returns it with the node and its start.
-    virtual world::Task<base::Result<model::ProposalId>> new_id() = 0;
+    virtual Task<Result<model::ProposalId>> new_id() = 0;
 
     // Returns the cluster's id; 0 while this node does not know it.
     virtual base::ClusterId id() = 0;
@@ -244,9 +238,9 @@ public:
     // Returns a name like "us-east"; empty if it is not known.
     virtual std::string region_of(base::NodeId node) = 0;
     // Finds a region by any of its names. If there is none, kInvalid lists the known ones.
-    virtual base::Result<Region> find_region(base::ByteView name) = 0;
+    virtual Result<Region> find_region(ByteView name) = 0;
     // Returns the region of clients with that address; its id is 0 if none is configured.
-    virtual Region region_of_client(base::ByteView address) = 0;
+    virtual Region region_of_client(ByteView address) = 0;
     // Whether that origin was dropped from the keyspace, so that some of its writes may be unknown.
     virtual bool was_dropped(model::KeyspaceId /*keyspace*/, model::Origin /*origin*/) {
         return false;

@@ -9,8 +9,7 @@ constexpr std::uint64_t kConflictsOfReport = 8192;  // Shared by all partitions.
 
 }  // namespace
 
-world::Task<base::Result<void>> ConflictSearch::add_region(Cluster& cluster,
-                                                           model::Context context) {
+Task<Result<void>> ConflictSearch::add_region(Cluster& cluster, model::Context context) {
     std::vector<model::Op> reads;
     const auto partitions = cluster.partitions(context.keyspace);
     for (const model::SlotRange slots : partitions) {
@@ -21,7 +20,7 @@ world::Task<base::Result<void>> ConflictSearch::add_region(Cluster& cluster,
             reads.push_back(commands::read_conflicts(slots, from, rows, true));
         }
     }
-    for (base::Result<model::Done>& done : co_await cluster.run_each(std::move(context), reads)) {
+    for (Result<model::Done>& done : co_await cluster.run_each(std::move(context), reads)) {
         commands::ConflictPage page = CO_TRY(commands::conflicts_in(CO_TRY(std::move(done)).reply));
         dropped_until = std::max(dropped_until, page.dropped_until);
         if (!is_of_one && !page.next.empty() && (next.empty() || page.next < next)) {
@@ -38,11 +37,11 @@ world::Task<base::Result<void>> ConflictSearch::add_region(Cluster& cluster,
         }
     }
     found.erase(next.empty() ? found.end() : found.lower_bound(next), found.end());
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
 std::vector<Divergence> ConflictSearch::report() const {
-    std::map<std::pair<base::ByteView, commands::Conflict::Rule>, Divergence> groups;
+    std::map<std::pair<ByteView, commands::Conflict::Rule>, Divergence> groups;
     for (const auto& [id, row] : found) {
         Divergence& group = groups[{row.key, row.rule}];
         group.last = row;

@@ -29,7 +29,7 @@ struct ConflictSearch {
     time::Hlc dropped_until = {};
 
     // Adds the rows that the client's region has. It reads a bounded number in each partition.
-    world::Task<base::Result<void>> add_region(Cluster& cluster, model::Context context);
+    Task<Result<void>> add_region(Cluster& cluster, model::Context context);
     [[nodiscard]] std::vector<Divergence> report() const;
 };
 

@@ -13,8 +13,6 @@
 
 namespace distkv::service {
 
-using base::ByteView;
-using base::Result;
 using commands::in_quotes;
 using commands::lower_case;
 using commands::refuse;

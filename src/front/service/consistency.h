@@ -40,26 +40,26 @@ struct Consistency {
     bool operator==(const Consistency&) const = default;
 };
 
-base::ByteView word_for(model::WriteLevel level);  // "quorum"
+ByteView word_for(model::WriteLevel level);  // "quorum"
 
 // Parses and removes the leading words that it understands. `words` must not be empty. Returns
 // kInvalid if it does not understand the first word.
-base::Result<Consistency> take_consistency(wire::RespArguments& words);
+Result<Consistency> take_consistency(wire::RespArguments& words);
 
 // Parses the value of the HTTP field `Consistency`.
-base::Result<Consistency> parse_consistency(base::ByteView field);
+Result<Consistency> parse_consistency(ByteView field);
 
 // Parses the query parameter level, max_staleness, max_versions, on_lag, on_partition or
 // write_level. Returns false for others.
-base::Result<bool> take_parameter(base::ByteView name, base::ByteView value, Consistency& into);
+Result<bool> take_parameter(ByteView name, ByteView value, Consistency& into);
 
 // Refuses kBounded without exactly one bound, and a bound without kBounded.
-base::Result<void> check(const Consistency& consistency);
+Result<void> check(const Consistency& consistency);
 // Refuses what a single write cannot ask for.
-base::Result<void> check_for_write(const Consistency& consistency);
+Result<void> check_for_write(const Consistency& consistency);
 
 // Returns the session joined with that of the token, or kInvalid with what is wrong with the token.
-base::Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
-                                            base::ByteView token);
+Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
+                                      ByteView token);
 
 }  // namespace distkv::service

@@ -8,7 +8,7 @@ namespace {
 using model::Level;
 using model::OnLag;
 
-std::string refusal(const base::Result<Consistency>& said) {
+std::string refusal(const Result<Consistency>& said) {
     return said ? "" : said.error().detail;
 }
 

@@ -13,10 +13,7 @@
 
 namespace distkv::service {
 
-using base::Bytes;
-using base::Result;
 using commands::Fill;
-using world::Task;
 
 void fields(auto& f, base::Like<CopyPage> auto& page) {
     // A program of release 1.0 would take an omitted key for a deleted one, so it must fail there.
@@ -58,7 +55,7 @@ Fill part_after(const Fill& part) {
     return {part.run, part.until, part.until};
 }
 
-auto& lane_of(auto& lanes, base::ByteView key) {
+auto& lane_of(auto& lanes, ByteView key) {
     return *std::ranges::upper_bound(lanes, model::slot_of(key), {},
                                      [](const auto& lane) { return lane.slots.until; });
 }
@@ -66,11 +63,11 @@ auto& lane_of(auto& lanes, base::ByteView key) {
 Result<void> check_no_view(Cluster& cluster, model::KeyspaceId keyspace) {
     return cluster.view_of(keyspace).empty()
                ? Result<void>()
-               : base::fail(base::Errc::kInvalid,
+               : base::fail(Errc::kInvalid,
                             "the keyspace is a view, which only its source fills; choose another");
 }
 
-Task<Result<void>> send_part(Cluster& cluster, model::Context context, base::ByteView name,
+Task<Result<void>> send_part(Cluster& cluster, model::Context context, ByteView name,
                              const Fill& part) {
     std::vector<model::Op> ops;
     CO_TRY(check_no_view(cluster, context.keyspace));
@@ -185,7 +182,7 @@ Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, Name
     co_return page;
 }
 
-Bytes key_of_note(base::ByteView name) {
+Bytes key_of_note(ByteView name) {
     return model::hidden_key(model::Hidden::kCursor, "{" + Bytes(name) + "}note");
 }
 
@@ -204,7 +201,7 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::Ke
         all.push_back({slots});
     }
     if (all.empty()) {
-        return base::fail(base::Errc::kNotFound, "the keyspace has been dropped");
+        return base::fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     for (std::size_t number = 0, named = 0; named < all.size(); ++number) {
         if (NamedPartition& one = lane_of(all, std::to_string(number)); one.name.empty()) {
@@ -224,9 +221,9 @@ Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context co
         lanes.push_back({slots, std::move(name), {{batch.run, batch.from, batch.from}}});
     }
     for (Fill::Step& step : batch.steps) {
-        const std::vector<base::ByteView> keys = CO_TRY(commands::keys_of(step));
+        const std::vector<ByteView> keys = CO_TRY(commands::keys_of(step));
         Lane& lane = lane_of(lanes, keys.front());
-        const bool spans = std::ranges::any_of(std::span(keys).subspan(1), [&](base::ByteView key) {
+        const bool spans = std::ranges::any_of(std::span(keys).subspan(1), [&](ByteView key) {
             return &lane_of(lanes, key) != &lane;
         });
         std::size_t bytes = 0;

@@ -27,21 +27,20 @@ struct CopyPage {
     time::Hlc now = {};               // By the node's clock.
 
     void encode(base::Encoder& out) const;
-    static base::Result<CopyPage> decode(base::Decoder& in);
+    static Result<CopyPage> decode(base::Decoder& in);
 };
 
 // `from` is "snapshot", "now", a cursor, or "scan" for a snapshot that uses no journal. It waits up
 // to `patience` for the first change.
-world::Task<base::Result<CopyPage>> read_copy(world::World& world, Cluster& cluster,
-                                              model::Context context, base::Bytes from,
-                                              time::Duration patience);
+Task<Result<CopyPage>> read_copy(world::World& world, Cluster& cluster, model::Context context,
+                                 Bytes from, time::Duration patience);
 
 struct NamedKeys {
-    std::vector<base::Bytes> keys;
-    base::Bytes from = {};  // Where the first key goes on, or empty.
+    std::vector<Bytes> keys;
+    Bytes from = {};  // Where the first key goes on, or empty.
 
     void encode(base::Encoder& out) const;
-    static base::Result<NamedKeys> decode(base::Decoder& in);
+    static Result<NamedKeys> decode(base::Decoder& in);
 };
 inline constexpr std::size_t kNamedKeysMax = 512;
 
@@ -49,30 +48,26 @@ inline constexpr std::size_t kNamedKeysMax = 512;
 // missing. If the page has a cursor, the last of them goes on there. `now` is after the reads.
 // Without keys, `now` is not before any partition's newest stamp, even if that is ahead of the
 // clock.
-world::Task<base::Result<CopyPage>> read_named(Cluster& cluster, model::Context context,
-                                               NamedKeys named);
+Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, NamedKeys named);
 
 // A *note* is a text that an import leaves in its keyspace. No client sees it, and no backup
 // has it. It goes when the keyspace is emptied, and can be written only while a fill can.
-base::Bytes key_of_note(base::ByteView name);
-world::Task<base::Result<void>> put_note(Cluster& cluster, model::Context context, base::Bytes name,
-                                         base::Bytes text);
+Bytes key_of_note(ByteView name);
+Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name, Bytes text);
 
 // Returns the slots of each partition, and its *name*: the least number whose slot is there.
 struct NamedPartition {
     model::SlotRange slots;
-    base::Bytes name = {};
+    Bytes name = {};
 };
-base::Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster,
-                                                           model::KeyspaceId keyspace);
+Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::KeyspaceId keyspace);
 
 // Runs the steps, those of each key in their order. The keyspace must not have access=readwrite.
 // After any error a part may have happened, and the same batch may be sent again.
-world::Task<base::Result<void>> fill(world::World& world, Cluster& cluster, model::Context context,
-                                     commands::Fill batch);
+Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context,
+                        commands::Fill batch);
 
 // Returns the position that all partitions have reached. A fill may go on from there.
-world::Task<base::Result<commands::FillCursor>> fill_cursor(Cluster& cluster,
-                                                            model::Context context);
+Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context context);
 
 }  // namespace distkv::service

@@ -16,9 +16,9 @@ void Counters::count_guard(const model::OpReply& reply) {
 
 void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& text) {
     struct Family {
-        base::ByteView name;
+        ByteView name;
         Kind kind;
-        base::ByteView help;
+        ByteView help;
         std::uint64_t Counters::* value;
     };
     constexpr Family kFamilies[] = {

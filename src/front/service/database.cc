@@ -8,7 +8,7 @@ std::string database_name(std::uint64_t number) {
     return number == 0 ? std::string(kDefaultKeyspace) : "db" + std::to_string(number);
 }
 
-std::optional<std::uint64_t> database_named(base::ByteView name) {
+std::optional<std::uint64_t> database_named(ByteView name) {
     for (std::uint64_t number = 0; number < kDatabases; ++number) {
         if (name == database_name(number)) {
             return number;

@@ -18,6 +18,6 @@ inline constexpr std::uint64_t kDatabases = 16;  // The default of Redis.
 std::string database_name(std::uint64_t number);
 
 // Returns nullopt if the keyspace is no database.
-std::optional<std::uint64_t> database_named(base::ByteView name);
+std::optional<std::uint64_t> database_named(ByteView name);
 
 }  // namespace distkv::service

@@ -9,10 +9,8 @@
 
 namespace distkv::service {
 
-using base::Result;
 using model::KeyspaceId;
 using model::SlotId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -161,9 +159,8 @@ Task<Result<void>> EventWatch::begun(std::vector<KeyspaceId> keyspaces, time::Bu
     }
     const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                     wait_until_begun(std::move(keyspaces)));
-    co_return done
-        ? done
-        : base::fail(base::Errc::kRetry, "timed out subscribing to a partition's events");
+    co_return done ? done
+                   : base::fail(Errc::kRetry, "timed out subscribing to a partition's events");
 }
 
 Task<void> EventWatch::run(Source source, Partition& partition) {

@@ -37,8 +37,7 @@ public:
     void listen(model::KeyspaceId keyspace, model::SlotId slot);
 
     // Returns when every loop of these keyspaces has begun: whatever happens later is heard.
-    world::Task<base::Result<void>> begun(std::vector<model::KeyspaceId> keyspaces,
-                                          time::Budget budget);
+    Task<Result<void>> begun(std::vector<model::KeyspaceId> keyspaces, time::Budget budget);
 
     [[nodiscard]] time::Hlc last_heard(model::KeyspaceId keyspace, model::SlotId slot) const;
     // Makes a read of that slot show every change that was heard so far.
@@ -77,8 +76,8 @@ private:
     time::Duration age(Source source);
     void start(Source source, model::SlotRange slots);
     void start_children(model::KeyspaceId keyspace, model::SlotRange slots);
-    world::Task<void> run(Source source, Partition& partition);
-    world::Task<base::Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
+    Task<void> run(Source source, Partition& partition);
+    Task<Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
 
     world::World& world_;
     Cluster& cluster_;

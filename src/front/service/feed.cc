@@ -16,12 +16,9 @@
 
 namespace distkv::service {
 
-using base::Errc;
-using base::Result;
 using model::JournalPage;
 using model::JournalQuery;
 using time::Hlc;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -37,8 +34,7 @@ constexpr std::size_t kWorkOfAPage = 16;
 // would ask for the same keys for ever, so it gets what there is after this time.
 constexpr time::Duration kScanAnswersAfter = 1s;
 
-FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses,
-                    base::ByteView keyspace) {
+FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteView keyspace) {
     FeedLoss all{.revision = cursor.checked};
     for (const model::Losses::Loss& one : losses.all) {
         if (one.revision <= cursor.checked || one.keyspace != keyspace ||
@@ -72,15 +68,15 @@ std::string FeedCursor::text() const {
     return base::hex(base::to_bytes(*this));
 }
 
-std::optional<base::Bytes> from_hex(base::ByteView text) {
-    base::Bytes bytes;
+std::optional<Bytes> from_hex(ByteView text) {
+    Bytes bytes;
     for (std::size_t i = 0; i < text.size(); i += 2) {
         bytes += static_cast<char>(base::to_number<unsigned>(text.substr(i, 2), 16).value_or(0));
     }
     return base::hex(bytes) == text ? std::optional(bytes) : std::nullopt;
 }
 
-std::optional<FeedCursor> FeedCursor::parse(base::ByteView text) {
+std::optional<FeedCursor> FeedCursor::parse(ByteView text) {
     const Result<FeedCursor> cursor = base::from_bytes<FeedCursor>(from_hex(text).value_or(""));
     return cursor ? std::optional(*cursor) : std::nullopt;
 }
@@ -93,7 +89,7 @@ Result<FeedCursor> FeedCursor::decode(base::Decoder& in) {
     return base::read_fields<FeedCursor>(in);
 }
 
-bool FeedCursor::is_lost(const model::Losses& losses, base::ByteView keyspace_name) const {
+bool FeedCursor::is_lost(const model::Losses& losses, ByteView keyspace_name) const {
     const FeedLoss loss = loss_after(*this, losses, keyspace_name);
     return loss.spoils_scan || Place::after(loss.kept_until) < next;
 }
@@ -107,7 +103,7 @@ bool Feed::Batch::is_full() const {
     return items.size() >= count || bytes >= kFeedBatchBytesMax || work >= kFeedWorkMax;
 }
 
-bool Feed::shows(base::ByteView key) const {
+bool Feed::shows(ByteView key) const {
     const model::SlotId slot = model::slot_of(key);
     return options_.slots.from <= slot && slot < options_.slots.until &&
            (options_.is_copy || !model::is_hidden(key)) && (!options_.shows || options_.shows(key));
@@ -115,7 +111,7 @@ bool Feed::shows(base::ByteView key) const {
 
 // ---- Where it begins
 
-Task<Result<void>> Feed::open(base::ByteView from) {
+Task<Result<void>> Feed::open(ByteView from) {
     const Journal journal = CO_TRY(cluster_.journal_of(options_.context.keyspace));
     for (const model::SlotRange slots : cluster_.partitions(journal.keyspace)) {
         if (slots.from < options_.slots.until && options_.slots.from < slots.until) {

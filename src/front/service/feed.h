@@ -19,23 +19,23 @@ namespace distkv::service {
 inline constexpr std::size_t kFeedCountUsual = 100;
 inline constexpr std::size_t kFeedCountMax = 5000;  // Each call asks all partitions anew.
 inline constexpr std::uint64_t kFeedWaitMsMax = 10'000;
-inline constexpr base::ByteView kSnapshotEvent = "snapshot";
+inline constexpr ByteView kSnapshotEvent = "snapshot";
 // The scan of a copy could not read this key. The value of the change says why.
-inline constexpr base::ByteView kOmittedEvent = "omitted";
+inline constexpr ByteView kOmittedEvent = "omitted";
 // For one call to a partition. It is longer than a failover without loss.
 inline constexpr time::Duration kFeedStepTimeout = std::chrono::seconds(5);
 
 // Where the scan of a snapshot goes on.
 struct FeedScan {
     model::ScanPlace place;
-    base::Bytes key = {};  // If `piece` is not empty, the rest of this key comes first.
-    base::Bytes piece = {};
+    Bytes key = {};  // If `piece` is not empty, the rest of this key comes first.
+    Bytes piece = {};
 
     bool operator==(const FeedScan&) const = default;
 };
 
 // Cursors are shown in base::hex(). Returns nullopt for any other text.
-std::optional<base::Bytes> from_hex(base::ByteView text);
+std::optional<Bytes> from_hex(ByteView text);
 
 struct FeedCursor {
     // It names no partition, so it holds however the slots are divided.
@@ -66,12 +66,12 @@ struct FeedCursor {
                                                                 : std::optional(passed());
     }
     // Whether a feed that goes on from here would say LOST.
-    [[nodiscard]] bool is_lost(const model::Losses& losses, base::ByteView keyspace_name) const;
+    [[nodiscard]] bool is_lost(const model::Losses& losses, ByteView keyspace_name) const;
 
     void encode(base::Encoder& out) const;
-    static base::Result<FeedCursor> decode(base::Decoder& in);
+    static Result<FeedCursor> decode(base::Decoder& in);
     [[nodiscard]] std::string text() const;
-    static std::optional<FeedCursor> parse(base::ByteView text);
+    static std::optional<FeedCursor> parse(ByteView text);
 };
 
 // What the failovers that a cursor was not checked against have lost, together.
@@ -83,16 +83,14 @@ struct FeedLoss {
 
 // Returns the piece that commands::read_piece() has read, and gets its value if it lacks that.
 // Raises `newest` to the last write that the piece may show.
-world::Task<base::Result<commands::Piece>> piece_of_read(Cluster& cluster, model::Context context,
-                                                         base::Bytes key,
-                                                         const base::Result<model::Done>& read,
-                                                         time::Hlc& newest);
+Task<Result<commands::Piece>> piece_of_read(Cluster& cluster, model::Context context, Bytes key,
+                                            const Result<model::Done>& read, time::Hlc& newest);
 
 class Feed {
 public:
     struct Options {
         model::Context context;  // Its keyspace, its client, and what its session has seen.
-        std::function<bool(base::ByteView key)> shows = nullptr;  // Null: all.
+        std::function<bool(ByteView key)> shows = nullptr;  // Null: all.
         model::SlotRange slots = {{0}, {model::kSlots}};
         bool is_copy = false;  // It shows hidden keys, and its snapshot needs no journal.
     };
@@ -105,12 +103,12 @@ public:
         : world_(world), cluster_(cluster), options_(std::move(options)) {}
 
     // `from` is "now", "snapshot", a moment (time/moment_text.h) or a cursor. Call it first.
-    world::Task<base::Result<void>> open(base::ByteView from);
+    Task<Result<void>> open(ByteView from);
 
     // Returns at most `count` changes, and waits up to `patience` for the first. It may return none
     // earlier, if it has passed over many. With kSessionLost, the cursor has gone back to the last
     // stamp that a failover has kept, or to a new snapshot. After any error the feed can go on.
-    world::Task<base::Result<std::vector<Item>>> next(std::size_t count, time::Duration patience);
+    Task<Result<std::vector<Item>>> next(std::size_t count, time::Duration patience);
 
     [[nodiscard]] const FeedCursor& cursor() const { return cursor_; }
 
@@ -133,25 +131,23 @@ private:
         [[nodiscard]] bool is_full() const;
     };
 
-    world::Task<base::Result<time::Hlc>> find_now();
-    base::Result<FeedLoss> unchecked_loss();
-    base::Result<void> take(FeedLoss loss);
+    Task<Result<time::Hlc>> find_now();
+    Result<FeedLoss> unchecked_loss();
+    Result<void> take(FeedLoss loss);
     void begin_snapshot();
     void rewind();
-    [[nodiscard]] bool shows(base::ByteView key) const;
+    [[nodiscard]] bool shows(ByteView key) const;
     bool merge_round(Batch& batch, bool is_new_round);
     void merge(Batch& batch);
-    world::Task<base::Result<void>> fill(Batch& batch);
+    Task<Result<void>> fill(Batch& batch);
     void take(Source& source, model::JournalPage page) const;
     [[nodiscard]] model::JournalQuery query_for(const Source& source) const;
-    world::Task<base::Result<std::vector<model::JournalPage>>> ask(
-        std::vector<model::JournalQuery> queries);
+    Task<Result<std::vector<model::JournalPage>>> ask(std::vector<model::JournalQuery> queries);
 
     // feed_scan.cc
     [[nodiscard]] model::Context context_of_scan() const;
-    world::Task<base::Result<void>> scan_on(Batch& batch);
-    world::Task<base::Result<void>> take_piece(base::Bytes key,
-                                               const base::Result<model::Done>& read, Batch& batch);
+    Task<Result<void>> scan_on(Batch& batch);
+    Task<Result<void>> take_piece(Bytes key, const Result<model::Done>& read, Batch& batch);
 
     world::World& world_;
     Cluster& cluster_;

@@ -10,10 +10,8 @@
 
 namespace distkv::service {
 
-using base::Result;
 using commands::Piece;
 using model::ScanPlace;
-using world::Task;
 
 namespace {
 
@@ -94,7 +92,7 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     co_return Result<void>();
 }
 
-Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, base::Bytes key,
+Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Bytes key,
                                   const Result<model::Done>& read, time::Hlc& newest) {
     if (!read) {
         co_return std::unexpected(read.error());
@@ -109,7 +107,7 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, base
         model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
         if (const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer);
             error != nullptr && error->detail.starts_with("SIBLINGS")) {
-            co_return base::fail(base::Errc::kRetry, "a key has got siblings while it was read");
+            co_return base::fail(Errc::kRetry, "a key has got siblings while it was read");
         }
         auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
         piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
@@ -119,13 +117,11 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, base
     co_return piece;
 }
 
-Task<Result<void>> Feed::take_piece(base::Bytes key, const Result<model::Done>& read,
-                                    Batch& batch) {
+Task<Result<void>> Feed::take_piece(Bytes key, const Result<model::Done>& read, Batch& batch) {
     time::Hlc at;
     Piece piece;
-    const auto omit = [&](base::Bytes reason) {
-        piece.change = {
-            .key = key, .event = base::Bytes(kOmittedEvent), .value = std::move(reason)};
+    const auto omit = [&](Bytes reason) {
+        piece.change = {.key = key, .event = Bytes(kOmittedEvent), .value = std::move(reason)};
     };
     const auto* const refusal = read ? std::get_if<base::Error>(&read->reply.answer) : nullptr;
     if (refusal != nullptr && options_.is_copy) {
@@ -141,7 +137,7 @@ Task<Result<void>> Feed::take_piece(base::Bytes key, const Result<model::Done>& 
     }
     cursor_.scanned_until = std::max(cursor_.scanned_until, at);
     cursor_.scan = {ScanPlace::at(model::slot_of(key), model::scan_hash(key)),
-                    piece.next.empty() ? base::Bytes() : std::move(key), std::move(piece.next)};
+                    piece.next.empty() ? Bytes() : std::move(key), std::move(piece.next)};
     if (piece.change) {
         piece.change->at = at;
         if (piece.change->event.empty()) {

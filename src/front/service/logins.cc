@@ -12,11 +12,6 @@
 namespace distkv::service {
 
 using access::Purpose;
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-using world::Task;
 
 namespace {
 

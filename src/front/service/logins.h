@@ -27,18 +27,17 @@ public:
 
     // For a client that has given no credentials. It is the user that its certificate names, if it
     // has one. Otherwise it is the default user, if that needs no password.
-    base::Result<Login> by_connection(base::ByteView certified_name, base::ByteView peer);
+    Result<Login> by_connection(ByteView certified_name, ByteView peer);
 
     struct Credentials {
         std::string user;
         std::string password;
     };
-    world::Task<base::Result<Login>> by_password(Credentials given, std::string peer,
-                                                 time::Budget budget);
+    Task<Result<Login>> by_password(Credentials given, std::string peer, time::Budget budget);
 
     // A token holds at every node, until it expires or its login would end.
     [[nodiscard]] std::string token_for(const Login& login);
-    base::Result<Login> by_token(base::ByteView token, base::ByteView peer);
+    Result<Login> by_token(ByteView token, ByteView peer);
 
 private:
     // Lets its users through one at a time.
@@ -51,12 +50,11 @@ private:
     };
     class Place;
 
-    world::Task<base::Result<std::string>> find_proof(const Credentials& given, std::string host);
-    base::Result<Login> seat(Account& account, std::string proof, base::ByteView how,
-                             base::ByteView peer);
-    base::Result<void> check_known();
-    std::unexpected<base::Error> turn_away(base::ByteView user, base::ByteView how,
-                                           base::ByteView peer, std::string why);
+    Task<Result<std::string>> find_proof(const Credentials& given, std::string host);
+    Result<Login> seat(Account& account, std::string proof, ByteView how, ByteView peer);
+    Result<void> check_known();
+    std::unexpected<base::Error> turn_away(ByteView user, ByteView how, ByteView peer,
+                                           std::string why);
 
     world::World& world_;
     Cluster& cluster_;

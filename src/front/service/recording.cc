@@ -6,12 +6,12 @@
 namespace distkv::service {
 
 // "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01". A later version may append fields.
-std::optional<TraceParent> parse_traceparent(base::ByteView header) {
-    constexpr base::ByteView kShape = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
+std::optional<TraceParent> parse_traceparent(ByteView header) {
+    constexpr ByteView kShape = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
     const auto fits = [](char c, char shape) {
         return shape == '-' ? c == '-' : (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
     };
-    const base::ByteView known = header.substr(0, kShape.size());
+    const ByteView known = header.substr(0, kShape.size());
     if (!std::ranges::equal(known, kShape, fits) || header.starts_with("ff") ||
         (header != known && (header.starts_with("00") || header[known.size()] != '-'))) {
         return std::nullopt;

@@ -23,7 +23,7 @@ struct TraceParent {
     bool operator==(const TraceParent&) const = default;
 };
 // Returns nullopt for a malformed header: the standard has such a header ignored.
-std::optional<TraceParent> parse_traceparent(base::ByteView header);
+std::optional<TraceParent> parse_traceparent(ByteView header);
 
 enum class ClientCache : std::uint8_t { kNotKnown, kNone, kTracked };
 

@@ -44,10 +44,10 @@ public:
     virtual std::string here() = 0;
 
     // `replicated_to` is that of the write's model::Reply.
-    virtual Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
-                             std::uint64_t replicated_to, model::RegionId writer) = 0;
+    virtual Spread spread_of(model::KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+                             model::RegionId writer) = 0;
 
-    virtual world::Task<PlanetFacts> facts(time::Budget budget) = 0;
+    virtual Task<PlanetFacts> facts(time::Budget budget) = 0;
 };
 
 }  // namespace distkv::service

@@ -7,12 +7,8 @@
 
 namespace distkv::service {
 
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using commands::Saga;
 using commands::SagaAnswer;
-using world::Task;
 
 namespace {
 
@@ -40,9 +36,9 @@ Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
 }
 
 // The cluster's own sagas, which compensate orphans, have no user and all rights.
-Result<base::Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
+Result<Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
     if (saga.user.empty()) {
-        return base::Bytes();
+        return Bytes();
     }
     users_.follow();
     const Account* const account = users_.find(saga.user);
@@ -56,7 +52,7 @@ Result<base::Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
         }
     }
     if (here.empty()) {
-        return base::fail(Errc::kInvalid, base::Bytes(kSagaLacksUser));
+        return base::fail(Errc::kInvalid, Bytes(kSagaLacksUser));
     }
     return access::to_text(here);
 }
@@ -65,7 +61,7 @@ Result<base::Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
 // session, the clock or the deadline, the second move is refused for the same reason. A step
 // that is told to try again has not failed.
 Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const Saga& saga,
-                                     base::Bytes rights) {
+                                     Bytes rights) {
     Result<SagaAnswer> answer =
         co_await send(context, commands::saga_move::advance(id, saga, rights));
     if (!answer && answer.error().code == Errc::kInvalid &&
@@ -80,7 +76,7 @@ Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const
 Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Saga saga) {
     time::Duration pause = kSagaPauseMin;
     while (!saga.has_ended() && !context.budget.spent(world_.mono_now())) {
-        const Result<base::Bytes> rights = rights_of(name, saga);
+        const Result<Bytes> rights = rights_of(name, saga);
         if (!rights) {
             break;
         }
@@ -121,7 +117,7 @@ Task<ByteView> Sagas::resume(model::Context& context, const SagaName& name, bool
     for (bool is_first = true; answer && !answer->saga.has_ended(); is_first = false) {
         context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
         const Saga saga = std::move(answer->saga);
-        const Result<base::Bytes> rights = rights_of(name, saga);
+        const Result<Bytes> rights = rights_of(name, saga);
         if (!rights) {
             co_return kSagaLacksUser;
         }

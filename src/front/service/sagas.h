@@ -24,7 +24,7 @@ struct SagaCounts {
 };
 
 struct SagaName {
-    base::Bytes id;
+    Bytes id;
     // The names by which a user may have rights to its keyspace. A child also has its parent's.
     std::vector<std::string> keyspaces;
 };
@@ -37,30 +37,28 @@ public:
     // All three raise `context.seen` to what they have seen.
     //
     // Sends one move. Errors are those of Cluster::run() and of commands::saga_answer_in().
-    world::Task<base::Result<commands::SagaAnswer>> send(model::Context& context, model::Op move);
+    Task<Result<commands::SagaAnswer>> send(model::Context& context, model::Op move);
 
     // Runs a saga until it has ended, its user is gone or the budget is spent, and returns it as
     // it was last seen.
     // It fails only if the saga is gone, or if the session must hear of a loss.
-    world::Task<base::Result<commands::Saga>> run(model::Context& context, const SagaName& name,
-                                                  commands::Saga saga);
+    Task<Result<commands::Saga>> run(model::Context& context, const SagaName& name,
+                                     commands::Saga saga);
 
     // Watches a saga for a second. If no other runner moves it, runs it while it makes progress.
     // Returns why it must be parked, or no text. A failing compensation may be costly, so it is
     // repeated only if the saga `is_parked` and has its turn.
-    world::Task<base::ByteView> resume(model::Context& context, const SagaName& name,
-                                       bool is_parked = false);
+    Task<ByteView> resume(model::Context& context, const SagaName& name, bool is_parked = false);
 
     // The sagas that this reactor has parked, by keyspace and id, each with the reason.
-    std::map<std::pair<model::KeyspaceId, base::Bytes>, base::ByteView> parked;
+    std::map<std::pair<model::KeyspaceId, Bytes>, ByteView> parked;
 
     [[nodiscard]] const SagaCounts& counts() const { return counts_; }
 
 private:
-    world::Task<base::Result<commands::SagaAnswer>> step(model::Context& context, base::ByteView id,
-                                                         const commands::Saga& saga,
-                                                         base::Bytes rights);
-    base::Result<base::Bytes> rights_of(const SagaName& name, const commands::Saga& saga);
+    Task<Result<commands::SagaAnswer>> step(model::Context& context, ByteView id,
+                                            const commands::Saga& saga, Bytes rights);
+    Result<Bytes> rights_of(const SagaName& name, const commands::Saga& saga);
 
     world::World& world_;
     Cluster& cluster_;

@@ -7,9 +7,7 @@
 
 namespace distkv::service {
 
-using base::Result;
 using world::Stream;
-using world::Task;
 
 // Keeps a session registered while it is served, and removes it even if it is cancelled.
 class Server::Seat {

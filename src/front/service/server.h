@@ -31,9 +31,9 @@ public:
         time::Duration shutdown_grace = std::chrono::seconds(5);
     };
     struct Protocol {
-        base::ByteView name;  // For log lines.
+        ByteView name;  // For log lines.
         Counters& counters;
-        std::function<base::Bytes()> refusal;  // What a client is told when there are too many.
+        std::function<Bytes()> refusal;  // What a client is told when there are too many.
         std::function<std::unique_ptr<Session>(world::Stream& stream, std::uint64_t id)> begin;
     };
 
@@ -44,8 +44,8 @@ public:
 
     // Returns kInvalid if it cannot listen at the endpoint.
     // A reactor other than the first passes the first's port().
-    world::Task<base::Result<void>> start(std::uint16_t port = 0);
-    world::Task<void> stop();
+    Task<Result<void>> start(std::uint16_t port = 0);
+    Task<void> stop();
 
     // Applies to clients that connect from now on.
     void set_connections_max(std::size_t most) {
@@ -66,12 +66,12 @@ private:
     };
     class Seat;
 
-    world::Task<void> accept_all();
+    Task<void> accept_all();
     void start_watching_silence();
-    world::Task<void> watch_silence();
-    world::Task<void> serve(std::unique_ptr<world::Stream> stream, std::uint64_t id);
-    world::Task<base::Result<void>> all_left();
-    world::Task<void> refuse(std::unique_ptr<world::Stream> stream);
+    Task<void> watch_silence();
+    Task<void> serve(std::unique_ptr<world::Stream> stream, std::uint64_t id);
+    Task<Result<void>> all_left();
+    Task<void> refuse(std::unique_ptr<world::Stream> stream);
 
     world::World& world_;
     Options options_;

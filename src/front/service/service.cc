@@ -2,15 +2,15 @@
 
 namespace distkv::service {
 
-world::Task<void> Service::await_other_nodes(time::Budget budget) {
+Task<void> Service::await_other_nodes(time::Budget budget) {
     if (await_other_nodes_) {
         co_await await_other_nodes_(budget);
     }
 }
 
-world::Task<base::Result<wire::Json>> Service::trace(TraceQuery query) {
+Task<Result<wire::Json>> Service::trace(TraceQuery query) {
     if (!trace_) {
-        co_return base::fail(base::Errc::kInvalid, "this server keeps no journal");
+        co_return base::fail(Errc::kInvalid, "this server keeps no journal");
     }
     co_return co_await trace_(std::move(query));
 }
@@ -31,7 +31,7 @@ void Service::write_access_metrics(metrics::MetricsText& text) {
     }
 }
 
-world::Task<std::vector<Counters>> Service::counters_of_node() {
+Task<std::vector<Counters>> Service::counters_of_node() {
     return all_counters_.ask_all([](const Counters& there) { return there; });
 }
 

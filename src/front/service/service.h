@@ -29,11 +29,11 @@ using AskProcess = std::function<std::optional<ProcessFacts>()>;
 
 struct TraceQuery {
     model::KeyspaceId keyspace;
-    base::Bytes key;
+    Bytes key;
     std::optional<std::string> since = {};
     std::optional<std::uint64_t> limit = {};
 };
-using AskTrace = std::function<world::Task<base::Result<wire::Json>>(TraceQuery)>;
+using AskTrace = std::function<Task<Result<wire::Json>>(TraceQuery)>;
 
 // Only a whole node explains requests (node/explain/recorder.h).
 struct Explainer {
@@ -62,12 +62,12 @@ public:
 
     // Only a whole node traces keys (audit/routes.h). The caller has checked the rights.
     void set_trace(AskTrace ask) { trace_ = std::move(ask); }
-    world::Task<base::Result<wire::Json>> trace(TraceQuery query);
+    Task<Result<wire::Json>> trace(TraceQuery query);
 
     // Waits some seconds at most until all nodes that are up have this node's settings.
-    using AwaitOtherNodes = std::function<world::Task<void>(time::Budget)>;
+    using AwaitOtherNodes = std::function<Task<void>(time::Budget)>;
     void set_await_other_nodes(AwaitOtherNodes await) { await_other_nodes_ = std::move(await); }
-    world::Task<void> await_other_nodes(time::Budget budget);
+    Task<void> await_other_nodes(time::Budget budget);
 
     void set_explainer(Explainer explainer) { explainer_ = std::move(explainer); }
     [[nodiscard]] bool exports_traces() const { return explainer_.exports_traces(); }
@@ -75,7 +75,7 @@ public:
     Told explain(Recording recording) { return explainer_.finish(std::move(recording)); }
 
     // Returns the counters for RESP of each reactor.
-    world::Task<std::vector<Counters>> counters_of_node();
+    Task<std::vector<Counters>> counters_of_node();
 
     void write_access_metrics(metrics::MetricsText& text);
 

@@ -4,9 +4,6 @@
 
 namespace distkv::service {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 Task<Result<void>> drain(world::Stream& stream) {
@@ -25,7 +22,7 @@ Task<void> send_away(world::World& world, world::Stream& stream) {
         world.scheduler(), world.mono_now() + kLingerTimeout, drain(stream)));
 }
 
-Task<bool> hangs_up(world::Stream& stream, base::Bytes& early) {
+Task<bool> hangs_up(world::Stream& stream, Bytes& early) {
     constexpr std::size_t kEarlyBytesMax = std::size_t{64} << 10;
     while (early.size() < kEarlyBytesMax) {
         const auto received = co_await stream.read(kEarlyBytesMax);

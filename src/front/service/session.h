@@ -17,7 +17,7 @@ public:
     Session& operator=(const Session&) = delete;
 
     // Runs until the client leaves, or is disconnected.
-    virtual world::Task<void> run() = 0;
+    virtual Task<void> run() = 0;
 
     // Whether it waits for its client and owes it nothing, so that it may be cancelled.
     [[nodiscard]] virtual bool is_idle() const = 0;
@@ -49,10 +49,10 @@ private:
 // Closes a connection so that the last reply arrives. If the client still sends and nothing reads,
 // the system answers with a reset, which drops data in flight. So this signals the end of the
 // stream, then for a while reads and discards what the client sends until it closes.
-world::Task<void> send_away(world::World& world, world::Stream& stream);
+Task<void> send_away(world::World& world, world::Stream& stream);
 
 // For a request that waits: returns true when the client has gone. What it sends meanwhile is added
 // to `early`. Returns false if that is too much.
-world::Task<bool> hangs_up(world::Stream& stream, base::Bytes& early);
+Task<bool> hangs_up(world::Stream& stream, Bytes& early);
 
 }  // namespace distkv::service

@@ -24,12 +24,10 @@ public:
     Snapshot& operator=(const Snapshot&) = delete;
 
     // Runs the operations of one command. After an error, it must not be used any more.
-    virtual world::Task<base::Result<model::Reply>> run(std::vector<model::Op> ops,
-                                                        time::Budget budget) = 0;
+    virtual Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget) = 0;
 
     // Returns the stamp of the commit. A conflict is kInvalid, with a text that begins CONFLICT.
-    virtual world::Task<base::Result<time::Hlc>> commit(model::Context context,
-                                                        Isolation isolation) = 0;
+    virtual Task<Result<time::Hlc>> commit(model::Context context, Isolation isolation) = 0;
 
     // Returns about how much memory it holds.
     [[nodiscard]] virtual std::size_t bytes() const = 0;

@@ -8,10 +8,7 @@
 
 namespace distkv::service::test {
 
-using base::Errc;
-using base::Result;
 using memory_cluster::MemoryCluster;
-using world::Task;
 using namespace std::chrono_literals;
 
 template <class Fixture>

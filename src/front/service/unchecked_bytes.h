@@ -26,16 +26,16 @@ public:
     ~UncheckedBytes() { release(); }
 
     // Sets the share. kRetry: there is no room, and the share is given back.
-    base::Result<void> hold(std::size_t bytes) {
+    Result<void> hold(std::size_t bytes) {
         release();
         held_ = bytes > budget_.free_bytes ? bytes : 0;
         if (held_ == 0 || all_.add(held_) <= budget_.bytes_max) {
             return {};
         }
         release();
-        return base::fail(base::Errc::kRetry, std::string("overloaded: ") + budget_.name +
-                                                  " would take more than " +
-                                                  std::to_string(budget_.bytes_max) + " bytes");
+        return base::fail(Errc::kRetry, std::string("overloaded: ") + budget_.name +
+                                            " would take more than " +
+                                            std::to_string(budget_.bytes_max) + " bytes");
     }
     void release() {
         if (held_ > 0) {

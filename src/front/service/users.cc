@@ -10,11 +10,7 @@
 namespace distkv::service {
 
 using access::User;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using model::SettingChange;
-using world::Task;
 
 namespace {
 

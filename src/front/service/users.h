@@ -44,12 +44,12 @@ struct Account {
     world::Tally connections;
     world::Tally bytes_in_flight;
     // Spares the hashing: the keyed digest of a password that was right, and its hash.
-    std::map<base::Bytes, std::string> verified;
+    std::map<Bytes, std::string> verified;
 
     // `proof` is how a client has logged in: the hash of its password, or one of those below.
-    [[nodiscard]] bool accepts(base::ByteView proof) const;
-    static constexpr base::ByteView kNoPassword = "no password";
-    static constexpr base::ByteView kCertificate = "certificate";
+    [[nodiscard]] bool accepts(ByteView proof) const;
+    static constexpr ByteView kNoPassword = "no password";
+    static constexpr ByteView kCertificate = "certificate";
 };
 
 class Users;
@@ -74,7 +74,7 @@ public:
     // False once the user is off or deleted, or has lost the password that was given.
     [[nodiscard]] bool is_valid() const { return account_->accepts(proof_); }
     // For work that has waited: kInvalid unless it is valid, and has the rights of that version.
-    [[nodiscard]] base::Result<void> check_same(std::uint64_t rights_version) const;
+    [[nodiscard]] Result<void> check_same(std::uint64_t rights_version) const;
     // For the connection that has changed its own user's passwords. False if the user is off.
     bool renew();
     // The same login for work on behalf of this connection. No limit refuses it.
@@ -83,8 +83,8 @@ public:
     [[nodiscard]] std::size_t reply_bytes_max() const;
     // Sets how many bytes this connection has in flight. kRetry names the limit that more would
     // exceed; nothing changes then.
-    base::Result<void> hold(std::size_t bytes) {
-        return bytes <= access::kSmallBytes && held_ == 0 ? base::Result<void>() : hold_many(bytes);
+    Result<void> hold(std::size_t bytes) {
+        return bytes <= access::kSmallBytes && held_ == 0 ? Result<void>() : hold_many(bytes);
     }
     // The same for bytes that the connection can do without. Failing here refuses no request.
     bool hold_if_free(std::size_t bytes) {
@@ -94,12 +94,12 @@ public:
     [[nodiscard]] bool must_wait(std::size_t bytes) const;
     // Returns when there is room, or when it is this connection's *turn*. Requests that have half
     // arrived could fill the room and wait for each other, so one of each reactor goes on anyway.
-    world::Task<void> await_room(std::size_t bytes);
+    Task<void> await_room(std::size_t bytes);
     [[nodiscard]] std::size_t held() const { return held_; }
 
 private:
     [[nodiscard]] std::uint64_t limit_passed_by(std::size_t bytes) const;  // 0: none.
-    base::Result<void> hold_many(std::size_t bytes);
+    Result<void> hold_many(std::size_t bytes);
     void set_held(std::size_t bytes);
     void swap(Login& other) noexcept;
 
@@ -126,7 +126,7 @@ public:
     [[nodiscard]] access::Signer signer() const { return {known_.cluster, known_.settings}; }
 
     // Returns null if there is no such user. The result is valid until the caller waits.
-    [[nodiscard]] Account* find(base::ByteView name);
+    [[nodiscard]] Account* find(ByteView name);
     [[nodiscard]] std::vector<const access::User*> all() const;
     // Whether a client that gives no credentials is let in.
     [[nodiscard]] bool is_open();
@@ -135,11 +135,11 @@ public:
     // node has the change. Neither leaves the cluster without a user who can manage users.
     // `by` must stay in place. The change holds only if the directory agrees with this node on its
     // rights: a node that was cut off may know a user who has been deleted.
-    world::Task<base::Result<void>> set(const Login& by, std::string name,
-                                        std::vector<std::string> rules, time::Budget budget);
+    Task<Result<void>> set(const Login& by, std::string name, std::vector<std::string> rules,
+                           time::Budget budget);
     // Returns how many there were.
-    world::Task<base::Result<std::size_t>> remove(const Login& by, std::vector<std::string> names,
-                                                  time::Budget budget);
+    Task<Result<std::size_t>> remove(const Login& by, std::vector<std::string> names,
+                                     time::Budget budget);
 
     std::function<void()> on_change = [] {};
     ClientLimits limits;
@@ -150,11 +150,10 @@ private:
     friend class Login;
 
     [[nodiscard]] time::MonoTime turn_ends() const;
-    world::Task<base::Result<model::SettingChange>> confirm(const Login& by,
-                                                            std::uint64_t rights_version,
-                                                            time::Budget budget);
-    [[nodiscard]] model::SettingChange unchanged(base::ByteView name) const;
-    [[nodiscard]] base::Result<model::SettingChange> keep_manager_but(
+    Task<Result<model::SettingChange>> confirm(const Login& by, std::uint64_t rights_version,
+                                               time::Budget budget);
+    [[nodiscard]] model::SettingChange unchanged(ByteView name) const;
+    [[nodiscard]] Result<model::SettingChange> keep_manager_but(
         std::span<const std::string> names) const;
 
     world::World& world_;

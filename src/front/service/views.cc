@@ -12,12 +12,7 @@
 
 namespace distkv::service {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using time::Hlc;
-using world::Task;
 
 constexpr base::BytesUpTo kViewText{base::limits::kValueBytesMax};
 

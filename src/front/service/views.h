@@ -17,8 +17,8 @@ struct View {
     // A view has these. It keeps the library as it was when the view was built.
     std::string reducer = {};
     std::string route = {};  // Empty: an event changes the key that has the name of its stream.
-    base::Bytes sha = {};
-    base::Bytes code = {};
+    Bytes sha = {};
+    Bytes code = {};
     // An index has these.
     std::optional<std::string> field = {};  // nullopt: the term is the value of a string.
     bool is_text = false;
@@ -26,8 +26,8 @@ struct View {
     FeedCursor start = {};
 
     [[nodiscard]] bool is_index() const { return reducer.empty(); }
-    [[nodiscard]] base::Bytes encode() const;
-    static base::Result<View> decode(base::ByteView bytes);
+    [[nodiscard]] Bytes encode() const;
+    static Result<View> decode(ByteView bytes);
 };
 
 struct ViewCursor {
@@ -36,14 +36,14 @@ struct ViewCursor {
     bool is_frozen = false;    // A successor is about to replace the view.
     std::string trouble = {};  // Why the view does not go on. Only its first partition has that.
 
-    [[nodiscard]] base::Bytes encode() const;
+    [[nodiscard]] Bytes encode() const;
     // Whether a failover of the source may have lost a change that the partition has.
     [[nodiscard]] bool is_lost(const model::Losses& losses, const View& view) const;
 };
 
 struct ViewPartition {
     model::SlotRange slots;
-    base::Bytes name;  // See commands/copies/view_part.h.
+    Bytes name;  // See commands/copies/view_part.h.
     commands::ViewPart stored;
     ViewCursor cursor;
 };
@@ -60,16 +60,16 @@ struct ViewState {
 };
 
 // The context names the view's keyspace. `view` must outlive the task.
-world::Task<base::Result<ViewState>> read_view(Cluster& cluster, model::Context context,
-                                               const View& view, commands::EntryRange range = {});
+Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, const View& view,
+                                  commands::EntryRange range = {});
 
 // Returns kInvalid if the name is that of no view.
-base::Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, base::ByteView name);
+Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, ByteView name);
 
 // Reads until the view is built, has nothing that is lost, and has reached that stamp. It follows
 // the name through a rebuild. `range_in` gets the definition before each read.
-world::Task<base::Result<ViewState>> await_view(
-    world::World& world, Cluster& cluster, model::Context context, base::Bytes name,
-    time::Hlc stamp, std::function<base::Result<commands::EntryRange>(const View&)> range_in);
+Task<Result<ViewState>> await_view(
+    world::World& world, Cluster& cluster, model::Context context, Bytes name, time::Hlc stamp,
+    std::function<Result<commands::EntryRange>(const View&)> range_in);
 
 }  // namespace distkv::service

@@ -48,6 +48,12 @@ inline std::unexpected<Error> fail(Errc code, std::string detail) {
 
 }  // namespace distkv::base
 
+// Nearly every file uses these, so all modules write them without their namespace.
+namespace distkv {
+using base::Errc;
+using base::Result;
+}  // namespace distkv
+
 #define DISTKV_JOIN_INNER(a, b) a##b
 #define DISTKV_JOIN(a, b) DISTKV_JOIN_INNER(a, b)
 

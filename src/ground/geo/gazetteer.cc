@@ -120,7 +120,7 @@ std::span<const std::string_view> twelve_cities() {
     return kTwelveCities;
 }
 
-base::Result<Place> find_place(std::string_view name) {
+Result<Place> find_place(std::string_view name) {
     const std::string wanted = spelled(name);
     for (const Place& place : kPlaces) {
         bool matches = false;
@@ -129,9 +129,9 @@ base::Result<Place> find_place(std::string_view name) {
             return place;
         }
     }
-    return base::fail(base::Errc::kNotFound, "unknown place '" + wanted + "'; did you mean '" +
-                                                 std::string(nearest_spelling(wanted)) +
-                                                 "'? Coordinates like 50.11,8.68 work too");
+    return base::fail(Errc::kNotFound, "unknown place '" + wanted + "'; did you mean '" +
+                                           std::string(nearest_spelling(wanted)) +
+                                           "'? Coordinates like 50.11,8.68 work too");
 }
 
 bool is_same_place(std::string_view a, std::string_view b) {

@@ -10,7 +10,6 @@
 namespace distkv::geo {
 namespace {
 
-using base::Errc;
 using base::fail;
 
 constexpr double kLatitudeMax = 90;
@@ -31,7 +30,7 @@ bool parse_degrees(std::string_view text, double& degrees) {
 
 }  // namespace
 
-base::Result<void> validate(Coordinates at) {
+Result<void> validate(Coordinates at) {
     // Written so that a NaN fails too.
     const bool latitude_fits = std::fabs(at.latitude) <= kLatitudeMax;
     const bool longitude_fits = std::fabs(at.longitude) <= kLongitudeMax;
@@ -44,7 +43,7 @@ base::Result<void> validate(Coordinates at) {
     return {};
 }
 
-base::Result<Coordinates> parse_coordinates(std::string_view text) {
+Result<Coordinates> parse_coordinates(std::string_view text) {
     const std::size_t comma = text.find(',');
     Coordinates at;
     if (comma == std::string_view::npos || !parse_degrees(text.substr(0, comma), at.latitude) ||
@@ -72,7 +71,7 @@ time::Duration light_floor(Coordinates a, Coordinates b) {
     return light_floor(geodesic_metres(a, b));
 }
 
-base::Result<Coordinates> locate(std::string_view name_or_coordinates) {
+Result<Coordinates> locate(std::string_view name_or_coordinates) {
     if (name_or_coordinates.find(',') != std::string_view::npos) {
         return parse_coordinates(name_or_coordinates);
     }

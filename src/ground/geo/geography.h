@@ -20,10 +20,10 @@ struct Coordinates {
     bool operator==(const Coordinates&) const = default;
 };
 
-base::Result<void> validate(Coordinates at);
+Result<void> validate(Coordinates at);
 
 // "50.11,8.68"
-base::Result<Coordinates> parse_coordinates(std::string_view text);
+Result<Coordinates> parse_coordinates(std::string_view text);
 std::string to_string(Coordinates at);
 
 // Along the WGS84 ellipsoid; symmetric.
@@ -54,12 +54,12 @@ std::span<const std::string_view> twelve_cities();
 std::string spelled(std::string_view name);
 
 // By name or alias, in any case; the error suggests the nearest spelling.
-base::Result<Place> find_place(std::string_view name);
+Result<Place> find_place(std::string_view name);
 
 // Whether both names mean one place. An unknown name matches only itself.
 bool is_same_place(std::string_view a, std::string_view b);
 
 // A name of the gazetteer, or "lat,lon".
-base::Result<Coordinates> locate(std::string_view name_or_coordinates);
+Result<Coordinates> locate(std::string_view name_or_coordinates);
 
 }  // namespace distkv::geo

@@ -56,7 +56,7 @@ TEST(Geography, CoordinatesAreValidated) {
     EXPECT_EQ(parse_coordinates(" -33.87 , 151.21 ").value(), (Coordinates{-33.87, 151.21}));
     for (const std::string_view text :
          {"", ",", "1", "1,", ",1", "1;2", "91,0", "nan,0", "1,2,3", "a,b", "1e999,0"}) {
-        EXPECT_EQ(time::error_of(parse_coordinates(text)).code, base::Errc::kInvalid) << text;
+        EXPECT_EQ(time::error_of(parse_coordinates(text)).code, Errc::kInvalid) << text;
     }
 }
 
@@ -74,7 +74,7 @@ TEST(Gazetteer, NamesAndAliasesInAnyCase) {
 
 TEST(Gazetteer, UnknownNamesSuggestTheNearest) {
     const base::Error error = time::error_of(find_place("us-esat"));
-    EXPECT_EQ(error.code, base::Errc::kNotFound);
+    EXPECT_EQ(error.code, Errc::kNotFound);
     EXPECT_NE(error.detail.find("did you mean 'us-east'"), std::string::npos) << error.detail;
     EXPECT_NE(time::error_of(find_place("singapur")).detail.find("'singapore'"), std::string::npos);
     EXPECT_FALSE(find_place("").has_value());

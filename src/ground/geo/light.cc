@@ -34,7 +34,7 @@ std::string arithmetic_of(const ConeVerdict& verdict) {
 
 }  // namespace
 
-base::Result<void> LightMonitor::check(const Arrival& arrival) {
+Result<void> LightMonitor::check(const Arrival& arrival) {
     LightCounts& counts = counts_[arrival.from];
     ++counts.checked;
     const time::Duration apparent = distance(arrival.sent, arrival.received);
@@ -53,7 +53,7 @@ base::Result<void> LightMonitor::check(const Arrival& arrival) {
     }
     ++counts.rejected;
     return base::fail(
-        base::Errc::kInvalid,
+        Errc::kInvalid,
         fmt::format(
             "a message from node {} took {} by the clocks; light needs {}. It is {} too early, "
             "more than both clocks' errors ({}) explain: one of the two clocks is wrong",

@@ -45,7 +45,7 @@ public:
     explicit LightMonitor(LightPolicy policy = LightPolicy::kCount) : policy_(policy) {}
 
     // Fails with kInvalid, naming the sender, if the message is to be rejected.
-    base::Result<void> check(const Arrival& arrival);
+    Result<void> check(const Arrival& arrival);
 
     [[nodiscard]] const std::map<base::NodeId, LightCounts>& counts() const { return counts_; }
 

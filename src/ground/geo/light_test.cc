@@ -33,7 +33,7 @@ TEST(LightMonitor, RejectsOnlyBeyondBothEpsilons) {
     LightMonitor monitor(LightPolicy::kReject);
     EXPECT_TRUE(monitor.check(arrival(25ms, 5ms)).has_value());
     const base::Error error = time::error_of(monitor.check(arrival(25ms - 1ns, 5ms)));
-    EXPECT_EQ(error.code, base::Errc::kInvalid);
+    EXPECT_EQ(error.code, Errc::kInvalid);
     EXPECT_NE(error.detail.find("node 7"), std::string::npos);
     EXPECT_TRUE(monitor.check(arrival(-1h, time::Duration::max())).has_value());
     EXPECT_EQ(monitor.counts().at(kPeer).rejected, 1U);

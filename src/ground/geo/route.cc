@@ -8,7 +8,6 @@
 namespace distkv::geo {
 namespace {
 
-using base::Errc;
 using base::fail;
 
 constexpr std::size_t kRegionsMax = 256;  // All pairs are examined, which takes a second for 256.
@@ -18,7 +17,7 @@ std::string quoted(std::string_view name) {
     return "'" + std::string(name.substr(0, 64)) + "'";
 }
 
-base::Result<void> validate_link(const LinkProfile& profile) {
+Result<void> validate_link(const LinkProfile& profile) {
     if (!(profile.route_factor >= 1 && profile.route_factor <= kRouteFactorMax)) {
         return fail(Errc::kInvalid, "a route factor of " + std::to_string(profile.route_factor) +
                                         "; a cable is 1 to 100 times the straight line");
@@ -45,7 +44,7 @@ bool better(const Path& a, const Path& b) {
 
 }  // namespace
 
-base::Result<void> RouteGraph::add_region(std::string_view name, Coordinates at) {
+Result<void> RouteGraph::add_region(std::string_view name, Coordinates at) {
     TRY(validate(at));
     if (name.empty() || regions_.contains(name)) {
         return fail(Errc::kInvalid, "region " + quoted(name) +
@@ -58,7 +57,7 @@ base::Result<void> RouteGraph::add_region(std::string_view name, Coordinates at)
     return {};
 }
 
-base::Result<RegionPair> RouteGraph::pair_of(std::string_view a, std::string_view b) const {
+Result<RegionPair> RouteGraph::pair_of(std::string_view a, std::string_view b) const {
     for (const std::string_view name : {a, b}) {
         if (!regions_.contains(name)) {
             return fail(Errc::kNotFound, "there is no region " + quoted(name));
@@ -70,8 +69,7 @@ base::Result<RegionPair> RouteGraph::pair_of(std::string_view a, std::string_vie
     return RegionPair{std::string(std::min(a, b)), std::string(std::max(a, b))};
 }
 
-base::Result<void> RouteGraph::add_link(std::string_view a, std::string_view b,
-                                        LinkProfile profile) {
+Result<void> RouteGraph::add_link(std::string_view a, std::string_view b, LinkProfile profile) {
     RegionPair pair = TRY(pair_of(a, b));
     TRY(validate_link(profile));
     if (links_.contains(pair)) {
@@ -91,7 +89,7 @@ base::Result<void> RouteGraph::add_link(std::string_view a, std::string_view b,
     return {};
 }
 
-base::Result<void> RouteGraph::link_all(LinkProfile profile) {
+Result<void> RouteGraph::link_all(LinkProfile profile) {
     for (auto a = regions_.begin(); a != regions_.end(); ++a) {
         for (auto b = std::next(a); b != regions_.end(); ++b) {
             if (!links_.contains({a->first, b->first})) {
@@ -102,7 +100,7 @@ base::Result<void> RouteGraph::link_all(LinkProfile profile) {
     return {};
 }
 
-base::Result<void> RouteGraph::cut(std::string_view a, std::string_view b) {
+Result<void> RouteGraph::cut(std::string_view a, std::string_view b) {
     const auto link = links_.find(TRY(pair_of(a, b)));
     if (link == links_.end()) {
         return fail(Errc::kNotFound, "there is no link " + quoted(a) + " - " + quoted(b));
@@ -146,7 +144,7 @@ std::map<std::string, Path, std::less<>> RouteGraph::paths_from(std::string_view
     return done;
 }
 
-base::Result<Path> RouteGraph::shortest(std::string_view a, std::string_view b) const {
+Result<Path> RouteGraph::shortest(std::string_view a, std::string_view b) const {
     for (const std::string_view name : {a, b}) {
         if (!regions_.contains(name)) {
             return fail(Errc::kNotFound, "there is no region " + quoted(name));
@@ -193,8 +191,7 @@ std::optional<time::Timeouts> RouteGraph::timeouts() const {
     return suggest_timeouts(span);
 }
 
-base::Result<CutReport> what_if_cut(const RouteGraph& graph, std::string_view a,
-                                    std::string_view b) {
+Result<CutReport> what_if_cut(const RouteGraph& graph, std::string_view a, std::string_view b) {
     RouteGraph after = graph;
     TRY(after.cut(a, b));
     CutReport report{{std::string(std::min(a, b)), std::string(std::max(a, b))},

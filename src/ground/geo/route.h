@@ -45,15 +45,15 @@ struct RegionPair {
 
 class RouteGraph {
 public:
-    base::Result<void> add_region(std::string_view name, Coordinates at);
-    base::Result<void> add_link(std::string_view a, std::string_view b, LinkProfile profile = {});
+    Result<void> add_region(std::string_view name, Coordinates at);
+    Result<void> add_link(std::string_view a, std::string_view b, LinkProfile profile = {});
     // Adds a link between every two regions that have none yet.
-    base::Result<void> link_all(LinkProfile profile = {});
+    Result<void> link_all(LinkProfile profile = {});
 
-    base::Result<void> cut(std::string_view a, std::string_view b);
+    Result<void> cut(std::string_view a, std::string_view b);
 
     // Fails with kNotFound if there is no path.
-    [[nodiscard]] base::Result<Path> shortest(std::string_view a, std::string_view b) const;
+    [[nodiscard]] Result<Path> shortest(std::string_view a, std::string_view b) const;
     // The shortest path to every region that can be reached, `from` itself included.
     [[nodiscard]] std::map<std::string, Path, std::less<>> paths_from(std::string_view from) const;
     // The longest of the shortest paths, or nullopt if no two regions are connected.
@@ -72,7 +72,7 @@ private:
         time::Duration one_way_p99;
         bool cut = false;
     };
-    [[nodiscard]] base::Result<RegionPair> pair_of(std::string_view a, std::string_view b) const;
+    [[nodiscard]] Result<RegionPair> pair_of(std::string_view a, std::string_view b) const;
 
     std::map<std::string, Coordinates, std::less<>> regions_;
     std::map<RegionPair, Link> links_;  // a < b
@@ -95,7 +95,6 @@ struct CutReport {
 };
 
 // What would change if this link were cut.
-base::Result<CutReport> what_if_cut(const RouteGraph& graph, std::string_view a,
-                                    std::string_view b);
+Result<CutReport> what_if_cut(const RouteGraph& graph, std::string_view a, std::string_view b);
 
 }  // namespace distkv::geo

@@ -57,7 +57,7 @@ TEST(Route, ThereIsNoWayToARegionThatIsCutOff) {
     ASSERT_TRUE(graph.cut("b", "c").has_value());
     EXPECT_FALSE(what_if_cut(graph, "a", "b").value().rerouted[0].after.has_value());
     ASSERT_TRUE(graph.cut("b", "a").has_value());
-    EXPECT_EQ(time::error_of(graph.shortest("a", "b")).code, base::Errc::kNotFound);
+    EXPECT_EQ(time::error_of(graph.shortest("a", "b")).code, Errc::kNotFound);
 }
 
 TEST(Route, MeasuredRoundTripsReplaceTheGuess) {
@@ -149,7 +149,7 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
         }
         for (std::size_t i = 0; i < n; ++i) {
             for (std::size_t j = 0; j < n; ++j) {
-                const base::Result<Path> path = graph.shortest(name(i), name(j));
+                const Result<Path> path = graph.shortest(name(i), name(j));
                 ASSERT_EQ(path ? path->one_way : time::Duration(1000h), best[i][j]);
             }
         }

@@ -8,9 +8,7 @@
 namespace distkv::geo {
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 // Ample for a hand-written tree. They bound the recursion and the sums.
 constexpr std::size_t kServicesMax = 10'000;

@@ -68,7 +68,6 @@ struct ServiceTreeReport {
 };
 
 // Fails (kInvalid) only on unusable input: bad places, negative times, a tree too large.
-base::Result<ServiceTreeReport> check_services(const Service& root,
-                                               const ServiceTreeOptions& options);
+Result<ServiceTreeReport> check_services(const Service& root, const ServiceTreeOptions& options);
 
 }  // namespace distkv::geo

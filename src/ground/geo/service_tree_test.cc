@@ -86,7 +86,7 @@ TEST(ServiceTree, ChildrenMustFitIntoTheParent) {
 
 TEST(ServiceTree, NonsenseIsInvalid) {
     const auto refused = [](const Service& root, const ServiceTreeOptions& options = {}) {
-        return time::error_of(check_services(root, options)).code == base::Errc::kInvalid;
+        return time::error_of(check_services(root, options)).code == Errc::kInvalid;
     };
     EXPECT_TRUE(refused(leaf("x", {91, 0}, 1ms)));
     EXPECT_TRUE(refused(leaf("x", kHere, -1ms)));

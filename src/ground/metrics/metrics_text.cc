@@ -6,9 +6,6 @@
 
 namespace distkv::metrics {
 
-using base::Bytes;
-using base::ByteView;
-
 namespace {
 
 bool is_name(ByteView name) {

@@ -24,21 +24,21 @@
 
 namespace distkv::metrics {
 
-inline constexpr base::ByteView kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+inline constexpr ByteView kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
 // A peak is a gauge of which add() takes the highest value, and not the sum.
 enum class Kind : std::uint8_t { kCounter, kGauge, kPeak, kHistogram };
 
 struct Label {
-    base::ByteView name;
-    base::ByteView value;  // UTF-8.
+    ByteView name;
+    ByteView value;  // UTF-8.
 };
 using Labels = std::initializer_list<Label>;
 
 class MetricsText {
 public:
     // Each name once: Prometheus drops everything when a family comes twice.
-    void family(base::ByteView name, Kind kind, base::ByteView help);
+    void family(ByteView name, Kind kind, ByteView help);
 
     template <class Number>
         requires std::integral<Number> || std::floating_point<Number>
@@ -49,7 +49,7 @@ public:
     void sample(Labels labels, const Histogram& histogram);
 
     // Writes a family with one sample.
-    void one(base::ByteView name, Kind kind, base::ByteView help, std::uint64_t value) {
+    void one(ByteView name, Kind kind, ByteView help, std::uint64_t value) {
         family(name, kind, help);
         sample({}, value);
     }
@@ -57,21 +57,21 @@ public:
     // Adds the samples of another reactor. This text must have all its families.
     void add(const MetricsText& other);
 
-    [[nodiscard]] base::Bytes take() &&;
+    [[nodiscard]] Bytes take() &&;
 
 private:
     struct Sample {
-        base::Bytes series;  // The name with the labels.
+        Bytes series;  // The name with the labels.
         double value = 0;
     };
     struct Family {
-        base::Bytes name;
+        Bytes name;
         Kind kind = Kind::kGauge;
-        base::Bytes help;
+        Bytes help;
         std::vector<Sample> samples = {};
     };
 
-    void line(base::ByteView suffix, Labels labels, base::ByteView end_of_bucket, double value);
+    void line(ByteView suffix, Labels labels, ByteView end_of_bucket, double value);
 
     std::vector<Family> families_;
 };

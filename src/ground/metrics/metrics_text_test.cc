@@ -47,7 +47,7 @@ TEST(MetricsText, AHistogramCountsWhatIsNotLonger) {
     MetricsText text;
     text.family("distkv_request_seconds", Kind::kHistogram, "How long requests take.");
     text.sample({{"kind", "read"}}, histogram);
-    const base::Bytes all = std::move(text).take();
+    const Bytes all = std::move(text).take();
     for (const char* line : {
              "\ndistkv_request_seconds_bucket{kind=\"read\",le=\"4.096e-06\"} 1\n",
              "\ndistkv_request_seconds_bucket{kind=\"read\",le=\"5.12e-06\"} 1\n",

@@ -18,8 +18,8 @@ namespace distkv::model {
 
 // Identifies the client for people. It is recorded with the client's writes.
 struct Client {
-    base::Bytes name;  // The name it gives itself, else its address; at most kClientNameBytesMax.
-    RegionId region;   // 0 if not known.
+    Bytes name;       // The name it gives itself, else its address; at most kClientNameBytesMax.
+    RegionId region;  // 0 if not known.
 
     bool operator==(const Client&) const = default;
 };

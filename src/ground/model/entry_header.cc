@@ -27,7 +27,7 @@ void EntryHeader::encode(base::Encoder& out) const {
     base::write_fields(out, *this);
 }
 
-base::Result<EntryHeader> EntryHeader::decode(base::Decoder& in) {
+Result<EntryHeader> EntryHeader::decode(base::Decoder& in) {
     return base::read_fields<EntryHeader>(in, "an entry header");
 }
 

@@ -70,7 +70,7 @@ struct EntryHeader {
     void encode(base::Encoder& out) const;
 
     // Leaves `in` at the effects.
-    static base::Result<EntryHeader> decode(base::Decoder& in);
+    static Result<EntryHeader> decode(base::Decoder& in);
 };
 
 }  // namespace distkv::model

@@ -21,20 +21,20 @@ EntryHeader full_header() {
     return header;
 }
 
-base::Bytes encoded(const EntryHeader& header) {
+Bytes encoded(const EntryHeader& header) {
     base::Encoder out;
     header.encode(out);
     return std::move(out).take();
 }
 
-base::Result<EntryHeader> decoded(base::ByteView bytes) {
+Result<EntryHeader> decoded(ByteView bytes) {
     base::Decoder in(bytes);
     return EntryHeader::decode(in);
 }
 
 TEST(EntryHeader, GoldenBytes) {
-    EXPECT_EQ(encoded({}), base::Bytes("\x01\x01\x00", 3));
-    const base::Bytes golden(
+    EXPECT_EQ(encoded({}), Bytes("\x01\x01\x00", 3));
+    const Bytes golden(
         "\x01\x03\xff\x01"
         "\x07\x02\xac\x02"
         "\xef\xcd\xab\x89\x67\x45\x23\x01"
@@ -51,7 +51,7 @@ TEST(EntryHeader, GoldenBytes) {
 }
 
 TEST(EntryHeader, LeavesTheEffects) {
-    const base::Bytes bytes = encoded(full_header()) + "effects";
+    const Bytes bytes = encoded(full_header()) + "effects";
     base::Decoder in(bytes);
     ASSERT_TRUE(EntryHeader::decode(in).has_value());
     EXPECT_EQ(in.rest(), "effects");
@@ -62,10 +62,10 @@ TEST(EntryHeader, EveryTruncationIsRefused) {
 }
 
 TEST(EntryHeader, UnknownPartsVersionsAndEmptyPartsAreRefused) {
-    EXPECT_NE(decoded(base::Bytes("\x01\x00\x80\x08", 4)).error().detail.find("unknown parts"),
+    EXPECT_NE(decoded(Bytes("\x01\x00\x80\x08", 4)).error().detail.find("unknown parts"),
               std::string::npos);
-    EXPECT_FALSE(decoded(base::Bytes("\x02\x00\x00", 3)).has_value());
-    EXPECT_FALSE(decoded(base::Bytes("\x01\x00\x08\x00", 4)).has_value()) << "an epoch of zero";
+    EXPECT_FALSE(decoded(Bytes("\x02\x00\x00", 3)).has_value());
+    EXPECT_FALSE(decoded(Bytes("\x01\x00\x08\x00", 4)).has_value()) << "an epoch of zero";
 }
 
 }  // namespace

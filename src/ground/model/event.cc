@@ -6,7 +6,6 @@
 namespace distkv::model {
 
 using base::Like;
-using base::Result;
 
 void fields(auto& f, Like<std::vector<Event>> auto& events) {
     f.list(events, base::kUnbounded, "event", [](auto& f, auto& event) {
@@ -47,19 +46,19 @@ Result<std::vector<Event>> decode_events(base::Decoder& in) {
     return base::read_fields<std::vector<Event>>(in);
 }
 
-base::Bytes encode(const EventQuery& query) {
+Bytes encode(const EventQuery& query) {
     return base::to_bytes(query);
 }
 
-Result<EventQuery> decode_event_query(base::ByteView bytes) {
+Result<EventQuery> decode_event_query(ByteView bytes) {
     return base::from_bytes<EventQuery>(bytes);
 }
 
-base::Bytes encode(const EventPage& page) {
+Bytes encode(const EventPage& page) {
     return base::to_bytes(page);
 }
 
-Result<EventPage> decode_event_page(base::ByteView bytes) {
+Result<EventPage> decode_event_page(ByteView bytes) {
     return base::from_bytes<EventPage>(bytes);
 }
 

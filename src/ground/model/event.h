@@ -21,8 +21,8 @@ struct Event {
         kShardPublished,  // The same by SPUBLISH.
     };
     Kind kind = Kind::kChanged;
-    base::Bytes name;
-    base::Bytes text;
+    Bytes name;
+    Bytes text;
 
     bool operator==(const Event&) const = default;
 };
@@ -66,15 +66,15 @@ struct EventPage {
 
 //     varint number of events, then of each: byte kind, bytes name, bytes text
 void encode(const std::vector<Event>& events, base::Encoder& out);
-base::Result<std::vector<Event>> decode_events(base::Decoder& in);
+Result<std::vector<Event>> decode_events(base::Decoder& in);
 
 //     byte version, 1; varint keyspace, policy version, slot; byte topic; 8 bytes after; byte eager
-base::Bytes encode(const EventQuery& query);
-base::Result<EventQuery> decode_event_query(base::ByteView bytes);
+Bytes encode(const EventQuery& query);
+Result<EventQuery> decode_event_query(ByteView bytes);
 
 //     byte version, 1; 8 bytes until; varint epoch; bytes 1 or 0: from home, has a gap; the events;
 //     byte 0, or byte 1 and the coverage
-base::Bytes encode(const EventPage& page);
-base::Result<EventPage> decode_event_page(base::ByteView bytes);
+Bytes encode(const EventPage& page);
+Result<EventPage> decode_event_page(ByteView bytes);
 
 }  // namespace distkv::model

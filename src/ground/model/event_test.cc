@@ -7,10 +7,10 @@ namespace {
 
 TEST(Event, GoldenBytes) {
     const EventQuery query{{1}, 2, {3}, Topic::kMessages, {4}};
-    EXPECT_EQ(encode(query), base::Bytes("\1\1\2\3\1\4\0\0\0\0\0\0\0\0", 14));
+    EXPECT_EQ(encode(query), Bytes("\1\1\2\3\1\4\0\0\0\0\0\0\0\0", 14));
     EXPECT_EQ(decode_event_query(encode(query)).value(), query);
     const EventPage page{{5}, 6, true, false, {{Event::Kind::kPublished, "n", "t"}}};
-    EXPECT_EQ(encode(page), base::Bytes("\1\5\0\0\0\0\0\0\0\6\1\0\1\2\1n\1t\0", 19));
+    EXPECT_EQ(encode(page), Bytes("\1\5\0\0\0\0\0\0\0\6\1\0\1\2\1n\1t\0", 19));
     EXPECT_EQ(decode_event_page(encode(page)).value(), page);
 }
 

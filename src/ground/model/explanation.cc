@@ -76,7 +76,7 @@ void fields(auto& f, base::Like<Step> auto& step) {
     f.choice(step.kind, StepKind::kAborted, "kind of step");
     f(step.node, step.group, step.span.from_us, step.span.until_us, step.depth, step.at);
     f.maybe(step.error, "error", [](auto& f, auto& error) {
-        f.choice(error.code, base::Errc::kSessionLost, "code");
+        f.choice(error.code, Errc::kSessionLost, "code");
         f.clipped(error.detail, kErrorBytesMax, "detail");
     });
     f(step.count, step.regions, step.asked);
@@ -94,11 +94,11 @@ void fields(auto& f, base::Like<Explanation> auto& explanation) {
     f.list(explanation.steps, Explanation::kStepsMax, "step");
 }
 
-base::Bytes encode(const Explanation& explanation) {
+Bytes encode(const Explanation& explanation) {
     return base::to_bytes(explanation);
 }
 
-base::Result<Explanation> decode_explanation(base::ByteView bytes) {
+Result<Explanation> decode_explanation(ByteView bytes) {
     return base::from_bytes<Explanation>(bytes);
 }
 

@@ -127,7 +127,7 @@ struct Explanation {
     bool operator==(const Explanation&) const = default;
 };
 
-base::Bytes encode(const Explanation& explanation);
-base::Result<Explanation> decode_explanation(base::ByteView bytes);
+Bytes encode(const Explanation& explanation);
+Result<Explanation> decode_explanation(ByteView bytes);
 
 }  // namespace distkv::model

@@ -8,8 +8,6 @@
 namespace distkv::model {
 namespace {
 
-using base::Bytes;
-
 // "0:10-30 1:12-20": the depth and the span of each step.
 std::string shape_of(const Explanation& explanation) {
     std::string shape;
@@ -35,7 +33,7 @@ TEST(Explanation, GoldenBytes) {
                                     {10, 20},
                                     1,
                                     time::Hlc{16},
-                                    base::Error{base::Errc::kRetry, "no"},
+                                    base::Error{Errc::kRetry, "no"},
                                     9,
                                     6,
                                     {3},
@@ -58,7 +56,7 @@ TEST(Explanation, OfPartsThatRunSideBySideTheLastStays) {
     Explanation all;
     all.add_part(attempt_of({0, 10}, {1, 2}));
     Explanation retried;
-    retried.add(Step{.span = {10, 11}, .error = base::Error{base::Errc::kRedirect, ""}});
+    retried.add(Step{.span = {10, 11}, .error = base::Error{Errc::kRedirect, ""}});
     retried.add(attempt_of({11, 20}, {11, 12}));
     all.add_part(retried);
     all.add_part(attempt_of({11, 25}, {13, 14}));

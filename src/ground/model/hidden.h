@@ -33,44 +33,44 @@ enum class Hidden : std::uint8_t {
 };
 
 // No text begins like this, and no digest in practice.
-inline constexpr base::ByteView kHiddenPrefix =
+inline constexpr ByteView kHiddenPrefix =
     "\xff\xff"
     "distkv:";
 
-[[nodiscard]] inline bool is_hidden(base::ByteView key) {
+[[nodiscard]] inline bool is_hidden(ByteView key) {
     return !key.empty() && key[0] == kHiddenPrefix[0] && key.size() > kHiddenPrefix.size() &&
            key.starts_with(kHiddenPrefix);
 }
 
 // Returns nullopt for a client's key.
-[[nodiscard]] inline std::optional<Hidden> hidden_kind(base::ByteView key) {
+[[nodiscard]] inline std::optional<Hidden> hidden_kind(ByteView key) {
     return is_hidden(key) ? std::optional(static_cast<Hidden>(key[kHiddenPrefix.size()]))
                           : std::nullopt;
 }
 
 // Whether the regions of an active keyspace share the key.
-[[nodiscard]] inline bool travels(base::ByteView key) {
+[[nodiscard]] inline bool travels(ByteView key) {
     const Hidden kind = hidden_kind(key).value_or(Hidden::kCounter);
     return kind < Hidden::kConflicts || kind > Hidden::kLateMerges;
 }
 
 // Whether a backup has the key.
-[[nodiscard]] inline bool is_copied(base::ByteView key) {
+[[nodiscard]] inline bool is_copied(ByteView key) {
     return travels(key) && hidden_kind(key) != Hidden::kCursor;
 }
 
 // The key must be hidden.
-[[nodiscard]] inline base::ByteView name_in(base::ByteView key) {
+[[nodiscard]] inline ByteView name_in(ByteView key) {
     return key.substr(kHiddenPrefix.size() + 1);
 }
 
-[[nodiscard]] inline base::Bytes hidden_key(Hidden kind, base::ByteView name) {
-    return base::Bytes(kHiddenPrefix).append(1, static_cast<char>(kind)).append(name);
+[[nodiscard]] inline Bytes hidden_key(Hidden kind, ByteView name) {
+    return Bytes(kHiddenPrefix).append(1, static_cast<char>(kind)).append(name);
 }
 
 // The kInvalid for a client that names a hidden key.
 inline std::unexpected<base::Error> reserved_key() {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       R"(ERR keys that begin with "\xff\xffdistkv:" are reserved; use another)");
 }
 

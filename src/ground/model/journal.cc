@@ -6,7 +6,6 @@
 namespace distkv::model {
 
 using base::Like;
-using base::Result;
 
 void fields(auto& f, Like<Change> auto& change) {
     constexpr base::BytesUpTo kAnyBytes{base::limits::kFrameBytesMax};
@@ -71,19 +70,19 @@ void fields(auto& f, Like<JournalPage> auto& page) {
     f.list(page.changes, base::kUnbounded, "change");
 }
 
-base::Bytes encode(const JournalQuery& query) {
+Bytes encode(const JournalQuery& query) {
     return base::to_bytes(query);
 }
 
-Result<JournalQuery> decode_journal_query(base::ByteView bytes) {
+Result<JournalQuery> decode_journal_query(ByteView bytes) {
     return base::from_bytes<JournalQuery>(bytes);
 }
 
-base::Bytes encode(const JournalPage& page) {
+Bytes encode(const JournalPage& page) {
     return base::to_bytes(page);
 }
 
-Result<JournalPage> decode_journal_page(base::ByteView bytes) {
+Result<JournalPage> decode_journal_page(ByteView bytes) {
     return base::from_bytes<JournalPage>(bytes);
 }
 

@@ -19,21 +19,21 @@ namespace distkv::model {
 struct Change {
     // As commands/collections/collection.h has it. commands/copies/shown.h says it for clients.
     struct Element {
-        base::Bytes name;
-        std::optional<base::Bytes> value;  // nullopt: it is removed.
-        std::uint64_t expires_ms = 0;      // Of a hash's field. 0: it stays.
+        Bytes name;
+        std::optional<Bytes> value;    // nullopt: it is removed.
+        std::uint64_t expires_ms = 0;  // Of a hash's field. 0: it stays.
 
         bool operator==(const Element&) const = default;
     };
 
     time::Hlc at;  // All changes of a transaction have the stamp of its decision.
     SlotId slot;
-    base::Bytes key = {};    // It may be hidden.
-    base::Bytes event = {};  // Those of Redis's notifications, with blanks between: "set expire".
-    base::Bytes client = {};
-    std::uint8_t type = 0;  // The crdt::Type afterwards.
-    bool is_whole = false;  // The key holds nothing but this value, or these elements.
-    std::optional<base::Bytes> value = {};  // Of a type without elements, if that has changed.
+    Bytes key = {};    // It may be hidden.
+    Bytes event = {};  // Those of Redis's notifications, with blanks between: "set expire".
+    Bytes client = {};
+    std::uint8_t type = 0;            // The crdt::Type afterwards.
+    bool is_whole = false;            // The key holds nothing but this value, or these elements.
+    std::optional<Bytes> value = {};  // Of a type without elements, if that has changed.
     std::vector<Element> elements = {};
     std::optional<std::uint64_t> expires_ms = {};
     // If not 0, FLUSHDB has removed all keys from `slot` up to this one, and there is no `key`.
@@ -47,7 +47,7 @@ struct Change {
     [[nodiscard]] std::size_t bytes() const;  // About what it takes in memory.
 
     void encode(base::Encoder& out) const;
-    static base::Result<Change> decode(base::Decoder& in);
+    static Result<Change> decode(base::Decoder& in);
     bool operator==(const Change&) const = default;
 };
 
@@ -60,8 +60,8 @@ struct JournalQuery {
     SlotId slot;
     time::Hlc after;
     std::uint64_t bytes_max = kJournalPageBytesMax;
-    bool insists = false;                 // The page has its first change, however large that is.
-    std::optional<base::Bytes> key = {};  // If set, the page has only its changes, and flushes.
+    bool insists = false;           // The page has its first change, however large that is.
+    std::optional<Bytes> key = {};  // If set, the page has only its changes, and flushes.
 
     bool operator==(const JournalQuery&) const = default;
 };
@@ -77,9 +77,9 @@ struct JournalPage {
     bool operator==(const JournalPage&) const = default;
 };
 
-base::Bytes encode(const JournalQuery& query);
-base::Result<JournalQuery> decode_journal_query(base::ByteView bytes);
-base::Bytes encode(const JournalPage& page);
-base::Result<JournalPage> decode_journal_page(base::ByteView bytes);
+Bytes encode(const JournalQuery& query);
+Result<JournalQuery> decode_journal_query(ByteView bytes);
+Bytes encode(const JournalPage& page);
+Result<JournalPage> decode_journal_page(ByteView bytes);
 
 }  // namespace distkv::model

@@ -43,7 +43,7 @@ constexpr SpaceId second_space_of(base::GroupId group) {
 struct KeyName {
     SpaceId space;  // At least 1: the store reserves 0 for its own data.
     SlotId slot;
-    base::Bytes key;
+    Bytes key;
 
     auto operator<=>(const KeyName&) const = default;
 };

@@ -6,9 +6,6 @@
 
 namespace distkv::model {
 
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr auto kOnLag = std::to_array<std::string_view>({"redirect", "wait", "downgrade", "fail"});

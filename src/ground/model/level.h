@@ -65,9 +65,9 @@ std::string_view name_of(OnLag on_lag);
 std::string_view name_of(OnPartition on_partition);
 
 // Names are lowercase. An unknown one is kInvalid.
-base::Result<Level> parse_level(std::string_view name);
-base::Result<OnLag> parse_on_lag(std::string_view name);
-base::Result<OnPartition> parse_on_partition(std::string_view name);
+Result<Level> parse_level(std::string_view name);
+Result<OnLag> parse_on_lag(std::string_view name);
+Result<OnPartition> parse_on_partition(std::string_view name);
 
 // Says which level an answer reached, how old it may be, and which node gave it.
 struct Certificate {

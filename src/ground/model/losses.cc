@@ -89,11 +89,11 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
 }
 
 base::Error lost_in_failover(std::string_view text) {
-    return {base::Errc::kSessionLost, std::string(kLostCode) + std::string(text)};
+    return {Errc::kSessionLost, std::string(kLostCode) + std::string(text)};
 }
 
 bool is_lost_in_failover(const base::Error& error) {
-    return error.code == base::Errc::kSessionLost;
+    return error.code == Errc::kSessionLost;
 }
 
 }  // namespace distkv::model

@@ -26,7 +26,7 @@ std::string_view name_of(Eviction eviction) {
     return kPolicyNames.at(std::to_underlying(eviction));
 }
 
-base::Result<Eviction> parse_eviction(std::string_view text) {
+Result<Eviction> parse_eviction(std::string_view text) {
     std::string all;
     for (std::size_t i = 0; i < kPolicyNames.size(); ++i) {
         if (says(text, kPolicyNames[i])) {
@@ -34,10 +34,10 @@ base::Result<Eviction> parse_eviction(std::string_view text) {
         }
         all += (i == 0 ? "" : ", ") + std::string(kPolicyNames[i]);
     }
-    return base::fail(base::Errc::kInvalid, "argument(s) must be one of the following: " + all);
+    return base::fail(Errc::kInvalid, "argument(s) must be one of the following: " + all);
 }
 
-base::Result<std::uint64_t> parse_memory(std::string_view text) {
+Result<std::uint64_t> parse_memory(std::string_view text) {
     constexpr std::pair<std::string_view, std::uint64_t> kUnits[] = {
         {"", 1},          {"b", 1},          {"k", 1000},
         {"kb", 1U << 10}, {"kib", 1U << 10}, {"m", 1'000'000},
@@ -51,7 +51,7 @@ base::Result<std::uint64_t> parse_memory(std::string_view text) {
             return number * bytes;
         }
     }
-    return base::fail(base::Errc::kInvalid, "argument must be a memory value");
+    return base::fail(Errc::kInvalid, "argument must be a memory value");
 }
 
 }  // namespace distkv::model

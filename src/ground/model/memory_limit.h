@@ -42,8 +42,8 @@ struct MemoryLimit {
 std::string_view name_of(Eviction eviction);  // "allkeys-lru"
 
 // Both take any case, and fail with Redis's text.
-base::Result<Eviction> parse_eviction(std::string_view text);
+Result<Eviction> parse_eviction(std::string_view text);
 // "1000", "1k" (1000), "1kb" or "1KiB" (1024); the same with m and g.
-base::Result<std::uint64_t> parse_memory(std::string_view text);
+Result<std::uint64_t> parse_memory(std::string_view text);
 
 }  // namespace distkv::model

@@ -48,14 +48,14 @@ std::string_view name_of(const Action& action) {
     return kActionNames.at(action.index());
 }
 
-CallWords CallWords::of(std::span<const base::ByteView> words) {
+CallWords CallWords::of(std::span<const ByteView> words) {
     std::size_t bytes = words.size_bytes();
-    for (const base::ByteView word : words) {
+    for (const ByteView word : words) {
         bytes += word.size();
     }
     // An array of numbers has the alignment of the views, and is not filled with zeros first.
     auto block = std::make_shared_for_overwrite<std::size_t[]>((bytes / sizeof(std::size_t)) + 1);
-    auto* const views = reinterpret_cast<base::ByteView*>(block.get());
+    auto* const views = reinterpret_cast<ByteView*>(block.get());
     char* next = reinterpret_cast<char*>(views + words.size());
     for (std::size_t i = 0; i < words.size(); ++i) {
         next += std::construct_at(views + i, next, words[i].copy(next, words[i].size()))->size();

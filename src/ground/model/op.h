@@ -72,9 +72,9 @@ struct Look {
 // `did_nothing` tells whether the condition failed.
 struct Set {
     enum class When : std::uint8_t { kAlways = 0, kAbsent = 1, kPresent = 2, kEquals = 3 };
-    base::Bytes value;
+    Bytes value;
     When when = When::kAlways;
-    base::Bytes equals;  // For kEquals: the string it must be now; another type is an error.
+    Bytes equals;  // For kEquals: the string it must be now; another type is an error.
     Lifetime lifetime;
     bool wants_old = false;  // If set, the key must be a string or missing.
     bool operator==(const Set&) const = default;
@@ -83,14 +83,14 @@ struct Set {
 //
 // Adds to the end, answers the new length.
 struct Append {
-    base::Bytes tail;
+    Bytes tail;
     bool operator==(const Append&) const = default;
 };
 // Overwrites from `offset` on, with zeros up to there; answers the new length. An empty part writes
 // nothing.
 struct SetRange {
     std::uint64_t offset = 0;
-    base::Bytes part;
+    Bytes part;
     bool operator==(const SetRange&) const = default;
 };
 // Answers the sum.
@@ -101,7 +101,7 @@ struct Increment {
 // `by` is a number as text, decimal or any other form that Redis reads. Answers the sum as text,
 // with at most 17 digits after the point and no exponent.
 struct IncrementReal {
-    base::Bytes by;
+    Bytes by;
     bool operator==(const IncrementReal&) const = default;
 };
 
@@ -143,7 +143,7 @@ struct Reap {
     // the keyspace is active, they restore instead (commands/active/renewals.h). They are not
     // encoded: only the leader itself reaps.
     std::uint8_t stray_tag = 0;  // If not 0: the crdt::Tag of an element that may be dead.
-    base::Bytes stray = {};
+    Bytes stray = {};
     bool ends_strays = false;  // All its dead elements were named.
     bool operator==(const Reap&) const = default;
 };
@@ -158,7 +158,7 @@ struct GetTimeLeft {
 struct Audience {
     enum class Kind : std::uint8_t { kChannel = 0, kPattern = 1, kShard = 2 };
     Kind kind = Kind::kChannel;
-    base::Bytes name;
+    Bytes name;
     std::uint64_t clients = 0;
     bool operator==(const Audience&) const = default;
 };
@@ -170,25 +170,25 @@ struct Audience {
 class CallWords {
 public:
     // These copy the bytes.
-    static CallWords of(std::span<const base::ByteView> words);
-    static CallWords of(const std::vector<base::Bytes>& words) {
-        return of(std::vector<base::ByteView>(words.begin(), words.end()));
+    static CallWords of(std::span<const ByteView> words);
+    static CallWords of(const std::vector<Bytes>& words) {
+        return of(std::vector<ByteView>(words.begin(), words.end()));
     }
-    CallWords(std::initializer_list<base::ByteView> words) : CallWords(of(std::span(words))) {}
+    CallWords(std::initializer_list<ByteView> words) : CallWords(of(std::span(words))) {}
     CallWords() = default;
 
     [[nodiscard]] std::size_t size() const { return first_ ? count_ : 0; }
     [[nodiscard]] bool empty() const { return size() == 0; }
-    [[nodiscard]] const base::ByteView* begin() const { return first_.get(); }
-    [[nodiscard]] const base::ByteView* end() const { return begin() + size(); }
-    [[nodiscard]] base::ByteView operator[](std::size_t at) const { return begin()[at]; }
-    [[nodiscard]] base::ByteView front() const { return *begin(); }
-    [[nodiscard]] base::ByteView back() const { return *(end() - 1); }
+    [[nodiscard]] const ByteView* begin() const { return first_.get(); }
+    [[nodiscard]] const ByteView* end() const { return begin() + size(); }
+    [[nodiscard]] ByteView operator[](std::size_t at) const { return begin()[at]; }
+    [[nodiscard]] ByteView front() const { return *begin(); }
+    [[nodiscard]] ByteView back() const { return *(end() - 1); }
 
     bool operator==(const CallWords& other) const { return std::ranges::equal(*this, other); }
 
 private:
-    std::shared_ptr<const base::ByteView> first_;  // Their bytes follow the last view.
+    std::shared_ptr<const ByteView> first_;  // Their bytes follow the last view.
     std::size_t count_ = 0;
 };
 
@@ -203,7 +203,7 @@ struct Call {
     bool has_waited = false;  // A blocking command that is asked again (commands/blocking.h).
     std::vector<Audience> audiences = {};  // For a script: what its PUBLISH counts.
     // For a script: the rules that its commands must obey (access/rights.h). Empty: it may do all.
-    base::Bytes rights = {};
+    Bytes rights = {};
     bool operator==(const Call&) const = default;
 };
 
@@ -213,7 +213,7 @@ using Action =
                  GetAndRemove, GetAndExpire, Remove, Expire, Reap, GetTimeLeft, Call>;
 
 struct Op {
-    base::Bytes key;
+    Bytes key;
     Action action;
     bool operator==(const Op&) const = default;
 };
@@ -230,7 +230,7 @@ struct KeyInfo {
 };
 
 // The bytes of a command's answer; nullopt if the key is missing or no value was asked for.
-using MaybeBytes = std::optional<base::Bytes>;
+using MaybeBytes = std::optional<Bytes>;
 
 struct OpReply {
     // An error (say, a string where a number was needed) concerns this one action, which then did

@@ -37,9 +37,9 @@ TEST(Op, WhatWritesAndWhatItIsCalled) {
 }
 
 TEST(CallWords, OwnTheirBytes) {
-    std::vector<base::Bytes> said{"HSET", "", base::Bytes(5000, '\0'), "v"};
+    std::vector<Bytes> said{"HSET", "", Bytes(5000, '\0'), "v"};
     const CallWords words = CallWords::of(said);
-    const std::vector<base::Bytes> before = std::exchange(said, {"other"});
+    const std::vector<Bytes> before = std::exchange(said, {"other"});
     EXPECT_TRUE(std::ranges::equal(words, before));
     EXPECT_NE(words, CallWords::of(said));
 }
@@ -54,7 +54,7 @@ TEST(CallWords, ACopySharesThemAndOutlivesTheOriginal) {
 
 TEST(CallWords, MayBeNone) {
     EXPECT_TRUE(CallWords().empty());
-    EXPECT_EQ(CallWords::of(std::vector<base::Bytes>()), CallWords());
+    EXPECT_EQ(CallWords::of(std::vector<Bytes>()), CallWords());
 }
 
 }  // namespace

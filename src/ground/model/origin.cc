@@ -9,12 +9,12 @@ void Origin::encode(base::Encoder& out) const {
     out.varint(incarnation);
 }
 
-base::Result<Origin> Origin::decode(base::Decoder& in) {
+Result<Origin> Origin::decode(base::Decoder& in) {
     const std::uint64_t region = TRY(in.varint());
     const std::uint64_t incarnation = TRY(in.varint());
     if (region > kRegionIdMax || incarnation > kIncarnationMax) {
         return base::fail(
-            base::Errc::kCorrupt,
+            Errc::kCorrupt,
             fmt::format("origin {}.{} is beyond region 65535 or incarnation 4294967295", region,
                         incarnation));
     }
@@ -26,7 +26,7 @@ void Dot::encode(base::Encoder& out) const {
     origin.encode(out);
 }
 
-base::Result<Dot> Dot::decode(base::Decoder& in) {
+Result<Dot> Dot::decode(base::Decoder& in) {
     const time::Hlc hlc = TRY(time::Hlc::decode(in));
     return Dot{hlc, TRY(Origin::decode(in))};
 }

@@ -33,7 +33,7 @@ struct Origin {
     [[nodiscard]] bool is_active() const { return incarnation > 1; }
 
     void encode(base::Encoder& out) const;
-    static base::Result<Origin> decode(base::Decoder& in);
+    static Result<Origin> decode(base::Decoder& in);
 };
 
 // In an active keyspace, the origin of all that a branch keeps to itself: its indexes, its conflict
@@ -49,7 +49,7 @@ struct Dot {
     auto operator<=>(const Dot&) const = default;
 
     void encode(base::Encoder& out) const;
-    static base::Result<Dot> decode(base::Decoder& in);
+    static Result<Dot> decode(base::Decoder& in);
 };
 
 std::string to_string(const Origin& origin);  // "2.1": region 2, incarnation 1

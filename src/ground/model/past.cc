@@ -6,7 +6,6 @@
 namespace distkv::model {
 
 using base::Like;
-using base::Result;
 
 void fields(auto& f, Like<PastQuery> auto& query) {
     f.version(1);
@@ -31,19 +30,19 @@ void fields(auto& f, Like<PastPage> auto& page) {
     f.list(page.versions, kPastVersionsMax, "version");
 }
 
-base::Bytes encode(const PastQuery& query) {
+Bytes encode(const PastQuery& query) {
     return base::to_bytes(query);
 }
 
-Result<PastQuery> decode_past_query(base::ByteView bytes) {
+Result<PastQuery> decode_past_query(ByteView bytes) {
     return base::from_bytes<PastQuery>(bytes);
 }
 
-base::Bytes encode(const PastPage& page) {
+Bytes encode(const PastPage& page) {
     return base::to_bytes(page);
 }
 
-Result<PastPage> decode_past_page(base::ByteView bytes) {
+Result<PastPage> decode_past_page(ByteView bytes) {
     return base::from_bytes<PastPage>(bytes);
 }
 

@@ -20,7 +20,7 @@ namespace distkv::model {
 struct PastQuery {
     KeyspaceId keyspace;
     std::uint64_t policy_version = 0;
-    base::Bytes key;
+    Bytes key;
     time::Hlc until;  // Versions up to this stamp; 0: up to now.
     std::uint64_t versions_max = 0;
 
@@ -50,9 +50,9 @@ struct PastPage {
 
 inline constexpr std::uint64_t kPastVersionsMax = 1000;
 
-base::Bytes encode(const PastQuery& query);
-base::Result<PastQuery> decode_past_query(base::ByteView bytes);
-base::Bytes encode(const PastPage& page);
-base::Result<PastPage> decode_past_page(base::ByteView bytes);
+Bytes encode(const PastQuery& query);
+Result<PastQuery> decode_past_query(ByteView bytes);
+Bytes encode(const PastPage& page);
+Result<PastPage> decode_past_page(ByteView bytes);
 
 }  // namespace distkv::model

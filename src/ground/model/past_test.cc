@@ -7,8 +7,6 @@
 namespace distkv::model {
 namespace {
 
-using base::Bytes;
-
 const PastQuery kQuery{
     .keyspace = {1}, .policy_version = 2, .key = "k", .until = time::Hlc{16}, .versions_max = 3};
 

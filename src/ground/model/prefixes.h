@@ -18,30 +18,30 @@ inline constexpr unsigned kChildShift = ScanPlace::kHashBits - 4;
 inline constexpr std::uint64_t kChildrenMax = 15;
 
 // Returns the name whose prefix places the key. It is empty for what a keyspace keeps for itself.
-[[nodiscard]] inline base::ByteView placing_name(base::ByteView key) {
+[[nodiscard]] inline ByteView placing_name(ByteView key) {
     const auto kind = hidden_kind(key);
     if (!kind) {
         return key;
     }
-    return is_copied(key) && kind != Hidden::kIdempotency ? name_in(key) : base::ByteView();
+    return is_copied(key) && kind != Hidden::kIdempotency ? name_in(key) : ByteView();
 }
 
 inline std::unexpected<base::Error> crosses_prefixes() {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "CROSSPREFIX the keys of a command, script or transaction must be in one "
                       "keyspace, and a prefix has put one into another; nothing happened");
 }
 
 // The keys that a keyspace takes.
 struct Prefixes {
-    base::Bytes own = {};                 // Of a child.
-    std::vector<base::Bytes> ceded = {};  // By a parent.
+    Bytes own = {};                 // Of a child.
+    std::vector<Bytes> ceded = {};  // By a parent.
 
     [[nodiscard]] bool is_set() const { return !own.empty() || !ceded.empty(); }
-    [[nodiscard]] base::Result<void> check(base::ByteView key) const {
-        const base::ByteView name = placing_name(key);
-        const auto has = [name](const base::Bytes& prefix) { return name.starts_with(prefix); };
-        return name.empty() || (has(own) && std::ranges::none_of(ceded, has)) ? base::Result<void>()
+    [[nodiscard]] Result<void> check(ByteView key) const {
+        const ByteView name = placing_name(key);
+        const auto has = [name](const Bytes& prefix) { return name.starts_with(prefix); };
+        return name.empty() || (has(own) && std::ranges::none_of(ceded, has)) ? Result<void>()
                                                                               : crosses_prefixes();
     }
     bool operator==(const Prefixes&) const = default;

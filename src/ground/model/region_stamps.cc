@@ -23,7 +23,7 @@ std::string RegionStamps::text() const {
     return all.empty() ? "-" : all.substr(1);
 }
 
-base::Result<RegionStamps> RegionStamps::parse(std::string_view text) {
+Result<RegionStamps> RegionStamps::parse(std::string_view text) {
     RegionStamps read;
     for (const auto piece : std::views::split(text == "-" ? "" : text, ',')) {
         const std::string_view one(piece);
@@ -31,7 +31,7 @@ base::Result<RegionStamps> RegionStamps::parse(std::string_view text) {
         const std::size_t digits = std::from_chars(one.begin(), one.end(), region).ptr - one.data();
         if (region == 0 || !one.substr(digits).starts_with('=')) {
             return base::fail(
-                base::Errc::kInvalid,
+                Errc::kInvalid,
                 fmt::format("'{:.64}' is no vector; copy one from a certificate, like "
                             "1=2026-11-20T10:15:00.123456Z+0",
                             one));

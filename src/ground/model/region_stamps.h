@@ -26,10 +26,10 @@ public:
     }
     // The *vector* that clients see: "1=2026-11-20T10:15:00.123456Z+42,3=...", or "-".
     [[nodiscard]] std::string text() const;
-    static base::Result<RegionStamps> parse(std::string_view text);
+    static Result<RegionStamps> parse(std::string_view text);
 
     void encode(base::Encoder& out) const { stamps_.encode(out); }
-    static base::Result<RegionStamps> decode(base::Decoder& in) {
+    static Result<RegionStamps> decode(base::Decoder& in) {
         RegionStamps read;
         read.stamps_ = TRY(VersionVector::decode(in));
         return read;

@@ -8,11 +8,8 @@
 
 namespace distkv::model {
 
-using base::Bytes;
-using base::Errc;
 using base::fail;
 using base::Like;
-using base::Result;
 namespace limits = base::limits;
 
 std::size_t bytes_max_of(const OpReply& answer) {
@@ -96,7 +93,7 @@ Bytes encode(const Reply& reply) {
     return std::move(out).take();
 }
 
-Result<Reply> decode_reply(base::ByteView bytes) {
+Result<Reply> decode_reply(ByteView bytes) {
     if (bytes.size() > limits::kRequestBytesMax) {
         return fail(Errc::kCorrupt, fmt::format("a reply: {} bytes; at most {} are allowed",
                                                 bytes.size(), limits::kRequestBytesMax));

@@ -7,7 +7,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     if (const auto reply = model::decode_reply(bytes)) {
         CHECK(model::encode(*reply) == bytes);
         CHECK(!reply->watched_changed || reply->answers.empty());

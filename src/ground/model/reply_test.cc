@@ -8,7 +8,6 @@
 namespace distkv::model {
 namespace {
 
-using base::Bytes;
 namespace limits = base::limits;
 
 Bytes no_dot() {
@@ -22,7 +21,7 @@ Reply full() {
                         {.answer = std::int64_t{-1}, .version = kDot},
                         {.answer = KeyInfo{.type = 1, .expires_ms = {}}, .version = kDot},
                         {.answer = KeyInfo{.type = 8, .expires_ms = 64}, .version = kDot},
-                        {.answer = base::Error{base::Errc::kInvalid, "ERR x"}, .version = kDot}},
+                        {.answer = base::Error{Errc::kInvalid, "ERR x"}, .version = kDot}},
             .at = {3}};
 }
 
@@ -81,14 +80,14 @@ TEST(Reply, AnErrorNamesWhatIsWrong) {
     for (const auto& [bytes, error] : table) {
         const auto decoded = decode_reply(bytes);
         ASSERT_FALSE(decoded) << error;
-        EXPECT_EQ(decoded.error().code, base::Errc::kCorrupt);
+        EXPECT_EQ(decoded.error().code, Errc::kCorrupt);
         EXPECT_TRUE(decoded.error().detail.starts_with(error)) << decoded.error().detail;
     }
 }
 
 TEST(Reply, ALongTextOfAnErrorIsCut) {
     const Bytes longer(limits::kErrorTextBytesMax + 1, 'e');
-    const Reply reply{.answers = {{.answer = base::Error{base::Errc::kInvalid, longer}}}, .at = {}};
+    const Reply reply{.answers = {{.answer = base::Error{Errc::kInvalid, longer}}}, .at = {}};
     const auto decoded = decode_reply(encode(reply));
     ASSERT_TRUE(decoded.has_value());
     EXPECT_EQ(std::get<base::Error>(decoded->answers[0].answer).detail,

@@ -12,12 +12,8 @@
 
 namespace distkv::model {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
 using base::Like;
-using base::Result;
 namespace limits = base::limits;
 
 namespace {
@@ -27,10 +23,10 @@ constexpr std::uint8_t kRepeated = 8;  // Among the flags of a request.
 constexpr std::uint8_t kHasEpoch = 16;
 
 // The parts of an action that may be long.
-std::pair<base::ByteView, base::ByteView> bytes_of(const Action& action) {
+std::pair<ByteView, ByteView> bytes_of(const Action& action) {
     if (const auto* const set = std::get_if<Set>(&action)) {
         const bool compares = set->when == Set::When::kEquals;
-        return {set->value, compares ? base::ByteView(set->equals) : base::ByteView()};
+        return {set->value, compares ? ByteView(set->equals) : ByteView()};
     }
     if (const auto* const append = std::get_if<Append>(&action)) {
         return {append->tail, {}};
@@ -66,7 +62,7 @@ constexpr std::size_t kPartHeadBytesMax = 64;
 
 std::unexpected<base::Error> conflict(std::string_view why) {
     return base::fail(
-        base::Errc::kInvalid,
+        Errc::kInvalid,
         fmt::format("CONFLICT nothing happened, begin the transaction again: {}", why));
 }
 
@@ -332,7 +328,7 @@ Bytes encode(const Request& request) {
     return std::move(out).take();
 }
 
-Result<Request> decode_request(base::ByteView bytes, Explanation* explanation) {
+Result<Request> decode_request(ByteView bytes, Explanation* explanation) {
     if (bytes.size() > limits::kRequestBytesMax) {
         return fail(Errc::kCorrupt, fmt::format("a request: {} bytes; at most {} are allowed",
                                                 bytes.size(), limits::kRequestBytesMax));

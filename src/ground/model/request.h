@@ -22,7 +22,7 @@ std::string reply_too_large(std::size_t bytes_max);
 
 // The request does nothing unless the key still has this version.
 struct Watched {
-    base::Bytes key;
+    Bytes key;
     Version version;  // Or absent_since().
     bool operator==(const Watched&) const = default;
 };
@@ -63,7 +63,7 @@ struct Request {
 
     [[nodiscard]] bool writes() const;
     // Watched keys come first: they are those that clients contend for. There must be a key.
-    [[nodiscard]] base::ByteView first_key() const {
+    [[nodiscard]] ByteView first_key() const {
         return watched.empty() ? ops.front().key : watched.front().key;
     }
     // The slot whose partition gets the request; nullopt if it names none.
@@ -80,7 +80,7 @@ struct Done {
     bool is_left = false;
     bool operator==(const Done&) const = default;
 };
-inline bool is_left(const base::Result<Done>& done) {
+inline bool is_left(const Result<Done>& done) {
     return done && done->is_left;
 }
 
@@ -108,7 +108,7 @@ bool fits(const Reply& reply, const Request& request);
 // Fails with kInvalid, naming the problem, unless decode_request() would accept the encoded
 // request. It checks the number of watched keys and operations, the sizes of keys and values, and
 // the total against limits::kRequestBytesMax.
-base::Result<void> check(const Request& request);
+Result<void> check(const Request& request);
 
 // The bytes of the operation's key and values.
 std::size_t bytes_of(const Op& op);
@@ -159,9 +159,9 @@ std::size_t bytes_max_of(const OpReply& answer);
 //
 // A key has at most kKeyBytesMax bytes and may be empty; value, equals, tail, part and the by of
 // increment_real have at most kValueBytesMax; the whole has at most kRequestBytesMax.
-base::Bytes encode(const Request& request);
+Bytes encode(const Request& request);
 // If the request wants an explanation, its context points to `explanation`, which may be null.
-base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanation = nullptr);
+Result<Request> decode_request(ByteView bytes, Explanation* explanation = nullptr);
 
 //     byte    version, 1
 //     byte    1 a watched key changed + 2 has an age + 4 names regions + 8 is transacted
@@ -177,12 +177,12 @@ base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanat
 //             1 bytes      bytes, at most kValueBytesMax
 //             2 a number   signed varint
 //             3 key info   byte type; flag expires, of 1: signed varint milliseconds since 1970
-//             4 an error   byte code (base::Errc), bytes text, at most kErrorTextBytesMax
+//             4 an error   byte code (Errc), bytes text, at most kErrorTextBytesMax
 //         dot the version
 //         flag did nothing
 //
 // Longer error texts are truncated when they are encoded.
-base::Bytes encode(const Reply& reply);
-base::Result<Reply> decode_reply(base::ByteView bytes);
+Bytes encode(const Reply& reply);
+Result<Reply> decode_reply(ByteView bytes);
 
 }  // namespace distkv::model

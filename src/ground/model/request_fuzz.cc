@@ -8,7 +8,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     model::Explanation how;
     if (const auto request = model::decode_request(bytes, &how)) {
         CHECK(model::encode(*request) == bytes);

@@ -8,7 +8,6 @@
 namespace distkv::model {
 namespace {
 
-using base::Bytes;
 namespace limits = base::limits;
 
 // The head that all requests here have.
@@ -121,7 +120,7 @@ TEST(Request, EveryTruncationIsRefused) {
     }
     const Bytes bytes = encode(request);
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_FALSE(decode_request(base::ByteView(bytes).substr(0, size))) << size;
+        EXPECT_FALSE(decode_request(ByteView(bytes).substr(0, size))) << size;
     }
 }
 
@@ -132,7 +131,7 @@ TEST(Request, GoldenBytesOfOneThatClears) {
     EXPECT_EQ(decode_request(encode(request)).value(), request);
     EXPECT_TRUE(request.writes());
     request.ops.push_back({"k", Get{}});
-    EXPECT_EQ(check(request).error().code, base::Errc::kInvalid);
+    EXPECT_EQ(check(request).error().code, Errc::kInvalid);
     EXPECT_FALSE(decode_request(encode(request)));
 }
 
@@ -179,7 +178,7 @@ TEST(Request, AnErrorNamesWhatIsWrong) {
     for (const auto& [bytes, error] : table) {
         const auto decoded = decode_request(bytes);
         ASSERT_FALSE(decoded) << error;
-        EXPECT_EQ(decoded.error().code, base::Errc::kCorrupt);
+        EXPECT_EQ(decoded.error().code, Errc::kCorrupt);
         EXPECT_TRUE(decoded.error().detail.starts_with(error)) << decoded.error().detail;
     }
 }
@@ -230,7 +229,7 @@ TEST(Request, WhatIsTooLargeIsNotSent) {
     for (const auto& [request, error] : table) {
         const auto checked = check(request);
         ASSERT_FALSE(checked) << error;
-        EXPECT_EQ(checked.error().code, base::Errc::kInvalid);
+        EXPECT_EQ(checked.error().code, Errc::kInvalid);
         EXPECT_TRUE(checked.error().detail.starts_with(error)) << checked.error().detail;
     }
 }

@@ -7,7 +7,6 @@
 namespace distkv::model {
 
 using base::Like;
-using base::Result;
 
 namespace {
 
@@ -28,19 +27,19 @@ std::uint64_t cursor_of(ScanPlace place) {
     return body << kCursorCheckBits | (body * 0x9e3779b97f4a7c15) >> (64 - kCursorCheckBits);
 }
 
-base::Result<ScanPlace> place_of_cursor(std::uint64_t cursor) {
+Result<ScanPlace> place_of_cursor(std::uint64_t cursor) {
     const std::uint64_t body = cursor >> kCursorCheckBits;
     const std::uint64_t child = (body / kScanPositions / kSlots) & kChildrenMax;
     const ScanPlace place = ScanPlace::at({body / kScanPositions % kSlots},
                                           child << kChildShift | body % kScanPositions);
     if (cursor_of(place) != cursor) {
-        return base::fail(base::Errc::kInvalid, "ERR invalid cursor");
+        return base::fail(Errc::kInvalid, "ERR invalid cursor");
     }
     return place;
 }
 
 // FNV-1a: the same on every node and in every version, since cursors travel between them.
-std::uint64_t scan_hash(base::ByteView key) {
+std::uint64_t scan_hash(ByteView key) {
     std::uint64_t hash = 0xcbf29ce484222325;
     for (const char byte : key) {
         hash = (hash ^ static_cast<std::uint8_t>(byte)) * 0x100000001b3;
@@ -94,19 +93,19 @@ void fields(auto& f, Like<ScanPage> auto& page) {
     f.field(page.usage.evicted, "evicted");
 }
 
-base::Bytes encode(const Scan& scan) {
+Bytes encode(const Scan& scan) {
     return base::to_bytes(scan);
 }
 
-Result<Scan> decode_scan(base::ByteView bytes) {
+Result<Scan> decode_scan(ByteView bytes) {
     return base::from_bytes<Scan>(bytes);
 }
 
-base::Bytes encode(const ScanPage& page) {
+Bytes encode(const ScanPage& page) {
     return base::to_bytes(page);
 }
 
-Result<ScanPage> decode_scan_page(base::ByteView bytes) {
+Result<ScanPage> decode_scan_page(ByteView bytes) {
     return base::from_bytes<ScanPage>(bytes);
 }
 

@@ -49,7 +49,7 @@ struct ScanPlace {
 };
 
 // Never 0.
-std::uint64_t scan_hash(base::ByteView key);
+std::uint64_t scan_hash(ByteView key);
 inline constexpr std::uint64_t kScanPositions = std::uint64_t{1} << 16;
 
 // The cursor of SCAN, as clients see it. Some clients keep it in a double, and Lua prints only 14
@@ -64,7 +64,7 @@ inline constexpr unsigned kCursorBits = 46;
 // The place has a position instead of a hash, and may name a child (prefixes.h).
 std::uint64_t cursor_of(ScanPlace place);
 // kInvalid: cursor_of() never returns that number.
-base::Result<ScanPlace> place_of_cursor(std::uint64_t cursor);
+Result<ScanPlace> place_of_cursor(std::uint64_t cursor);
 
 // Limits on the number and the total size of a page's keys. Beyond them it ends within a slot.
 inline constexpr std::size_t kScanKeysMax = 4096;
@@ -87,7 +87,7 @@ struct Scan {
 };
 
 struct ScannedKey {
-    base::Bytes key;
+    Bytes key;
     std::uint8_t type = 0;  // crdt::Type
     bool operator==(const ScannedKey&) const = default;
 };
@@ -114,9 +114,9 @@ struct KeyCount {
     Usage usage = {};
 };
 
-base::Bytes encode(const Scan& scan);
-base::Result<Scan> decode_scan(base::ByteView bytes);
-base::Bytes encode(const ScanPage& page);
-base::Result<ScanPage> decode_scan_page(base::ByteView bytes);
+Bytes encode(const Scan& scan);
+Result<Scan> decode_scan(ByteView bytes);
+Bytes encode(const ScanPage& page);
+Result<ScanPage> decode_scan_page(ByteView bytes);
 
 }  // namespace distkv::model

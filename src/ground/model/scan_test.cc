@@ -8,8 +8,6 @@
 namespace distkv::model {
 namespace {
 
-using base::Bytes;
-
 const Scan kScan{.context = {.keyspace = {1}},
                  .policy_version = 2,
                  .from = ScanPlace::at({1}, 3),

@@ -6,17 +6,17 @@
 
 namespace distkv::model {
 
-base::Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
+Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
     SharedSettings next{.texts = texts, .version = version + 1};
     for (const auto& [name, text, only, before] : changes) {
         const bool is_there = next.texts.contains(name);
         if (only == (is_there ? SettingChange::Only::kIfAbsent : SettingChange::Only::kIfPresent)) {
-            return base::fail(base::Errc::kNotFound,
+            return base::fail(Errc::kNotFound,
                               "the setting '" + name.substr(0, 64) +
                                   (is_there ? "' already exists" : "' does not exist"));
         }
         if (only == SettingChange::Only::kIfUnchanged && next.text_of(name) != before) {
-            return base::fail(base::Errc::kNotFound,
+            return base::fail(Errc::kNotFound,
                               "the setting '" + name.substr(0, 64) + "' has changed meanwhile");
         }
         if (text) {
@@ -26,7 +26,7 @@ base::Result<void> SharedSettings::change(std::span<const SettingChange> changes
         }
     }
     if (!next.fit()) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("a cluster shares at most {} settings of {} bytes in all",
                                       kSharedSettingsMax, kSharedBytesMax));
     }

@@ -45,7 +45,7 @@ struct SharedSettings {
 
     // Makes all changes, in order, or none. kNotFound: a name is not as `only` requires.
     // kInvalid: the settings would be too many or too large.
-    base::Result<void> change(std::span<const SettingChange> changes);
+    Result<void> change(std::span<const SettingChange> changes);
 
     [[nodiscard]] bool fit() const;
 

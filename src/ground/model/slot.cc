@@ -35,13 +35,13 @@ constexpr std::array<Table, kSlices> make_tables() {
 
 constexpr std::array<Table, kSlices> kTables = make_tables();
 
-std::uint8_t byte_at(base::ByteView bytes, std::size_t at) {
+std::uint8_t byte_at(ByteView bytes, std::size_t at) {
     return static_cast<std::uint8_t>(bytes[at]);
 }
 
 }  // namespace
 
-std::uint16_t crc16(base::ByteView bytes) {
+std::uint16_t crc16(ByteView bytes) {
     std::uint32_t crc = 0;
     while (bytes.size() >= kSlices) {
         crc = kTables[7][byte_at(bytes, 0) ^ (crc >> 8U)] ^
@@ -58,16 +58,16 @@ std::uint16_t crc16(base::ByteView bytes) {
     return static_cast<std::uint16_t>(crc);
 }
 
-base::ByteView hashed_part(base::ByteView key) {
+ByteView hashed_part(ByteView key) {
     if (is_hidden(key)) [[unlikely]] {
         key = name_in(key);
     }
     const std::size_t open = key.find('{');
-    if (open == base::ByteView::npos) {
+    if (open == ByteView::npos) {
         return key;
     }
     const std::size_t close = key.find('}', open + 1);
-    if (close == base::ByteView::npos || close == open + 1) {
+    if (close == ByteView::npos || close == open + 1) {
         return key;
     }
     return key.substr(open + 1, close - open - 1);

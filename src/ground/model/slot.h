@@ -22,12 +22,12 @@ namespace distkv::model {
 using PartitionId = base::Id<struct PartitionTag>;
 
 // CRC16 with polynomial 0x1021, initial value 0 and no final xor. "123456789" gives 0x31c3.
-[[nodiscard]] std::uint16_t crc16(base::ByteView bytes);
+[[nodiscard]] std::uint16_t crc16(ByteView bytes);
 
 // The part of a key that decides its slot.
-[[nodiscard]] base::ByteView hashed_part(base::ByteView key);
+[[nodiscard]] ByteView hashed_part(ByteView key);
 
-[[nodiscard]] inline SlotId slot_of(base::ByteView key) {
+[[nodiscard]] inline SlotId slot_of(ByteView key) {
     return {crc16(hashed_part(key)) % kSlots};
 }
 

@@ -9,8 +9,6 @@
 namespace distkv::model {
 namespace {
 
-using base::ByteView;
-
 // The definition, bit by bit.
 std::uint16_t crc16_by_bits(ByteView bytes) {
     std::uint32_t crc = 0;

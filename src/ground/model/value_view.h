@@ -7,7 +7,7 @@
 namespace distkv::model {
 
 struct ValueView {
-    base::ByteView bytes;
+    ByteView bytes;
     Dot version;
     bool is_missing = false;  // Then the version's stamp is no earlier than the key's removal.
 };

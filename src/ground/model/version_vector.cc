@@ -86,7 +86,7 @@ void VersionVector::encode(base::Encoder& out) const {
     }
 }
 
-base::Result<VersionVector> VersionVector::decode(base::Decoder& in) {
+Result<VersionVector> VersionVector::decode(base::Decoder& in) {
     VersionVector vector;
     const std::uint64_t count = TRY(in.varint());
     for (std::uint64_t i = 0; i < count; ++i) {
@@ -94,7 +94,7 @@ base::Result<VersionVector> VersionVector::decode(base::Decoder& in) {
         const time::Hlc stamp = TRY(time::Hlc::decode(in));
         const bool ascends = vector.empty() || vector.entries().back().origin < origin;
         if (!ascends || stamp == time::Hlc{}) {
-            return base::fail(base::Errc::kCorrupt,
+            return base::fail(Errc::kCorrupt,
                               "a version vector whose origins do not ascend, or with a zero stamp");
         }
         vector.raise({stamp, origin});

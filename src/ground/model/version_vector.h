@@ -55,7 +55,7 @@ public:
     //     varint  number of entries, then of each, origins ascending:
     //             origin (varint region, varint incarnation), 8 bytes stamp, not zero
     void encode(base::Encoder& out) const;
-    static base::Result<VersionVector> decode(base::Decoder& in);
+    static Result<VersionVector> decode(base::Decoder& in);
 
 private:
     [[nodiscard]] time::Hlc of_several(const Origin& origin) const;

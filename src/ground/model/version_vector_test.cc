@@ -75,15 +75,15 @@ TEST(VersionVector, EncodesAndDecodesAndRefusesWhatItWouldNotWrite) {
     vector.raise(dot(9, kVirginia));
     base::Encoder out;
     vector.encode(out);
-    const base::Bytes golden("\x02\x01\x00\x09\0\0\0\0\0\0\0\x02\x01\x07\0\0\0\0\0\0\0", 21);
+    const Bytes golden("\x02\x01\x00\x09\0\0\0\0\0\0\0\x02\x01\x07\0\0\0\0\0\0\0", 21);
     EXPECT_EQ(out.view(), golden);
     base::Decoder in(golden);
     EXPECT_EQ(VersionVector::decode(in).value(), vector);
     for (std::size_t size = 0; size < golden.size(); ++size) {
-        base::Decoder cut(base::ByteView(golden).substr(0, size));
+        base::Decoder cut(ByteView(golden).substr(0, size));
         EXPECT_FALSE(VersionVector::decode(cut).has_value()) << size;
     }
-    base::Bytes twice = golden;
+    Bytes twice = golden;
     twice.replace(11, 10, golden.substr(1, 10));
     base::Decoder repeated(twice);
     EXPECT_FALSE(VersionVector::decode(repeated).has_value());
@@ -94,7 +94,7 @@ TEST(Origin, RefusesNumbersOutOfRange) {
     out.varint(kRegionIdMax + 1);
     out.varint(0);
     base::Decoder in(out.view());
-    EXPECT_EQ(Origin::decode(in).error().code, base::Errc::kCorrupt);
+    EXPECT_EQ(Origin::decode(in).error().code, Errc::kCorrupt);
 }
 
 TEST(Origin, ReadsWell) {

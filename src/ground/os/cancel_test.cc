@@ -11,9 +11,7 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
 using world::OpenMode;
-using world::Task;
 using world::World;
 
 // Spawns the task, lets it block, cancels it, and checks that nothing is left.
@@ -123,7 +121,7 @@ TEST(Cancel, ADeadlineCutsAnOperationShort) {
         static_cast<Disk&>(world.disk()).threads().sync.push([&release] { release.wait(); });
         const auto cut = co_await world::with_deadline(world.scheduler(), world.mono_now() + 2ms,
                                                        (*file)->sync());
-        EXPECT_EQ(cut.error().code, base::Errc::kUnknown);
+        EXPECT_EQ(cut.error().code, Errc::kUnknown);
         release.count_down();
         EXPECT_TRUE(co_await world::with_deadline(
             world.scheduler(), world.mono_now() + kTestTimeout, (*file)->sync()));
@@ -189,7 +187,7 @@ TEST(Calls, AFullReactorSaysRetry) {
         }
         EXPECT_GE(posted, base::limits::kReactorInboxMax - 1);
         const auto full = co_await world::call(world, {1}, [](World&) { return 1; });
-        EXPECT_EQ(full.error().code, base::Errc::kRetry);
+        EXPECT_EQ(full.error().code, Errc::kRetry);
         release.count_down();
         EXPECT_TRUE(co_await eventually(world, [&] { return ran == posted; }));
         done = true;

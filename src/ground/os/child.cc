@@ -17,9 +17,7 @@
 
 namespace distkv::os {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using namespace std::chrono_literals;
 
 namespace {

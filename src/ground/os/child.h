@@ -16,7 +16,7 @@ namespace distkv::os {
 class Child {
 public:
     // `words`: the program, looked up on the path, and its arguments.
-    static base::Result<Child> start(const std::vector<std::string>& words);
+    static Result<Child> start(const std::vector<std::string>& words);
 
     Child(Child&& other) noexcept;
     Child& operator=(Child&&) = delete;
@@ -25,7 +25,7 @@ public:
     ~Child();
 
     // Reads a line. Fails with kRetry on a timeout, and with kNotFound if the child has exited.
-    base::Result<std::string> hear(time::Duration patience);
+    Result<std::string> hear(time::Duration patience);
 
     // Kills the child at once, and waits until it has exited.
     void kill();

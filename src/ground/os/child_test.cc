@@ -8,7 +8,6 @@
 namespace distkv::os {
 namespace {
 
-using base::Errc;
 using namespace std::chrono_literals;
 
 // Far beyond what any of the waits need, also under a sanitizer on a busy machine.

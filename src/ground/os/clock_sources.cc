@@ -16,20 +16,17 @@
 namespace distkv::os {
 namespace {
 
-using base::Errc;
-using base::Result;
-
 // A writer needs microseconds; one that died in the middle leaves the segment odd for ever.
 constexpr int kSeqlockTries = 100;
 
 constexpr std::size_t kChronycBytesMax = 4096;
 
-Result<base::Bytes> read_start(const std::string& path, std::size_t size) {
+Result<Bytes> read_start(const std::string& path, std::size_t size) {
     const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file) {
         return base::fail(Errc::kNotFound, errno_text("no " + path, errno));
     }
-    base::Bytes bytes(size, '\0');
+    Bytes bytes(size, '\0');
     const ssize_t got = ::pread(file.get(), bytes.data(), bytes.size(), 0);
     if (got < 0) {
         return base::fail(Errc::kCorrupt, errno_text("cannot read " + path, errno));
@@ -59,7 +56,7 @@ Result<time::ChronyReading> ask_chrony(const ClockSourceOptions& options) {
     const std::string line = TRY(run_program({.words = {options.chronyc, "-c", "tracking"},
                                               .limit = options.chronyc_limit,
                                               .output_bytes_max = kChronycBytesMax}));
-    return time::parse_chrony(base::ByteView(line).substr(0, line.find('\n')), asked);
+    return time::parse_chrony(ByteView(line).substr(0, line.find('\n')), asked);
 }
 
 Result<time::KernelReading> ask_kernel(const std::string& timesyncd_folder) {

@@ -10,9 +10,6 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-
 class ClockSources : public testing::Test {
 protected:
     ClockSources() {

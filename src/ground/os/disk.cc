@@ -11,11 +11,6 @@
 namespace distkv::os {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
-using world::Task;
-
 Result<void> check_chunk(std::size_t size) {
     if (size > base::limits::kFileChunkBytesMax) {
         return base::fail(Errc::kInvalid, fmt::format("{} bytes at once; at most {} are allowed",

@@ -27,18 +27,18 @@ public:
     Disk(world::World& world, Mailbox& home, FileThreads& threads, const DataDirectory* directory)
         : world_(world), home_(home), threads_(threads), directory_(directory) {}
 
-    world::Task<base::Result<std::unique_ptr<world::File>>> open(std::string path,
-                                                                 world::OpenMode mode) override;
-    world::Task<base::Result<std::uint64_t>> room() override;
-    world::Task<base::Result<void>> remove(std::string path) override;
-    world::Task<base::Result<void>> rename(std::string from, std::string to) override;
-    world::Task<base::Result<void>> sync_directory(std::string directory) override;
-    world::Task<base::Result<std::vector<std::string>>> list(std::string directory) override;
+    Task<Result<std::unique_ptr<world::File>>> open(std::string path,
+                                                    world::OpenMode mode) override;
+    Task<Result<std::uint64_t>> room() override;
+    Task<Result<void>> remove(std::string path) override;
+    Task<Result<void>> rename(std::string from, std::string to) override;
+    Task<Result<void>> sync_directory(std::string directory) override;
+    Task<Result<std::vector<std::string>>> list(std::string directory) override;
 
     [[nodiscard]] FileThreads& threads() { return threads_; }
 
 private:
-    base::Result<int> directory_for(const std::string& path) const;
+    Result<int> directory_for(const std::string& path) const;
 
     world::World& world_;
     Mailbox& home_;

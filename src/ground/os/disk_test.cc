@@ -14,10 +14,7 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using world::OpenMode;
-using world::Task;
 using world::World;
 
 NodeOptions with_disk(const std::string& directory) {

@@ -24,7 +24,7 @@ struct FreeAddresses {
 };
 using Addresses = std::unique_ptr<addrinfo, FreeAddresses>;
 
-base::Result<Addresses> look_up(const Endpoint& endpoint, int flags) {
+Result<Addresses> look_up(const Endpoint& endpoint, int flags) {
     addrinfo wanted{};
     wanted.ai_socktype = SOCK_STREAM;
     wanted.ai_flags = flags | AI_NUMERICSERV;
@@ -32,9 +32,8 @@ base::Result<Addresses> look_up(const Endpoint& endpoint, int flags) {
     const std::string port = std::to_string(endpoint.port);
     const char* host = endpoint.host.empty() ? nullptr : endpoint.host.c_str();
     if (const int failed = ::getaddrinfo(host, port.c_str(), &wanted, &found); failed != 0) {
-        return base::fail(
-            base::Errc::kRetry,
-            fmt::format("cannot resolve {}: {}", to_string(endpoint), ::gai_strerror(failed)));
+        return base::fail(Errc::kRetry, fmt::format("cannot resolve {}: {}", to_string(endpoint),
+                                                    ::gai_strerror(failed)));
     }
     return Addresses(found);
 }
@@ -66,7 +65,7 @@ bool is_numeric(const Endpoint& endpoint) {
     return look_up(endpoint, AI_NUMERICHOST).has_value();
 }
 
-base::Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint) {
+Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint) {
     const Addresses found = TRY(look_up(endpoint, 0));
     std::vector<SocketAddress> addresses;
     for (const addrinfo* each = found.get(); each != nullptr; each = each->ai_next) {
@@ -76,19 +75,19 @@ base::Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint) {
     return addresses;
 }
 
-base::Result<Fd> listen_at(const Endpoint& endpoint) {
+Result<Fd> listen_at(const Endpoint& endpoint) {
     const auto addresses = resolve(endpoint);
     if (!addresses) {
-        return base::fail(base::Errc::kInvalid, addresses.error().detail);
+        return base::fail(Errc::kInvalid, addresses.error().detail);
     }
     return listen_at(addresses->front());
 }
 
-base::Result<Fd> listen_at(const SocketAddress& address) {
+Result<Fd> listen_at(const SocketAddress& address) {
     const int family = as_sockaddr(address)->sa_family;
     Fd socket(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const auto failed = [&address] {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           errno_text("cannot listen at " + to_string(address), errno));
     };
     if (!socket) {
@@ -103,11 +102,11 @@ base::Result<Fd> listen_at(const SocketAddress& address) {
     return socket;
 }
 
-base::Result<std::uint16_t> port_of(const Fd& listener) {
+Result<std::uint16_t> port_of(const Fd& listener) {
     sockaddr_storage bound{};
     socklen_t size = sizeof bound;
     if (::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&bound), &size) != 0) {
-        return base::fail(base::Errc::kInvalid, errno_text("getsockname", errno));
+        return base::fail(Errc::kInvalid, errno_text("getsockname", errno));
     }
     if (bound.ss_family == AF_INET6) {
         return ntohs(reinterpret_cast<const sockaddr_in6*>(&bound)->sin6_port);
@@ -140,26 +139,26 @@ void prepare_socket(const Fd& socket, const SocketOptions& options) {
     }
 }
 
-base::Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options) {
+Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options) {
     const int family = as_sockaddr(to)->sa_family;
     Fd socket(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!socket) {
-        return base::fail(base::Errc::kRetry, errno_text("socket", errno));
+        return base::fail(Errc::kRetry, errno_text("socket", errno));
     }
     prepare_socket(socket, options);
     const auto size = static_cast<socklen_t>(to.bytes.size());
     if (::connect(socket.get(), as_sockaddr(to), size) != 0 && errno != EINPROGRESS) {
-        return base::fail(base::Errc::kRetry, errno_text("connect", errno));
+        return base::fail(Errc::kRetry, errno_text("connect", errno));
     }
     return socket;
 }
 
-base::Result<void> finish_connect(const Fd& socket) {
+Result<void> finish_connect(const Fd& socket) {
     int error = 0;
     socklen_t size = sizeof error;
     CHECK(::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0);
     if (error != 0) {
-        return base::fail(base::Errc::kRetry, errno_text("connect", error));
+        return base::fail(Errc::kRetry, errno_text("connect", error));
     }
     return {};
 }

@@ -24,12 +24,12 @@ std::string to_string(const SocketAddress& address);  // "10.0.0.7:51234"
 
 // All addresses of an endpoint. Asks the resolver, and may block for many seconds, unless
 // is_numeric().
-base::Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint);
+Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint);
 
 // Nonblocking sockets, closed on exec.
-base::Result<Fd> listen_at(const Endpoint& endpoint);  // Resolves the name, and so may block.
-base::Result<Fd> listen_at(const SocketAddress& address);
-base::Result<std::uint16_t> port_of(const Fd& listener);
+Result<Fd> listen_at(const Endpoint& endpoint);  // Resolves the name, and so may block.
+Result<Fd> listen_at(const SocketAddress& address);
+Result<std::uint16_t> port_of(const Fd& listener);
 std::string peer_of(const Fd& connection);  // "10.0.0.7:51234", or "?" when it has broken.
 
 struct SocketOptions {
@@ -43,8 +43,8 @@ struct SocketOptions {
 };
 
 // Starts connecting. The socket becomes writable, or hangs up, when the outcome is known.
-base::Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options);
-base::Result<void> finish_connect(const Fd& socket);
+Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options);
+Result<void> finish_connect(const Fd& socket);
 void prepare_socket(const Fd& socket, const SocketOptions& options);
 
 }  // namespace distkv::os

@@ -19,8 +19,6 @@
 namespace distkv::os {
 namespace {
 
-using base::Errc;
-
 constexpr mode_t kFileMode = 0640;
 constexpr mode_t kFolderMode = 0750;
 
@@ -41,7 +39,7 @@ std::unexpected<base::Error> failed(std::string_view what, const std::string& pa
 // Writing the same few pages repeatedly costs less than allocating as many as are written.
 constexpr std::array<char, std::size_t{64} << 10> kZeros{};
 
-base::Result<void> write_zeros(OpenFile& file, std::uint64_t offset, std::size_t count) {
+Result<void> write_zeros(OpenFile& file, std::uint64_t offset, std::size_t count) {
     while (count > 0) {
         const std::size_t piece = std::min(count, kZeros.size());
         TRY(write_bytes(file, offset, {kZeros.data(), piece}));
@@ -55,7 +53,7 @@ const char* or_dot(const std::string& path) {
     return path.empty() ? "." : path.c_str();
 }
 
-base::Result<void> make_folders_for(int directory, const std::string& path) {
+Result<void> make_folders_for(int directory, const std::string& path) {
     for (auto slash = path.find('/'); slash != std::string::npos;
          slash = path.find('/', slash + 1)) {
         const std::string folder = path.substr(0, slash);
@@ -83,7 +81,7 @@ std::unexpected<base::Error> write_failed(OpenFile& file, std::string_view what,
 
 }  // namespace
 
-base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
+Result<DataDirectory> DataDirectory::open(const std::string& path) {
     if (::mkdir(path.c_str(), kFolderMode) == 0) {
         TRY(sync_folder(AT_FDCWD, (std::filesystem::path(path) / "..").string()));
     } else if (errno != EEXIST) {
@@ -99,7 +97,7 @@ base::Result<DataDirectory> DataDirectory::open(const std::string& path) {
     return DataDirectory(std::move(fd));
 }
 
-base::Result<SharedFile> open_file(int directory, const std::string& path, world::OpenMode mode) {
+Result<SharedFile> open_file(int directory, const std::string& path, world::OpenMode mode) {
     int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW;
     if (mode != world::OpenMode::kExisting) {
         flags |= O_CREAT;
@@ -126,11 +124,11 @@ base::Result<SharedFile> open_file(int directory, const std::string& path, world
                                       static_cast<std::uint64_t>(about.st_size));
 }
 
-base::Result<void> append_bytes(OpenFile& file, base::ByteView data) {
+Result<void> append_bytes(OpenFile& file, ByteView data) {
     return write_bytes(file, file.size, data);
 }
 
-base::Result<void> write_bytes(OpenFile& file, std::uint64_t offset, base::ByteView data) {
+Result<void> write_bytes(OpenFile& file, std::uint64_t offset, ByteView data) {
     while (!data.empty()) {
         const ssize_t put =
             ::pwrite(file.fd.get(), data.data(), data.size(), static_cast<off_t>(offset));
@@ -148,8 +146,8 @@ base::Result<void> write_bytes(OpenFile& file, std::uint64_t offset, base::ByteV
     return {};
 }
 
-base::Result<base::Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t size) {
-    base::Bytes data;
+Result<Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t size) {
+    Bytes data;
     int error = 0;
     // Ignore the size that the callback gets: libstdc++ 12 passes the new capacity.
     data.resize_and_overwrite(size, [&](char* into, std::size_t) {
@@ -176,7 +174,7 @@ base::Result<base::Bytes> read_bytes(const OpenFile& file, std::uint64_t offset,
     return data;
 }
 
-base::Result<void> truncate_file(OpenFile& file, std::uint64_t size) {
+Result<void> truncate_file(OpenFile& file, std::uint64_t size) {
     while (::ftruncate(file.fd.get(), static_cast<off_t>(size)) != 0) {
         if (errno != EINTR) {
             return write_failed(file, "truncate", errno);
@@ -187,7 +185,7 @@ base::Result<void> truncate_file(OpenFile& file, std::uint64_t size) {
     return {};
 }
 
-base::Result<void> sync_file(OpenFile& file) {
+Result<void> sync_file(OpenFile& file) {
     if (!file.broken && ::fdatasync(file.fd.get()) != 0) {
         const int error = errno;
         file.broken = true;
@@ -200,8 +198,8 @@ base::Result<void> sync_file(OpenFile& file) {
     return {};
 }
 
-base::Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, base::ByteView data,
-                                      std::size_t zeros) {
+Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, ByteView data,
+                                std::size_t zeros) {
     if (file.refusing) {
         return base::fail(Errc::kRetry, "not written to " + file.path +
                                             ": a write that was to come before it failed");
@@ -214,21 +212,21 @@ base::Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, base
     return {};
 }
 
-base::Result<void> remove_file(int directory, const std::string& path) {
+Result<void> remove_file(int directory, const std::string& path) {
     if (::unlinkat(directory, path.c_str(), 0) != 0) {
         return failed("remove", path, errno, errno == EISDIR ? Errc::kInvalid : Errc::kUnknown);
     }
     return {};
 }
 
-base::Result<void> rename_file(int directory, const std::string& from, const std::string& to) {
+Result<void> rename_file(int directory, const std::string& from, const std::string& to) {
     if (::renameat(directory, from.c_str(), directory, to.c_str()) != 0) {
         return failed("rename", from, errno, errno == EISDIR ? Errc::kInvalid : Errc::kUnknown);
     }
     return {};
 }
 
-base::Result<void> sync_folder(int directory, const std::string& path) {
+Result<void> sync_folder(int directory, const std::string& path) {
     const Fd fd(::openat(directory, or_dot(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!fd) {
         return failed("open folder", path, errno, Errc::kInvalid);
@@ -239,7 +237,7 @@ base::Result<void> sync_folder(int directory, const std::string& path) {
     return {};
 }
 
-base::Result<std::uint64_t> room_at(int directory) {
+Result<std::uint64_t> room_at(int directory) {
     struct statvfs about{};
     if (::fstatvfs(directory, &about) != 0) {
         return failed("measure", ".", errno, Errc::kUnknown);
@@ -247,7 +245,7 @@ base::Result<std::uint64_t> room_at(int directory) {
     return std::uint64_t{about.f_bavail} * about.f_frsize;
 }
 
-base::Result<std::vector<std::string>> list_folder(int directory, const std::string& path) {
+Result<std::vector<std::string>> list_folder(int directory, const std::string& path) {
     struct Close {
         void operator()(DIR* folder) const { ::closedir(folder); }
     };

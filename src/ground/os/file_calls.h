@@ -38,7 +38,7 @@ using SharedFile = std::shared_ptr<OpenFile>;
 class DataDirectory {
 public:
     // Creates the directory if need be. Fails with kRetry if another process holds it.
-    static base::Result<DataDirectory> open(const std::string& path);
+    static Result<DataDirectory> open(const std::string& path);
 
     [[nodiscard]] int fd() const { return fd_.get(); }
 
@@ -48,23 +48,23 @@ private:
     Fd fd_;
 };
 
-base::Result<SharedFile> open_file(int directory, const std::string& path, world::OpenMode mode);
+Result<SharedFile> open_file(int directory, const std::string& path, world::OpenMode mode);
 
 // Writes at the end of the file as it is when the call runs.
-base::Result<void> append_bytes(OpenFile& file, base::ByteView data);
-base::Result<void> write_bytes(OpenFile& file, std::uint64_t offset, base::ByteView data);
-base::Result<base::Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t size);
-base::Result<void> truncate_file(OpenFile& file, std::uint64_t size);
-base::Result<void> sync_file(OpenFile& file);
+Result<void> append_bytes(OpenFile& file, ByteView data);
+Result<void> write_bytes(OpenFile& file, std::uint64_t offset, ByteView data);
+Result<Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t size);
+Result<void> truncate_file(OpenFile& file, std::uint64_t size);
+Result<void> sync_file(OpenFile& file);
 
 // Writes, then syncs. After a failure it only returns kRetry, until truncate_file() succeeds.
-base::Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, base::ByteView data,
-                                      std::size_t zeros);
+Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, ByteView data,
+                                std::size_t zeros);
 
-base::Result<void> remove_file(int directory, const std::string& path);
-base::Result<void> rename_file(int directory, const std::string& from, const std::string& to);
-base::Result<void> sync_folder(int directory, const std::string& path);
-base::Result<std::uint64_t> room_at(int directory);  // Bytes free for non-root users.
-base::Result<std::vector<std::string>> list_folder(int directory, const std::string& path);
+Result<void> remove_file(int directory, const std::string& path);
+Result<void> rename_file(int directory, const std::string& from, const std::string& to);
+Result<void> sync_folder(int directory, const std::string& path);
+Result<std::uint64_t> room_at(int directory);  // Bytes free for non-root users.
+Result<std::vector<std::string>> list_folder(int directory, const std::string& path);
 
 }  // namespace distkv::os

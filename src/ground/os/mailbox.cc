@@ -12,10 +12,10 @@
 
 namespace distkv::os {
 
-base::Result<std::unique_ptr<Mailbox>> Mailbox::make() {
+Result<std::unique_ptr<Mailbox>> Mailbox::make() {
     Fd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!event) {
-        return base::fail(base::Errc::kRetry, errno_text("eventfd", errno));
+        return base::fail(Errc::kRetry, errno_text("eventfd", errno));
     }
     return std::make_unique<Mailbox>(std::move(event));
 }

@@ -18,7 +18,7 @@ class Mailbox final : public PollHandler {
 public:
     using Work = world::Reactors::Work;
 
-    static base::Result<std::unique_ptr<Mailbox>> make();
+    static Result<std::unique_ptr<Mailbox>> make();
     explicit Mailbox(Fd event) : event_(std::move(event)) {}
     virtual ~Mailbox() = default;
     Mailbox(const Mailbox&) = delete;

@@ -46,9 +46,9 @@ std::size_t usable_cores() {
     return std::max<std::size_t>(1, period == 0 ? cores : std::min(cores, quota / period));
 }
 
-base::Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
+Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
     if (options.reactors == 0 || options.reactors > base::limits::kReactorsMax) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("{} reactors: expected 1 to {}", options.reactors,
                                       base::limits::kReactorsMax));
     }
@@ -57,7 +57,7 @@ base::Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
     return node;
 }
 
-base::Result<void> Node::prepare() {
+Result<void> Node::prepare() {
     ignore_broken_pipes();
     allow_all_descriptors();
     if (options_.stop_on_signals) {
@@ -104,8 +104,7 @@ base::Result<void> Node::prepare() {
     return {};
 }
 
-base::Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed,
-                                     std::uint64_t incarnation) {
+Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed, std::uint64_t incarnation) {
     const world::Address me{.node = options_.node, .reactor = id};
     Fd listener = TRY(listener_for(id));
     auto reactor = std::make_unique<Reactor>(
@@ -132,7 +131,7 @@ base::Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed,
     return {};
 }
 
-base::Result<Fd> Node::listener_for(base::ReactorId id) {
+Result<Fd> Node::listener_for(base::ReactorId id) {
     if (!options_.listen || id != world::kFirstReactor) {
         return Fd();
     }
@@ -178,10 +177,9 @@ void Node::set_peer(const world::Address& peer, const Endpoint& endpoint) {
     }
 }
 
-base::Result<void> Node::reload_certificates() {
-    const base::Result<void> peers = tls_ ? tls_->reload(options_.node) : base::Result<void>();
-    const base::Result<void> clients =
-        client_tls_ ? client_tls_->reload(options_.node) : base::Result<void>();
+Result<void> Node::reload_certificates() {
+    const Result<void> peers = tls_ ? tls_->reload(options_.node) : Result<void>();
+    const Result<void> clients = client_tls_ ? client_tls_->reload(options_.node) : Result<void>();
     return peers ? clients : peers;
 }
 

@@ -64,7 +64,7 @@ std::size_t usable_cores();
 
 class Node {
 public:
-    static base::Result<std::unique_ptr<Node>> make(NodeOptions options);
+    static Result<std::unique_ptr<Node>> make(NodeOptions options);
 
     // Stops and joins.
     ~Node();
@@ -78,7 +78,7 @@ public:
     void set_peer(const world::Address& peer, const Endpoint& endpoint);
 
     // Call while the node runs, on a thread that may block. See TlsContext::reload().
-    base::Result<void> reload_certificates();
+    Result<void> reload_certificates();
     // Any thread. Returns when the first of its certificates expires; nullopt without any.
     [[nodiscard]] std::optional<time::WallTime> certificates_expire() const;
 
@@ -90,10 +90,9 @@ public:
 private:
     explicit Node(NodeOptions options) : options_(std::move(options)) {}
 
-    base::Result<void> prepare();
-    base::Result<void> add_reactor(base::ReactorId id, std::uint64_t seed,
-                                   std::uint64_t incarnation);
-    base::Result<Fd> listener_for(base::ReactorId id);
+    Result<void> prepare();
+    Result<void> add_reactor(base::ReactorId id, std::uint64_t seed, std::uint64_t incarnation);
+    Result<Fd> listener_for(base::ReactorId id);
     std::unique_ptr<Network> network_for(Reactor& reactor, base::ReactorId id,
                                          std::uint64_t incarnation, Fd listener);
 

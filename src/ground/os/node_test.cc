@@ -13,7 +13,6 @@
 namespace distkv::os::test {
 namespace {
 
-using world::Task;
 using world::World;
 
 Task<void> for_ever(World& world) {

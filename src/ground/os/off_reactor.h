@@ -16,7 +16,7 @@ inline void run_blocking(Mailbox& home, Worker& worker, world::World::BlockingWo
 }
 
 template <class Work, class T = std::invoke_result_t<Work>>
-world::Task<T> off_reactor(world::World& here, Mailbox& home, Worker& worker, Work work) {
+Task<T> off_reactor(world::World& here, Mailbox& home, Worker& worker, Work work) {
     co_return co_await world::off_reactor_through(
         here,
         [&home, &worker](world::World::BlockingWork blocking) {

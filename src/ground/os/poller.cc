@@ -19,20 +19,20 @@ constexpr int kEventsMax = 16;
 
 }  // namespace
 
-base::Result<Poller> Poller::make() {
+Result<Poller> Poller::make() {
     Fd epoll(::epoll_create1(EPOLL_CLOEXEC));
     if (!epoll) {
-        return base::fail(base::Errc::kRetry, errno_text("epoll_create1", errno));
+        return base::fail(Errc::kRetry, errno_text("epoll_create1", errno));
     }
     return Poller(std::move(epoll));
 }
 
-base::Result<void> Poller::add(int fd, PollHandler& handler) {
+Result<void> Poller::add(int fd, PollHandler& handler) {
     epoll_event event{};
     event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
     event.data.ptr = &handler;
     if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) != 0) {
-        return base::fail(base::Errc::kRetry, errno_text("epoll_ctl", errno));
+        return base::fail(Errc::kRetry, errno_text("epoll_ctl", errno));
     }
     return {};
 }

@@ -33,10 +33,10 @@ protected:
 
 class Poller {
 public:
-    static base::Result<Poller> make();
+    static Result<Poller> make();
 
     // The handler must be removed before it or the descriptor goes.
-    base::Result<void> add(int fd, PollHandler& handler);
+    Result<void> add(int fd, PollHandler& handler);
     void remove(int fd, PollHandler& handler);
 
     // Waits for at most `timeout` (for ever when there is none), then tells the handlers.

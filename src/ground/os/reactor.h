@@ -19,7 +19,7 @@
 
 namespace distkv::os {
 
-using Main = std::function<world::Task<void>(world::World&)>;
+using Main = std::function<Task<void>(world::World&)>;
 
 // What the reactors of a node have in common, apart from their threads.
 struct Siblings {

@@ -18,7 +18,6 @@
 namespace distkv::os {
 namespace {
 
-using base::Errc;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kComplaintBytesMax = 200;
@@ -50,7 +49,7 @@ bool read_all(const Fd& from, const Program& program, std::string& output) {
 
 }  // namespace
 
-base::Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors) {
+Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
         return base::fail(Errc::kRetry, errno_text("pipe", errno));
@@ -89,7 +88,7 @@ base::Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream e
     return child;
 }
 
-base::Result<std::string> run_program(const Program& program) {
+Result<std::string> run_program(const Program& program) {
     const Spawned child = TRY(spawn(program.words, ErrorStream::kDropped));
     std::string output;
     const bool ended = read_all(child.output, program, output);

@@ -23,7 +23,7 @@ struct Spawned {
 
 // The child starts with no input, no signal blocked and the default action for SIGPIPE, whatever
 // this process has set.
-base::Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors);
+Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors);
 
 struct Program {
     std::vector<std::string> words;  // The program, looked up on the path, and its arguments.
@@ -33,6 +33,6 @@ struct Program {
 
 // Blocks until the program has ended. kNotFound when there is no such program or it failed, with
 // the beginning of its output; kRetry when it was killed at the limit.
-base::Result<std::string> run_program(const Program& program);
+Result<std::string> run_program(const Program& program);
 
 }  // namespace distkv::os

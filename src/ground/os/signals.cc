@@ -32,12 +32,12 @@ void ignore_broken_pipes() {
     CHECK(std::signal(SIGPIPE, SIG_IGN) != SIG_ERR);
 }
 
-base::Result<std::unique_ptr<StopSignals>> StopSignals::watch(Poller& poller,
-                                                              std::function<void(int)> action) {
+Result<std::unique_ptr<StopSignals>> StopSignals::watch(Poller& poller,
+                                                        std::function<void(int)> action) {
     const sigset_t set = stop_signals();
     Fd signals(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     if (!signals) {
-        return base::fail(base::Errc::kRetry, errno_text("signalfd", errno));
+        return base::fail(Errc::kRetry, errno_text("signalfd", errno));
     }
     const int fd = signals.get();
     auto watching = std::make_unique<StopSignals>(poller, std::move(signals), std::move(action));

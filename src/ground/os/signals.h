@@ -18,8 +18,8 @@ void ignore_broken_pipes();
 
 class StopSignals final : public PollHandler {
 public:
-    static base::Result<std::unique_ptr<StopSignals>> watch(Poller& poller,
-                                                            std::function<void(int)> action);
+    static Result<std::unique_ptr<StopSignals>> watch(Poller& poller,
+                                                      std::function<void(int)> action);
     StopSignals(Poller& poller, Fd signals, std::function<void(int)> action)
         : poller_(poller), signals_(std::move(signals)), action_(std::move(action)) {}
     ~StopSignals();

@@ -27,7 +27,7 @@ Stream::~Stream() {
     }
 }
 
-base::Result<void> Stream::watch() {
+Result<void> Stream::watch() {
     TRY(streaming_.poller.add(socket_.get(), *this));
     watched_ = true;
     return {};
@@ -43,7 +43,7 @@ void Stream::on_ready(Ready ready) {
     }
 }
 
-world::Task<base::Result<void>> Stream::connected() {
+Task<Result<void>> Stream::connected() {
     const world::Exclusive::Use use(writing_.only);
     while (!writing_.ready) {
         co_await writing_.wait();
@@ -51,7 +51,7 @@ world::Task<base::Result<void>> Stream::connected() {
     co_return finish_connect(socket_);
 }
 
-world::Task<base::Result<base::Bytes>> Stream::read(std::size_t bytes_max) {
+Task<Result<Bytes>> Stream::read(std::size_t bytes_max) {
     CHECK(bytes_max > 0);
     const world::Exclusive::Use use(reading_.only);
     if (reading_.must_rest()) {
@@ -68,7 +68,7 @@ world::Task<base::Result<base::Bytes>> Stream::read(std::size_t bytes_max) {
 }
 
 // Returns nullopt if the kernel has no more data for now.
-base::Result<std::optional<base::Bytes>> Stream::try_read(std::size_t bytes_max) {
+Result<std::optional<Bytes>> Stream::try_read(std::size_t bytes_max) {
     std::vector<char>& landing = streaming_.landing;
     const std::size_t wanted = std::min(bytes_max, landing.size());
     ssize_t got = 0;
@@ -81,25 +81,25 @@ base::Result<std::optional<base::Bytes>> Stream::try_read(std::size_t bytes_max)
         // A short read has drained the socket. But keep reading after a hang-up: epoll gives no new
         // edge for the end of the stream.
         reading_.ready = bytes == wanted || hung_up_;
-        return base::Bytes(landing.data(), bytes);
+        return Bytes(landing.data(), bytes);
     }
     if (got < 0 && !would_block(errno)) {
         return broken("recv", errno);
     }
     if (!broken_.empty()) {
-        return base::fail(base::Errc::kUnknown, broken_);
+        return base::fail(Errc::kUnknown, broken_);
     }
     if (got == 0) {
-        return base::Bytes();
+        return Bytes();
     }
     reading_.ready = false;
     return std::nullopt;
 }
 
-world::Task<base::Result<void>> Stream::write(base::Bytes bytes) {
+Task<Result<void>> Stream::write(Bytes bytes) {
     CHECK(!finished_, "a write after the end");
     const world::Exclusive::Use use(writing_.only);
-    base::ByteView left = bytes;
+    ByteView left = bytes;
     co_await streaming_.pass_ends.wait();
     while (!left.empty()) {
         if (writing_.must_rest()) {
@@ -110,12 +110,12 @@ world::Task<base::Result<void>> Stream::write(base::Bytes bytes) {
         }
         left.remove_prefix(CO_TRY(try_write(left)));
     }
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
-base::Result<std::size_t> Stream::try_write(base::ByteView bytes) {
+Result<std::size_t> Stream::try_write(ByteView bytes) {
     if (!broken_.empty()) {
-        return base::fail(base::Errc::kUnknown, broken_);
+        return base::fail(Errc::kUnknown, broken_);
     }
     ssize_t sent = 0;
     do {
@@ -130,21 +130,21 @@ base::Result<std::size_t> Stream::try_write(base::ByteView bytes) {
     return taken;
 }
 
-world::Task<base::Result<void>> Stream::finish() {
+Task<Result<void>> Stream::finish() {
     CHECK(!std::exchange(finished_, true), "finished twice");
     const world::Exclusive::Use use(writing_.only);
     if (!broken_.empty()) {
-        co_return base::fail(base::Errc::kUnknown, broken_);
+        co_return base::fail(Errc::kUnknown, broken_);
     }
     if (!MUTANT(stream_forgets_half_close) && ::shutdown(socket_.get(), SHUT_WR) != 0) {
         co_return broken("shutdown", errno);
     }
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
 std::unexpected<base::Error> Stream::broken(const char* call, int error) {
     broken_ = errno_text(call, error);
-    return base::fail(base::Errc::kUnknown, broken_);
+    return base::fail(Errc::kUnknown, broken_);
 }
 
 }  // namespace distkv::os

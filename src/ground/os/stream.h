@@ -65,23 +65,23 @@ public:
     ~Stream() override;
 
     // Call once, before anything else.
-    base::Result<void> watch();
+    Result<void> watch();
 
     // Waits until an outgoing connection is established. Call once, before reading or writing.
-    world::Task<base::Result<void>> connected();
+    Task<Result<void>> connected();
 
     // Counts this stream towards its listener's limit.
     [[nodiscard]] Seat& seat() { return seat_; }
 
-    world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) override;
-    world::Task<base::Result<void>> write(base::Bytes bytes) override;
-    world::Task<base::Result<void>> finish() override;
+    Task<Result<Bytes>> read(std::size_t bytes_max) override;
+    Task<Result<void>> write(Bytes bytes) override;
+    Task<Result<void>> finish() override;
     [[nodiscard]] std::string peer() const override { return to_string(peer_); }
 
 private:
     void on_ready(Ready ready) override;
-    base::Result<std::optional<base::Bytes>> try_read(std::size_t bytes_max);
-    base::Result<std::size_t> try_write(base::ByteView bytes);
+    Result<std::optional<Bytes>> try_read(std::size_t bytes_max);
+    Result<std::size_t> try_write(ByteView bytes);
     std::unexpected<base::Error> broken(const char* call, int error);
 
     Streaming& streaming_;

@@ -32,7 +32,7 @@ StreamListener::~StreamListener() {
     }
 }
 
-base::Result<void> StreamListener::watch() {
+Result<void> StreamListener::watch() {
     TRY(streaming_.poller.add(socket_.get(), *this));
     watched_ = true;
     return {};
@@ -44,7 +44,7 @@ void StreamListener::on_ready(Ready ready) {
     }
 }
 
-world::Task<base::Result<std::unique_ptr<world::Stream>>> StreamListener::accept() {
+Task<Result<std::unique_ptr<world::Stream>>> StreamListener::accept() {
     const world::Exclusive::Use use(accepting_.only);
     for (;;) {
         if (accepting_.must_rest()) {

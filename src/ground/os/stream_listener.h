@@ -17,9 +17,9 @@ public:
     ~StreamListener() override;
 
     // Call once, before anything else.
-    base::Result<void> watch();
+    Result<void> watch();
 
-    world::Task<base::Result<std::unique_ptr<world::Stream>>> accept() override;
+    Task<Result<std::unique_ptr<world::Stream>>> accept() override;
     [[nodiscard]] std::uint16_t port() const override { return port_; }
 
 private:

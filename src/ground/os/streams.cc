@@ -8,10 +8,6 @@
 
 namespace distkv::os {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 Streams::Streams(world::World& world, Poller& poller, Alarms& alarms, Resolving resolving,
                  StreamOptions options, Contexts tls)
     : streaming_{.world = world,

@@ -28,10 +28,8 @@ public:
     Streams(world::World& world, Poller& poller, Alarms& alarms, Resolving resolving,
             StreamOptions options, Contexts tls);
 
-    world::Task<base::Result<std::unique_ptr<world::Listener>>> listen(
-        std::string endpoint) override;
-    world::Task<base::Result<std::unique_ptr<world::Stream>>> connect(
-        std::string endpoint) override;
+    Task<Result<std::unique_ptr<world::Listener>>> listen(std::string endpoint) override;
+    Task<Result<std::unique_ptr<world::Stream>>> connect(std::string endpoint) override;
 
     // Wakes the tasks that have something to send.
     void end_pass() { streaming_.pass_ends.wake_all(); }
@@ -39,10 +37,10 @@ public:
 
 private:
     // Removes "tls://", and returns whether it was there.
-    base::Result<bool> take_scheme(std::string& endpoint) const;
-    world::Task<base::Result<std::vector<SocketAddress>>> addresses_of(std::string endpoint);
-    base::Result<std::unique_ptr<world::Listener>> listen_there(const SocketAddress& at);
-    world::Task<base::Result<std::unique_ptr<world::Stream>>> connect_to(SocketAddress to);
+    Result<bool> take_scheme(std::string& endpoint) const;
+    Task<Result<std::vector<SocketAddress>>> addresses_of(std::string endpoint);
+    Result<std::unique_ptr<world::Listener>> listen_there(const SocketAddress& at);
+    Task<Result<std::unique_ptr<world::Stream>>> connect_to(SocketAddress to);
 
     Streaming streaming_;
     Resolving resolving_;

@@ -14,8 +14,6 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Errc;
-using world::Task;
 using world::World;
 using world::conformance::Meeting;
 using world::conformance::StreamCase;

@@ -95,14 +95,14 @@ void run_node(NodeOptions options, const Main& main) {
     node->join();
 }
 
-world::Task<void> until_stopped(world::World& world) {
+Task<void> until_stopped(world::World& world) {
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
     }
 }
 
-world::Task<void> echo_until_stopped(world::World& world) {
-    const auto echo = [&world]() -> world::Task<void> {
+Task<void> echo_until_stopped(world::World& world) {
+    const auto echo = [&world]() -> Task<void> {
         for (;;) {
             const world::Frame frame = co_await world.network().receive();
             while (!world.network().send(frame.from, frame.payload)) {
@@ -124,7 +124,7 @@ void run_beside_echo(const Main& main, NodeOptions one, NodeOptions two) {
     a->join();
 }
 
-world::Task<void> expect_no_connection(world::World& world, world::Address to) {
+Task<void> expect_no_connection(world::World& world, world::Address to) {
     EXPECT_TRUE(world.network().send(to, "secret"));
     EXPECT_TRUE(co_await eventually(
         world, [&] { return network_of(world).counters().connect_failures > 3; }));
@@ -147,13 +147,13 @@ Stranger::Stranger(std::uint16_t port) {
     CHECK(::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0);
 }
 
-void Stranger::send(base::ByteView bytes) {
+void Stranger::send(ByteView bytes) {
     // Ignore errors: the other side may have closed already.
     static_cast<void>(::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL));
 }
 
 void Stranger::say_hello(base::ClusterId cluster, std::uint64_t from, std::uint64_t to) {
-    base::Bytes bytes;
+    Bytes bytes;
     wire::append_frame(bytes, wire::encode_hello({.cluster = cluster,
                                                   .from = {.node = {from}, .reactor = {}},
                                                   .incarnation = 1,
@@ -161,8 +161,8 @@ void Stranger::say_hello(base::ClusterId cluster, std::uint64_t from, std::uint6
     send(bytes);
 }
 
-base::Bytes Stranger::receive(std::size_t bytes) {
-    base::Bytes data(bytes, '\0');
+Bytes Stranger::receive(std::size_t bytes) {
+    Bytes data(bytes, '\0');
     const ssize_t got = ::recv(socket_.get(), data.data(), bytes, MSG_WAITALL);
     data.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
     return data;

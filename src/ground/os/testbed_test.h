@@ -74,17 +74,17 @@ inline std::uint64_t marked(world::World& world, world::Mark mark) {
 // Runs a node until its main function ends.
 void run_node(NodeOptions options, const Main& main);
 
-world::Task<void> until_stopped(world::World& world);
+Task<void> until_stopped(world::World& world);
 
 // Sends each frame back, until the node is asked to stop.
-world::Task<void> echo_until_stopped(world::World& world);
+Task<void> echo_until_stopped(world::World& world);
 
 // Runs `main` on node 1 until it ends, while node 2 echoes.
 void run_beside_echo(const Main& main, NodeOptions one = quiet_options(1),
                      NodeOptions two = quiet_options(2));
 
 // Expects that the calls of this node to `to` keep failing.
-world::Task<void> expect_no_connection(world::World& world, world::Address to);
+Task<void> expect_no_connection(world::World& world, world::Address to);
 
 std::size_t open_descriptors();
 
@@ -93,9 +93,9 @@ class Stranger {
 public:
     explicit Stranger(std::uint16_t port);
 
-    void send(base::ByteView bytes);
+    void send(ByteView bytes);
     void say_hello(base::ClusterId cluster, std::uint64_t from, std::uint64_t to);
-    base::Bytes receive(std::size_t bytes);
+    Bytes receive(std::size_t bytes);
 
     // Returns whether the other side closes within kTestTimeout.
     bool is_thrown_out();

@@ -8,9 +8,7 @@
 namespace distkv::time {
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 constexpr std::size_t kEventsMax = 100'000;
 

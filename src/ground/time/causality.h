@@ -38,6 +38,6 @@ struct OrderedEvent {
 
 // Ties go to the lower stamp, then the lower id, so that one set of events has one order however it
 // is listed. kInvalid when two events have one id, or events cause each other in a circle.
-base::Result<std::vector<OrderedEvent>> sort_by_causality(const std::vector<TracedEvent>& events);
+Result<std::vector<OrderedEvent>> sort_by_causality(const std::vector<TracedEvent>& events);
 
 }  // namespace distkv::time

@@ -46,14 +46,12 @@ TEST(Causality, MissingParentsAreCounted) {
 }
 
 TEST(Causality, CirclesAndDoubleIdsAreInvalid) {
-    EXPECT_EQ(error_of(sort_by_causality({event(1, 1, 1), event(1, 2, 2)})).code,
-              base::Errc::kInvalid);
+    EXPECT_EQ(error_of(sort_by_causality({event(1, 1, 1), event(1, 2, 2)})).code, Errc::kInvalid);
     EXPECT_EQ(
         error_of(sort_by_causality({event(1, 1, 1, {EventId{2}}), event(2, 2, 2, {EventId{1}})}))
             .code,
-        base::Errc::kInvalid);
-    EXPECT_EQ(error_of(sort_by_causality({event(1, 1, 1, {EventId{1}})})).code,
-              base::Errc::kInvalid);
+        Errc::kInvalid);
+    EXPECT_EQ(error_of(sort_by_causality({event(1, 1, 1, {EventId{1}})})).code, Errc::kInvalid);
     EXPECT_TRUE(sort_by_causality({}).value().empty());
 }
 

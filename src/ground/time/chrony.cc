@@ -11,7 +11,6 @@
 namespace distkv::time {
 namespace {
 
-using base::Errc;
 using base::fail;
 
 constexpr std::size_t kFields = 14;
@@ -36,7 +35,7 @@ std::vector<std::string_view> split(std::string_view line) {
 
 // Seconds as a decimal fraction. chronyc prints nanoseconds, which come back exactly; anything
 // finer is rounded away from zero, because a bound must not lose any.
-base::Result<Duration> seconds(std::string_view text, std::string_view name) {
+Result<Duration> seconds(std::string_view text, std::string_view name) {
     const double value = base::to_number<double>(text).value_or(NAN);
     if (!std::isfinite(value) || std::fabs(value) > kReportedSecondsMax) {
         return fail(Errc::kCorrupt, "chronyc tracking: " + std::string(name) + " is '" +
@@ -50,7 +49,7 @@ base::Result<Duration> seconds(std::string_view text, std::string_view name) {
     return Duration(static_cast<std::int64_t>(nanos < 0 ? std::floor(nanos) : std::ceil(nanos)));
 }
 
-base::Result<LeapStatus> leap_status(std::string_view text) {
+Result<LeapStatus> leap_status(std::string_view text) {
     for (std::size_t i = 0; i < kLeapNames.size(); ++i) {
         if (kLeapNames[i] == text) {
             return static_cast<LeapStatus>(i);
@@ -72,7 +71,7 @@ Duration ChronyReading::root_distance() const {
     return saturating_add(saturating_add(magnitude, root_dispersion), half_delay);
 }
 
-base::Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime read_at) {
+Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime read_at) {
     if (csv_line.size() > kLineBytesMax) {
         return fail(Errc::kCorrupt, "chronyc tracking: a line above 1024 bytes");
     }

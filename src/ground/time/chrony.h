@@ -36,6 +36,6 @@ struct ChronyReading {
     [[nodiscard]] Duration root_distance() const;
 };
 
-base::Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime read_at);
+Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime read_at);
 
 }  // namespace distkv::time

@@ -72,7 +72,7 @@ TEST(Chrony, BadLinesAreCorrupt) {
           with_field(2, "4x"), with_field(3, "yesterday"), with_field(4, "nan"),
           with_field(4, "inf"), with_field(4, "1e300"), with_field(4, ""), with_field(10, "-0.1"),
           with_field(11, "-0.1"), with_field(13, "normal"), with_field(13, "Normal,")}) {
-        EXPECT_EQ(error_of(parse_chrony(line, MonoTime{})).code, base::Errc::kCorrupt) << line;
+        EXPECT_EQ(error_of(parse_chrony(line, MonoTime{})).code, Errc::kCorrupt) << line;
     }
 }
 

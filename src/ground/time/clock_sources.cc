@@ -8,9 +8,7 @@
 namespace distkv::time {
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 // How the judgement of one source fails.
 constexpr Errc kSilent = Errc::kNotFound;

@@ -41,10 +41,9 @@ struct KernelReading {
 
 // A source that could not be read carries the reason: "no /var/run/clockbound/shm0".
 struct ClockReadings {
-    base::Result<ClockBoundReading> clockbound =
-        base::fail(base::Errc::kNotFound, "was not looked for");
-    base::Result<ChronyReading> chrony = base::fail(base::Errc::kNotFound, "was not looked for");
-    base::Result<KernelReading> kernel = base::fail(base::Errc::kNotFound, "was not looked for");
+    Result<ClockBoundReading> clockbound = base::fail(Errc::kNotFound, "was not looked for");
+    Result<ChronyReading> chrony = base::fail(Errc::kNotFound, "was not looked for");
+    Result<KernelReading> kernel = base::fail(Errc::kNotFound, "was not looked for");
     // The current marker of a VMClock device. If it differs from the segment's marker, the virtual
     // machine has been moved since.
     std::optional<std::uint64_t> disruption_marker;
@@ -74,7 +73,7 @@ struct Epsilon {
     std::string why;
 
     // Returns the bound at `now`. Fails with kRetry if it is void or over the limit by then.
-    [[nodiscard]] base::Result<Duration> at(MonoTime now) const;
+    [[nodiscard]] Result<Duration> at(MonoTime now) const;
 };
 
 struct SourceVerdict {
@@ -85,7 +84,7 @@ struct SourceVerdict {
 
 struct SourcesVerdict {
     std::vector<SourceVerdict> sources;  // In the order above, then the kernel.
-    base::Result<Epsilon> epsilon;
+    Result<Epsilon> epsilon;
 };
 
 // Returns the verdict on every source, for display.

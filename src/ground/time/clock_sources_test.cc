@@ -33,15 +33,15 @@ ChronyReading chrony_reading() {
             .read_at = kNow - 1s};
 }
 
-base::Result<Epsilon> judge(const ClockReadings& readings, const EpsilonOptions& options = {},
-                            WallTime wall = kWall) {
+Result<Epsilon> judge(const ClockReadings& readings, const EpsilonOptions& options = {},
+                      WallTime wall = kWall) {
     return judge_sources(readings, options, kNow, wall).epsilon;
 }
 
 void expect_refused(const ClockReadings& readings, const EpsilonOptions& options,
                     std::string_view because) {
     const base::Error error = error_of(judge(readings, options));
-    EXPECT_EQ(error.code, base::Errc::kRetry);
+    EXPECT_EQ(error.code, Errc::kRetry);
     EXPECT_NE(error.detail.find(because), std::string::npos) << error.detail;
 }
 
@@ -49,9 +49,9 @@ TEST(ClockSources, OrderOfPreference) {
     ClockReadings readings{.clockbound = bound_reading(), .chrony = chrony_reading()};
     const EpsilonOptions options{.declared = 100ms};
     EXPECT_EQ(judge(readings, options).value().source, ClockSource::kClockBound);
-    readings.clockbound = base::fail(base::Errc::kNotFound, "no segment");
+    readings.clockbound = base::fail(Errc::kNotFound, "no segment");
     EXPECT_EQ(judge(readings, options).value().source, ClockSource::kChrony);
-    readings.chrony = base::fail(base::Errc::kNotFound, "no chronyc");
+    readings.chrony = base::fail(Errc::kNotFound, "no chronyc");
     EXPECT_EQ(judge(readings, options).value().source, ClockSource::kDeclared);
     EXPECT_EQ(judge(readings, options).value().at(kNow + 1h).value(), 100ms);
     expect_refused(readings, {}, "no chronyc");
@@ -62,7 +62,7 @@ TEST(ClockSources, ClockBoundGrowsAndEnds) {
     const Epsilon found = judge({.clockbound = bound_reading()}).value();
     EXPECT_EQ(found.at(kNow).value(), 98us + 50us);
     EXPECT_EQ(found.at(kNow + 99s).value(), 98us + 100 * 50us);
-    EXPECT_EQ(error_of(found.at(kNow + 101s)).code, base::Errc::kRetry);
+    EXPECT_EQ(error_of(found.at(kNow + 101s)).code, Errc::kRetry);
 }
 
 TEST(ClockSources, ChronyAddsDriftSinceTheLastCorrection) {
@@ -78,7 +78,7 @@ TEST(ClockSources, SilentSourcesArePassedOver) {
     ClockReadings readings{.chrony = chrony_reading()};
     const auto falls_to_chrony = [&](ClockBoundReading reading) {
         readings.clockbound = reading;
-        const base::Result<Epsilon> found = judge(readings);
+        const Result<Epsilon> found = judge(readings);
         return found && found->source == ClockSource::kChrony;
     };
     ClockBoundReading void_now = bound_reading();
@@ -111,7 +111,7 @@ TEST(ClockSources, EvidenceAgainstTheClockEndsTheSearch) {
     readings.clockbound->bound = 300ms;
     expect_refused(readings, options, "more than the limit of 250ms");
     // Chrony overrules the operator's declaration in the same way.
-    readings.clockbound = base::fail(base::Errc::kNotFound, "no segment");
+    readings.clockbound = base::fail(Errc::kNotFound, "no segment");
     readings.chrony->leap = LeapStatus::kNotSynchronised;
     expect_refused(readings, options, "not synchronised");
     readings.chrony = chrony_reading();

@@ -6,7 +6,6 @@
 namespace distkv::time {
 namespace {
 
-using base::Errc;
 using base::fail;
 
 // As the two 32-bit words of the published layout; some writers store the bytes in the printed
@@ -20,7 +19,7 @@ constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
 constexpr std::int64_t kSecondsMax = INT64_MAX / kNanosPerSecond - 1;
 constexpr Duration kBoundMax = 24h;
 
-base::Result<MonoTime> timespec(base::Decoder& in, std::string_view name) {
+Result<MonoTime> timespec(base::Decoder& in, std::string_view name) {
     const auto seconds = static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()));
     const auto nanos = static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()));
     if (seconds < 0 || seconds > kSecondsMax || nanos < 0 || nanos >= kNanosPerSecond) {
@@ -30,7 +29,7 @@ base::Result<MonoTime> timespec(base::Decoder& in, std::string_view name) {
     return MonoTime(Duration(seconds * kNanosPerSecond + nanos));
 }
 
-base::Result<std::uint16_t> header(base::Decoder& in, std::size_t segment_bytes) {
+Result<std::uint16_t> header(base::Decoder& in, std::size_t segment_bytes) {
     const std::uint64_t magic = TRY(in.fixed<std::uint64_t>());
     const std::string_view magic_bytes(reinterpret_cast<const char*>(&magic), sizeof magic);
     if (magic_bytes != kMagicAsBytes && magic_bytes != kMagicAsWords) {
@@ -73,7 +72,7 @@ std::string_view name_of(ClockBoundStatus status) {
     return "?";
 }
 
-base::Result<ClockBoundReading> parse_clockbound(base::ByteView segment) {
+Result<ClockBoundReading> parse_clockbound(ByteView segment) {
     base::Decoder in(segment);
     ClockBoundReading reading;
     reading.generation = TRY(header(in, segment.size()));

@@ -45,6 +45,6 @@ inline constexpr std::size_t kClockBoundSegmentBytes = 80;
 
 // Parses one copy of the segment. Fails with kRetry while the writer is active, and with kCorrupt
 // if it is no such segment. Two copies with the same generation bracket a consistent one.
-base::Result<ClockBoundReading> parse_clockbound(base::ByteView segment);
+Result<ClockBoundReading> parse_clockbound(ByteView segment);
 
 }  // namespace distkv::time

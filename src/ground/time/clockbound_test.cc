@@ -10,10 +10,10 @@
 namespace distkv::time {
 namespace {
 
-constexpr base::ByteView kMagic("\x41\x4d\x5a\x4e\x43\x42\x02\x00", 8);
+constexpr ByteView kMagic("\x41\x4d\x5a\x4e\x43\x42\x02\x00", 8);
 
 struct Segment {
-    base::Bytes magic{kMagic};
+    Bytes magic{kMagic};
     std::uint32_t size = 80;
     std::uint16_t version = 2;
     std::uint16_t generation = 4;
@@ -27,7 +27,7 @@ struct Segment {
     std::uint32_t status = 1;
     std::uint8_t support = 1;
 
-    [[nodiscard]] base::Bytes bytes() const {
+    [[nodiscard]] Bytes bytes() const {
         base::Encoder out;
         out.raw(magic);
         out.fixed(size);
@@ -42,14 +42,14 @@ struct Segment {
         out.fixed(drift);
         out.fixed(status);
         out.fixed(support);
-        out.raw(base::ByteView("\0\0\0\0\0\0\0", 7));
+        out.raw(ByteView("\0\0\0\0\0\0\0", 7));
         return std::move(out).take();
     }
 };
 
 // The layout of the published version 2, byte by byte.
 TEST(ClockBound, GoldenSegment) {
-    const base::Bytes golden(
+    const Bytes golden(
         "\x41\x4d\x5a\x4e\x43\x42\x02\x00"                                   // magic
         "\x50\x00\x00\x00\x02\x00\x04\x00"                                   // size, version, gen
         "\x64\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00"   // as_of
@@ -71,23 +71,23 @@ TEST(ClockBound, GoldenSegment) {
 
 TEST(ClockBound, MagicInTheOrderOfTheMachineToo) {
     Segment words;
-    words.magic = base::Bytes("\x4e\x5a\x4d\x41\x00\x02\x42\x43", 8);
+    words.magic = Bytes("\x4e\x5a\x4d\x41\x00\x02\x42\x43", 8);
     EXPECT_TRUE(parse_clockbound(words.bytes()).has_value());
     // A whole page, as mapped, is fine.
-    EXPECT_TRUE(parse_clockbound(words.bytes() + base::Bytes(4016, '\0')).has_value());
+    EXPECT_TRUE(parse_clockbound(words.bytes() + Bytes(4016, '\0')).has_value());
 }
 
 TEST(ClockBound, WriterActiveMeansAgain) {
     for (const std::uint16_t generation : std::initializer_list<std::uint16_t>{0, 1, 7, 65535}) {
         Segment segment;
         segment.generation = generation;
-        EXPECT_EQ(error_of(parse_clockbound(segment.bytes())).code, base::Errc::kRetry);
+        EXPECT_EQ(error_of(parse_clockbound(segment.bytes())).code, Errc::kRetry);
     }
 }
 
 TEST(ClockBound, BadSegmentsAreCorrupt) {
     std::vector<Segment> bad(11);
-    bad[0].magic = base::Bytes(8, 'x');
+    bad[0].magic = Bytes(8, 'x');
     bad[1].version = 1;
     bad[2].version = 3;
     bad[3].size = 72;
@@ -99,7 +99,7 @@ TEST(ClockBound, BadSegmentsAreCorrupt) {
     bad[9].status = 4;
     bad[10].status = UINT32_MAX;
     for (const Segment& segment : bad) {
-        EXPECT_EQ(error_of(parse_clockbound(segment.bytes())).code, base::Errc::kCorrupt);
+        EXPECT_EQ(error_of(parse_clockbound(segment.bytes())).code, Errc::kCorrupt);
     }
     base::expect_truncations_corrupt(Segment().bytes(), parse_clockbound);
 }
@@ -107,7 +107,7 @@ TEST(ClockBound, BadSegmentsAreCorrupt) {
 TEST(ClockBound, RandomBytesAreHarmless) {
     base::Rng rng(9);
     for (int i = 0; i < 20'000; ++i) {
-        base::Bytes bytes = Segment().bytes();
+        Bytes bytes = Segment().bytes();
         for (std::uint64_t flips = rng.below(6); flips > 0; --flips) {
             bytes[rng.below(bytes.size())] = static_cast<char>(rng.next());
         }

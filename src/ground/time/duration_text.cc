@@ -66,10 +66,10 @@ std::string to_text(Duration duration) {
     return text.append(unit.name);
 }
 
-base::Result<Duration> parse_duration(std::string_view text) {
+Result<Duration> parse_duration(std::string_view text) {
     const auto wrong = [&] {
-        return base::fail(base::Errc::kInvalid, "'" + std::string(text.substr(0, 40)) +
-                                                    "' is not a duration like 250ms, 1.5s or 10m");
+        return base::fail(Errc::kInvalid, "'" + std::string(text.substr(0, 40)) +
+                                              "' is not a duration like 250ms, 1.5s or 10m");
     };
     __extension__ using Wide = __int128;
     Wide digits = 0;

@@ -14,6 +14,6 @@ namespace distkv::time {
 std::string to_text(Duration duration);
 
 // A decimal number and a unit (ns, us, ms, s, m, min, h): "250ms", "1.5s", "10m".
-base::Result<Duration> parse_duration(std::string_view text);
+Result<Duration> parse_duration(std::string_view text);
 
 }  // namespace distkv::time

@@ -6,8 +6,8 @@
 namespace distkv::time {
 
 template <class T>
-base::Error error_of(const base::Result<T>& result) {
-    return result ? base::Error{base::Errc::kUnknown, "there is no error"} : result.error();
+base::Error error_of(const Result<T>& result) {
+    return result ? base::Error{Errc::kUnknown, "there is no error"} : result.error();
 }
 
 }  // namespace distkv::time

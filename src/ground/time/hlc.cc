@@ -9,7 +9,6 @@
 namespace distkv::time {
 namespace {
 
-using base::Errc;
 using base::fail;
 
 constexpr std::string_view kShape = "dddd-dd-ddTdd:dd:dd.ddddddZ";  // d stands for a digit.
@@ -72,7 +71,7 @@ std::string to_string(const Stamp& stamp) {
     return to_string(stamp.hlc) + std::string(kNodePrefix) + base::to_string(stamp.node);
 }
 
-base::Result<Hlc> parse_hlc(std::string_view text) {
+Result<Hlc> parse_hlc(std::string_view text) {
     const auto wrong = [&] {
         return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 64)) +
                                         "' is not a stamp like 2026-11-20T10:15:00.123456Z+42");

@@ -58,9 +58,7 @@ struct Hlc {
     [[nodiscard]] constexpr Hlc end_of_micro() const { return Hlc{word | kCounterMax}; }
 
     void encode(base::Encoder& out) const { out.fixed(word); }
-    static base::Result<Hlc> decode(base::Decoder& in) {
-        return Hlc{TRY(in.fixed<std::uint64_t>())};
-    }
+    static Result<Hlc> decode(base::Decoder& in) { return Hlc{TRY(in.fixed<std::uint64_t>())}; }
 };
 
 inline constexpr Hlc kHlcMax{UINT64_MAX};
@@ -81,6 +79,6 @@ std::string to_string(Hlc hlc);
 std::string to_string(const Stamp& stamp);
 
 // The exact inverse: one text for each value, anything else is kInvalid.
-base::Result<Hlc> parse_hlc(std::string_view text);
+Result<Hlc> parse_hlc(std::string_view text);
 
 }  // namespace distkv::time

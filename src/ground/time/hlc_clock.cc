@@ -21,7 +21,7 @@ HlcClock::HlcClock(Hlc durable_floor, HlcClockOptions options)
     }
 }
 
-base::Result<Hlc> HlcClock::receive(WallTime wall, Hlc remote) {
+Result<Hlc> HlcClock::receive(WallTime wall, Hlc remote) {
     if (remote >= ceiling_ && !MUTANT(hlc_forgets_persist)) [[unlikely]] {
         return above_ceiling(wall, remote);
     }
@@ -39,33 +39,32 @@ Hlc HlcClock::wanted_ceiling(WallTime wall) const {
     return std::max(ceiling_, reached.ahead_by(options_.ceiling_window));
 }
 
-base::Result<Hlc> HlcClock::under_ceiling(Hlc next, Hlc above) {
+Result<Hlc> HlcClock::under_ceiling(Hlc next, Hlc above) {
     if (MUTANT(hlc_forgets_persist)) {
         return last_ = next;
     }
     if (above == kHlcMax || (ceiling_ == kHlcMax && above.word + 1 >= ceiling_.word)) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "no stamp is left: the last one, of the year 2112, was handed out");
     }
     const Hlc room{ceiling_.word - std::min(ceiling_.word, kRoomUnderCeiling)};
     const Hlc clamped = std::max(Hlc{above.word + 1}, room);
     if (clamped >= ceiling_) {
-        return base::fail(base::Errc::kRetry, "no stamp is left below the durable ceiling " +
-                                                  to_string(ceiling_) +
-                                                  "; it must be raised first");
+        return base::fail(Errc::kRetry, "no stamp is left below the durable ceiling " +
+                                            to_string(ceiling_) + "; it must be raised first");
     }
     return last_ = clamped;
 }
 
-base::Result<Hlc> HlcClock::above_ceiling(WallTime wall, Hlc remote) {
+Result<Hlc> HlcClock::above_ceiling(WallTime wall, Hlc remote) {
     if (remote == kHlcMax) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "the last stamp there is cannot be received: "
                           "nothing could come after it");
     }
     turned_away_ = std::max(turned_away_, remote);
     return base::fail(
-        base::Errc::kRetry,
+        Errc::kRetry,
         fmt::format("stamp {} is not below the durable ceiling {}; raise it first, to {}",
                     to_string(remote), to_string(ceiling_), to_string(wanted_ceiling(wall))));
 }

@@ -40,12 +40,12 @@ public:
     explicit HlcClock(Hlc durable_floor, HlcClockOptions options = {});
 
     // A new stamp for an event of our own (a send, a write).
-    base::Result<Hlc> now(WallTime wall) { return next_above(wall, last_); }
+    Result<Hlc> now(WallTime wall) { return next_above(wall, last_); }
 
     // A new stamp for the event of receiving `remote`: above it and above everything of ours.
     // kRetry also when `remote` is not below the ceiling; wanted_ceiling() then covers it, and the
     // same call succeeds once that ceiling was raised. Until then nothing has changed.
-    base::Result<Hlc> receive(WallTime wall, Hlc remote);
+    Result<Hlc> receive(WallTime wall, Hlc remote);
 
     [[nodiscard]] Hlc last() const { return last_; }
     [[nodiscard]] Hlc ceiling() const { return ceiling_; }
@@ -59,7 +59,7 @@ public:
     void raise_ceiling(Hlc durable) { ceiling_ = std::max(ceiling_, durable); }
 
 private:
-    base::Result<Hlc> next_above(WallTime wall, Hlc above) {
+    Result<Hlc> next_above(WallTime wall, Hlc above) {
         const Hlc at_wall = Hlc::at(wall);
         const Hlc next = at_wall > above ? at_wall : Hlc{above.word + 1};
         if (next >= ceiling_ || next < above) [[unlikely]] {  // next < above means overflow.
@@ -67,8 +67,8 @@ private:
         }
         return last_ = next;
     }
-    base::Result<Hlc> under_ceiling(Hlc next, Hlc above);
-    base::Result<Hlc> above_ceiling(WallTime wall, Hlc remote);
+    Result<Hlc> under_ceiling(Hlc next, Hlc above);
+    Result<Hlc> above_ceiling(WallTime wall, Hlc remote);
 
     Hlc last_;
     Hlc ceiling_;

@@ -38,8 +38,8 @@ TEST(HlcClock, ReceiveIsAboveBoth) {
 TEST(HlcClock, NothingBeforeTheFirstCeiling) {
     HlcClock clock{Hlc{}};
     EXPECT_TRUE(clock.needs_ceiling(kStart));
-    EXPECT_EQ(error_of(clock.now(kStart)).code, base::Errc::kRetry);
-    EXPECT_EQ(error_of(clock.receive(kStart, Hlc{1})).code, base::Errc::kRetry);
+    EXPECT_EQ(error_of(clock.now(kStart)).code, Errc::kRetry);
+    EXPECT_EQ(error_of(clock.receive(kStart, Hlc{1})).code, Errc::kRetry);
     clock.raise_ceiling(clock.wanted_ceiling(kStart));
     EXPECT_FALSE(clock.needs_ceiling(kStart));
     EXPECT_TRUE(clock.now(kStart).has_value());
@@ -75,7 +75,7 @@ TEST(HlcClock, RunsOutJustBelowTheCeiling) {
     EXPECT_EQ(clock.now(kStart).value(), Hlc{2});
     EXPECT_EQ(clock.now(kStart).value(), Hlc{3});
     const base::Error error = error_of(clock.now(kStart));
-    EXPECT_EQ(error.code, base::Errc::kRetry);
+    EXPECT_EQ(error.code, Errc::kRetry);
     EXPECT_NE(error.detail.find("ceiling"), std::string::npos);
     EXPECT_EQ(clock.last(), Hlc{3});
 }
@@ -85,7 +85,7 @@ TEST(HlcClock, RemoteAtTheCeilingWaitsForIt) {
     const Hlc remote = clock.ceiling();
     const Hlc last = clock.last();
     const base::Error error = error_of(clock.receive(kStart, remote));
-    EXPECT_EQ(error.code, base::Errc::kRetry);
+    EXPECT_EQ(error.code, Errc::kRetry);
     EXPECT_NE(error.detail.find(to_string(clock.wanted_ceiling(kStart))), std::string::npos);
     EXPECT_EQ(clock.last(), last);
     EXPECT_TRUE(clock.needs_ceiling(kStart));
@@ -97,7 +97,7 @@ TEST(HlcClock, RemoteAtTheCeilingWaitsForIt) {
 TEST(HlcClock, RemoteJustBelowTheCeilingHasNoRoomAbove) {
     HlcClock clock = clock_at(kStart);
     const Hlc remote{clock.ceiling().word - 1};
-    EXPECT_EQ(error_of(clock.receive(kStart, remote)).code, base::Errc::kRetry);
+    EXPECT_EQ(error_of(clock.receive(kStart, remote)).code, Errc::kRetry);
     EXPECT_EQ(clock.last(), Hlc{});
     EXPECT_EQ(clock.receive(kStart, Hlc{remote.word - 1}).value(), remote);
 }
@@ -108,8 +108,8 @@ TEST(HlcClock, TheEndOfTime) {
     clock.raise_ceiling(kHlcMax);
     EXPECT_EQ(clock.now(WallTime::max()).value().word, UINT64_MAX - 2);
     EXPECT_EQ(clock.now(WallTime::max()).value().word, UINT64_MAX - 1);
-    EXPECT_EQ(error_of(clock.now(WallTime::max())).code, base::Errc::kInvalid);
-    EXPECT_EQ(error_of(clock.receive(kStart, kHlcMax)).code, base::Errc::kInvalid);
+    EXPECT_EQ(error_of(clock.now(WallTime::max())).code, Errc::kInvalid);
+    EXPECT_EQ(error_of(clock.receive(kStart, kHlcMax)).code, Errc::kInvalid);
     EXPECT_FALSE(clock.needs_ceiling(WallTime::max()));
     EXPECT_EQ(clock_at(WallTime::min()).now(WallTime::min()).value(), Hlc{1});
 }
@@ -123,9 +123,9 @@ struct Machine {
     Hlc highest;
     int stamped = 0;
 
-    void stamp(const base::Result<Hlc>& made, Hlc above) {
+    void stamp(const Result<Hlc>& made, Hlc above) {
         if (!made) {
-            EXPECT_EQ(made.error().code, base::Errc::kRetry) << to_string(made.error());
+            EXPECT_EQ(made.error().code, Errc::kRetry) << to_string(made.error());
             return;
         }
         ++stamped;
@@ -202,7 +202,7 @@ TEST(HlcClock, RespectsHappensBefore) {
 TEST(HlcClockMutants, ForgottenPersistGoesBackAfterARestart) {
     const base::PlantedBug bug("hlc_forgets_persist");
     HlcClock clock{Hlc{}};
-    const base::Result<Hlc> early = clock.now(kStart + 1h);
+    const Result<Hlc> early = clock.now(kStart + 1h);
     ASSERT_TRUE(early.has_value()) << "the bug stamps without a ceiling";
     HlcClock again(clock.ceiling());
     EXPECT_LT(again.now(kStart).value(), *early) << "and the restarted clock went back";

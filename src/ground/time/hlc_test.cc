@@ -61,7 +61,7 @@ TEST(Hlc, GoldenBytes) {
     base::Decoder in(out.view());
     EXPECT_EQ(Hlc::decode(in).value(), Hlc{0x0123456789abcdefU});
     base::Decoder early(std::string_view("1234567"));
-    EXPECT_EQ(Hlc::decode(early).error().code, base::Errc::kCorrupt);
+    EXPECT_EQ(Hlc::decode(early).error().code, Errc::kCorrupt);
 }
 
 TEST(Hlc, GoldenText) {
@@ -79,7 +79,7 @@ TEST(Hlc, TextComesBack) {
     for (int i = 0; i < 20'000; ++i) {
         const Hlc hlc{rng.next() >> rng.below(64)};
         const std::string text = to_string(hlc);
-        const base::Result<Hlc> back = parse_hlc(text);
+        const Result<Hlc> back = parse_hlc(text);
         ASSERT_TRUE(back.has_value()) << text << " " << to_string(back.error());
         ASSERT_EQ(*back, hlc) << text;
     }
@@ -107,7 +107,7 @@ TEST(Hlc, BadTextIsRefused) {
                                         "9999-11-20T10:15:00.123456Z+1",
                                         "2026-11-20 10:15:00.123456Z+1",
                                         "2026-11-20T10:15:00.123456Z+99999999999999999999"}) {
-        EXPECT_EQ(error_of(parse_hlc(text)).code, base::Errc::kInvalid) << text;
+        EXPECT_EQ(error_of(parse_hlc(text)).code, Errc::kInvalid) << text;
     }
 }
 

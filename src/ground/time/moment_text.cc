@@ -10,9 +10,7 @@
 namespace distkv::time {
 namespace {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using namespace std::chrono_literals;
 
 constexpr std::string_view kMomentShape = "2026-11-20T10:15:00.080Z";

@@ -11,11 +11,11 @@ constexpr std::string_view kBase64Letters =
 
 }  // namespace
 
-std::string to_base64(base::ByteView bytes) {
+std::string to_base64(ByteView bytes) {
     std::string text;
     text.reserve((bytes.size() + 2) / 3 * 4);
     for (std::size_t from = 0; from < bytes.size(); from += 3) {
-        const base::ByteView three = bytes.substr(from, 3);
+        const ByteView three = bytes.substr(from, 3);
         std::uint32_t bits = 0;
         for (std::size_t i = 0; i < 3; ++i) {
             bits = bits << 8U | (i < three.size() ? static_cast<std::uint8_t>(three[i]) : 0U);
@@ -27,8 +27,8 @@ std::string to_base64(base::ByteView bytes) {
     return text;
 }
 
-std::optional<base::Bytes> from_base64(base::ByteView text) {
-    base::Bytes bytes;
+std::optional<Bytes> from_base64(ByteView text) {
+    Bytes bytes;
     std::size_t bits = 0;
     std::size_t count = 0;
     for (const char letter : text.substr(0, text.find('='))) {

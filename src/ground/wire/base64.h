@@ -8,9 +8,9 @@
 
 namespace distkv::wire {
 
-std::string to_base64(base::ByteView bytes);
+std::string to_base64(ByteView bytes);
 
 // Returns nullopt unless to_base64() could have written the text.
-std::optional<base::Bytes> from_base64(base::ByteView text);
+std::optional<Bytes> from_base64(ByteView text);
 
 }  // namespace distkv::wire

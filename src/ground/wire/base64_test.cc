@@ -8,7 +8,7 @@ namespace {
 // The examples of RFC 4648, and bytes that are no text.
 TEST(Base64, WritesWhatTheStandardSays) {
     const struct {
-        base::Bytes bytes;
+        Bytes bytes;
         std::string text;
     } cases[] = {{"", ""},
                  {"f", "Zg=="},
@@ -17,7 +17,7 @@ TEST(Base64, WritesWhatTheStandardSays) {
                  {"foob", "Zm9vYg=="},
                  {"fooba", "Zm9vYmE="},
                  {"foobar", "Zm9vYmFy"},
-                 {base::Bytes("\xff\xfe\0", 3), "//4A"}};
+                 {Bytes("\xff\xfe\0", 3), "//4A"}};
     for (const auto& [bytes, text] : cases) {
         EXPECT_EQ(to_base64(bytes), text);
         EXPECT_EQ(from_base64(text), bytes);

@@ -21,13 +21,13 @@ std::uint32_t first_word(const char* bytes) {
     return word;
 }
 
-std::uint32_t sum_of(const char* length, base::ByteView payload) {
+std::uint32_t sum_of(const char* length, ByteView payload) {
     return base::crc32c(payload, base::crc32c({length, kLengthBytes}));
 }
 
 }  // namespace
 
-std::array<char, kFrameHeaderBytes> frame_header(base::ByteView payload) {
+std::array<char, kFrameHeaderBytes> frame_header(ByteView payload) {
     CHECK(payload.size() <= base::limits::kFrameBytesMax);
     std::array<char, kFrameHeaderBytes> header;
     const auto length = static_cast<std::uint32_t>(payload.size());
@@ -37,7 +37,7 @@ std::array<char, kFrameHeaderBytes> frame_header(base::ByteView payload) {
     return header;
 }
 
-void write_frame(char* to, base::ByteView payload) {
+void write_frame(char* to, ByteView payload) {
     CHECK(payload.size() <= base::limits::kFrameBytesMax);
     const auto length = static_cast<std::uint32_t>(payload.size());
     std::memcpy(to, &length, sizeof length);
@@ -46,13 +46,13 @@ void write_frame(char* to, base::ByteView payload) {
     std::memcpy(to + kLengthBytes, &sum, sizeof sum);
 }
 
-void append_frame(base::Bytes& out, base::ByteView payload) {
+void append_frame(Bytes& out, ByteView payload) {
     const std::size_t at = out.size();
     out.resize(at + kFrameHeaderBytes + payload.size());
     write_frame(out.data() + at, payload);
 }
 
-std::size_t frame_size_at(base::ByteView encoded) {
+std::size_t frame_size_at(ByteView encoded) {
     CHECK(encoded.size() >= kFrameHeaderBytes);
     return kFrameHeaderBytes + first_word(encoded.data());
 }
@@ -66,26 +66,26 @@ base::Error FrameDecoder::damage() const {
     const std::string what = "a frame of " + std::to_string(length) + " bytes";
     if (length > payload_bytes_max_) {
         // The first bytes of a TLS handshake, and of a TLS alert.
-        const base::ByteView begin{buffer_.data(), 2};
+        const ByteView begin{buffer_.data(), 2};
         if (begin == "\x16\x03" || begin == "\x15\x03") {
-            return {base::Errc::kCorrupt,
+            return {Errc::kCorrupt,
                     "the peer speaks TLS, and this node does not; configure [tls] on all nodes or "
                     "on none"};
         }
-        return {base::Errc::kCorrupt,
+        return {Errc::kCorrupt,
                 fmt::format("{}; at most {} are allowed", what, payload_bytes_max_)};
     }
-    return {base::Errc::kCorrupt, fmt::format("{} has the checksum {}, its header says {}", what,
-                                              sum(), word_at(kLengthBytes))};
+    return {Errc::kCorrupt, fmt::format("{} has the checksum {}, its header says {}", what, sum(),
+                                        word_at(kLengthBytes))};
 }
 
-base::Result<std::optional<base::ByteView>> FrameDecoder::next() {
-    base::ByteView payload;
+Result<std::optional<ByteView>> FrameDecoder::next() {
+    ByteView payload;
     switch (find(payload)) {
         case Found::kFrame:
             return std::optional(payload);
         case Found::kNothingYet:
-            return std::optional<base::ByteView>();
+            return std::optional<ByteView>();
         case Found::kDamage:
             break;
     }

@@ -30,16 +30,16 @@ namespace distkv::wire {
 inline constexpr std::size_t kFrameHeaderBytes = 8;
 
 // Returns the header for a payload.
-std::array<char, kFrameHeaderBytes> frame_header(base::ByteView payload);
+std::array<char, kFrameHeaderBytes> frame_header(ByteView payload);
 
 // Writes header and payload to a place with room for both.
-void write_frame(char* to, base::ByteView payload);
+void write_frame(char* to, ByteView payload);
 
-void append_frame(base::Bytes& out, base::ByteView payload);
+void append_frame(Bytes& out, ByteView payload);
 
 // Returns the size of the frame at the start of `encoded`, header included. Only for bytes that we
 // encoded ourselves.
-std::size_t frame_size_at(base::ByteView encoded);
+std::size_t frame_size_at(ByteView encoded);
 
 // Finds the frames in a stream that arrives in pieces of any size; bytes are moved at most a
 // constant number of times however they are split.
@@ -55,15 +55,15 @@ public:
     std::span<char> space(std::size_t bytes_min) { return buffer_.space(bytes_min); }
     void filled(std::size_t bytes) { buffer_.filled(bytes); }
 
-    void feed(base::ByteView bytes) { buffer_.feed(bytes); }
+    void feed(ByteView bytes) { buffer_.feed(bytes); }
 
     // Returns the next whole frame's payload, valid until the next call of any other member, or
     // nullopt if more bytes are needed. Fails with kCorrupt, for good, if the stream is damaged.
-    base::Result<std::optional<base::ByteView>> next();
+    Result<std::optional<ByteView>> next();
 
     // Like next(), for hot loops: it builds no Result for each frame. damage() returns the error.
     enum class Found : std::uint8_t { kFrame, kNothingYet, kDamage };
-    Found find(base::ByteView& payload) {
+    Found find(ByteView& payload) {
         const std::size_t held = buffer_.size();
         if (held < kFrameHeaderBytes) {
             // Check the length as soon as it is here: do not wait for a frame that is too long.

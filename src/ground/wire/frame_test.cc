@@ -10,9 +10,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 Bytes frame(ByteView payload) {
     Bytes out;
     append_frame(out, payload);
@@ -106,7 +103,7 @@ TEST(Frame, EveryFlippedBitIsNoticed) {
         // If the length claims more bytes than have arrived, the decoder can only wait.
         ASSERT_TRUE(!next || !*next) << bit;
         if (!next) {
-            EXPECT_EQ(next.error().code, base::Errc::kCorrupt);
+            EXPECT_EQ(next.error().code, Errc::kCorrupt);
             EXPECT_FALSE(decoder.next()) << "an error is for ever";
         }
     }

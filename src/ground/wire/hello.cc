@@ -6,7 +6,7 @@
 namespace distkv::wire {
 namespace {
 
-constexpr base::ByteView kMagic = "DKVP";
+constexpr ByteView kMagic = "DKVP";
 constexpr std::uint64_t kAside = std::uint64_t{1} << 32;
 
 std::string name_of(const Party& party) {
@@ -24,7 +24,7 @@ void fields(auto& f, base::Like<Hello> auto& hello) {
     f.derive(hello.is_aside, (reactor & kAside) != 0);
 }
 
-base::Bytes encode_hello(const Hello& hello) {
+Bytes encode_hello(const Hello& hello) {
     base::Encoder out;
     out.raw(kMagic);
     out.fixed(kPeerProtocolVersion);
@@ -32,30 +32,28 @@ base::Bytes encode_hello(const Hello& hello) {
     return std::move(out).take();
 }
 
-base::Result<Hello> decode_hello(base::ByteView payload) {
+Result<Hello> decode_hello(ByteView payload) {
     if (!payload.starts_with(kMagic)) {
-        return base::fail(base::Errc::kCorrupt, "the connection does not begin with a hello");
+        return base::fail(Errc::kCorrupt, "the connection does not begin with a hello");
     }
     base::Decoder in(payload.substr(kMagic.size()));
     const auto version = TRY(in.fixed<std::uint8_t>());
     if (version != kPeerProtocolVersion) {
-        return base::fail(
-            base::Errc::kInvalid,
-            fmt::format("the peer speaks version {}, we speak {}", version, kPeerProtocolVersion));
+        return base::fail(Errc::kInvalid, fmt::format("the peer speaks version {}, we speak {}",
+                                                      version, kPeerProtocolVersion));
     }
     return base::from_bytes<Hello>(in.rest());
 }
 
-base::Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me) {
+Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me) {
     if (theirs.cluster != cluster) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("{} belongs to cluster {}, we to {}", name_of(theirs.from),
                                       theirs.cluster, cluster));
     }
     if (theirs.to != me) {
-        return base::fail(
-            base::Errc::kInvalid,
-            name_of(theirs.from) + " wants " + name_of(theirs.to) + ", this is " + name_of(me));
+        return base::fail(Errc::kInvalid, name_of(theirs.from) + " wants " + name_of(theirs.to) +
+                                              ", this is " + name_of(me));
     }
     return {};
 }

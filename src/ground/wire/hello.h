@@ -43,12 +43,12 @@ struct Hello {
     bool operator==(const Hello&) const = default;
 };
 
-base::Bytes encode_hello(const Hello& hello);
+Bytes encode_hello(const Hello& hello);
 
 // kCorrupt when these are not the bytes of a hello, kInvalid when the peer speaks another version.
-base::Result<Hello> decode_hello(base::ByteView payload);
+Result<Hello> decode_hello(ByteView payload);
 
 // Fails with kInvalid if `theirs` comes from another cluster, or is not addressed to `me`.
-base::Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me);
+Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me);
 
 }  // namespace distkv::wire

@@ -15,15 +15,15 @@ Hello example() {
 }
 
 TEST(Hello, GoldenBytes) {
-    const base::Bytes bytes = encode_hello(example());
-    EXPECT_EQ(bytes, base::Bytes("DKVP\x11"
-                                 "\x22\x11\x00\x00\x00\x00\x00\x00"
-                                 "\x07\x00\x00\x00\x00\x00\x00\x00"
-                                 "\x01\x00\x00\x00\x00\x00\x00\x00"
-                                 "\x08\x07\x06\x05\x04\x03\x02\x01"
-                                 "\x09\x00\x00\x00\x00\x00\x00\x00"
-                                 "\x00\x00\x00\x00\x00\x00\x00\x00",
-                                 kHelloBytes));
+    const Bytes bytes = encode_hello(example());
+    EXPECT_EQ(bytes, Bytes("DKVP\x11"
+                           "\x22\x11\x00\x00\x00\x00\x00\x00"
+                           "\x07\x00\x00\x00\x00\x00\x00\x00"
+                           "\x01\x00\x00\x00\x00\x00\x00\x00"
+                           "\x08\x07\x06\x05\x04\x03\x02\x01"
+                           "\x09\x00\x00\x00\x00\x00\x00\x00"
+                           "\x00\x00\x00\x00\x00\x00\x00\x00",
+                           kHelloBytes));
     const auto back = decode_hello(bytes);
     ASSERT_TRUE(back);
     EXPECT_EQ(*back, example());
@@ -32,19 +32,19 @@ TEST(Hello, GoldenBytes) {
 TEST(Hello, SaysWhetherItIsTheConnectionForLargeFrames) {
     Hello aside = example();
     aside.is_aside = true;
-    const base::Bytes bytes = encode_hello(aside);
+    const Bytes bytes = encode_hello(aside);
     EXPECT_EQ(bytes[25], '\x01');
     EXPECT_EQ(decode_hello(bytes).value(), aside);
 }
 
 TEST(Hello, EveryOtherLengthIsRefused) {
-    const base::Bytes bytes = encode_hello(example());
+    const Bytes bytes = encode_hello(example());
     base::expect_truncations_corrupt(bytes, decode_hello);
-    EXPECT_EQ(decode_hello(bytes + "x").error().code, base::Errc::kCorrupt);
+    EXPECT_EQ(decode_hello(bytes + "x").error().code, Errc::kCorrupt);
 }
 
 TEST(Hello, NamesWhatIsWrong) {
-    base::Bytes other_version = encode_hello(example());
+    Bytes other_version = encode_hello(example());
     other_version[4] = 18;
     EXPECT_EQ(to_string(decode_hello(other_version).error()),
               "invalid: the peer speaks version 18, we speak 17");

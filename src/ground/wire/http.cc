@@ -65,11 +65,11 @@ constexpr Reason kReasons[] = {
 
 }  // namespace
 
-bool same_name(base::ByteView left, base::ByteView right) {
+bool same_name(ByteView left, ByteView right) {
     return std::ranges::equal(left, right, {}, lower, lower);
 }
 
-std::optional<base::ByteView> find_field(HttpFields fields, base::ByteView name) {
+std::optional<ByteView> find_field(HttpFields fields, ByteView name) {
     for (const HttpField& field : fields) {
         if (same_name(field.name, name)) {
             return field.value;
@@ -78,19 +78,19 @@ std::optional<base::ByteView> find_field(HttpFields fields, base::ByteView name)
     return std::nullopt;
 }
 
-base::ByteView take_item(base::ByteView& list) {
+ByteView take_item(ByteView& list) {
     const std::size_t comma = std::min(list.find(','), list.size());
-    const base::ByteView item = trimmed(list.substr(0, comma));
+    const ByteView item = trimmed(list.substr(0, comma));
     list.remove_prefix(std::min(comma + 1, list.size()));
     return item;
 }
 
-bool has_item(HttpFields fields, base::ByteView name, base::ByteView item) {
+bool has_item(HttpFields fields, ByteView name, ByteView item) {
     for (const HttpField& field : fields) {
         if (!same_name(field.name, name)) {
             continue;
         }
-        for (base::ByteView list = field.value; !list.empty();) {
+        for (ByteView list = field.value; !list.empty();) {
             if (same_name(take_item(list), item)) {
                 return true;
             }
@@ -99,13 +99,13 @@ bool has_item(HttpFields fields, base::ByteView name, base::ByteView item) {
     return false;
 }
 
-bool is_token(base::ByteView text) {
+bool is_token(ByteView text) {
     return !text.empty() && std::ranges::all_of(text, is_token_char);
 }
 
-base::ByteView trimmed(base::ByteView text) {
+ByteView trimmed(ByteView text) {
     const std::size_t first = text.find_first_not_of(" \t");
-    if (first == base::ByteView::npos) {
+    if (first == ByteView::npos) {
         return {};
     }
     return text.substr(first, text.find_last_not_of(" \t") - first + 1);

@@ -19,8 +19,8 @@ namespace distkv::wire {
 
 // One line of a head. Names are as they were sent; compare them with same_name().
 struct HttpField {
-    base::ByteView name;
-    base::ByteView value;
+    ByteView name;
+    ByteView value;
 
     bool operator==(const HttpField&) const = default;
 };
@@ -43,22 +43,22 @@ struct HttpManner {
     bool operator==(const HttpManner&) const = default;
 };
 
-[[nodiscard]] bool same_name(base::ByteView left, base::ByteView right);
+[[nodiscard]] bool same_name(ByteView left, ByteView right);
 
 // Returns the value of the first field of this name.
-[[nodiscard]] std::optional<base::ByteView> find_field(HttpFields fields, base::ByteView name);
+[[nodiscard]] std::optional<ByteView> find_field(HttpFields fields, ByteView name);
 
 // Whether a field of this name has this item in its comma-separated list (Connection: close). Case
 // does not matter.
-[[nodiscard]] bool has_item(HttpFields fields, base::ByteView name, base::ByteView item);
+[[nodiscard]] bool has_item(HttpFields fields, ByteView name, ByteView item);
 
 // Takes the first item off a list with commas, without blanks around it.
-base::ByteView take_item(base::ByteView& list);
+ByteView take_item(ByteView& list);
 
-[[nodiscard]] bool is_token(base::ByteView text);  // RFC 9110 5.6.2: methods, names of fields.
+[[nodiscard]] bool is_token(ByteView text);  // RFC 9110 5.6.2: methods, names of fields.
 
 // Strips blanks and tabs from both ends.
-[[nodiscard]] base::ByteView trimmed(base::ByteView text);
+[[nodiscard]] ByteView trimmed(ByteView text);
 
 // "Not Found"; empty for a status that has no name here.
 [[nodiscard]] std::string_view reason_of(int status);

@@ -151,7 +151,7 @@ std::string Json::line() const {
     return text;
 }
 
-base::Result<Json> parse_json(std::string_view text) {
+Result<Json> parse_json(std::string_view text) {
     boost::json::error_code error;
     boost::json::basic_parser<JsonBuilder> parser(
         boost::json::parse_options{.max_depth = kDepthMax});
@@ -159,7 +159,7 @@ base::Result<Json> parse_json(std::string_view text) {
         error = boost::json::error::extra_data;
     }
     if (error) {
-        return base::fail(base::Errc::kInvalid, "invalid JSON: " + error.message());
+        return base::fail(Errc::kInvalid, "invalid JSON: " + error.message());
     }
     return std::move(parser.handler().stack.back());
 }

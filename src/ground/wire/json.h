@@ -52,6 +52,6 @@ private:
 };
 
 // Fails with kInvalid, saying where the text stops being JSON. Very deep nesting is refused too.
-base::Result<Json> parse_json(std::string_view text);
+Result<Json> parse_json(std::string_view text);
 
 }  // namespace distkv::wire

@@ -8,7 +8,7 @@
 namespace distkv::wire {
 namespace {
 
-constexpr base::ByteView kReplacement = "\xef\xbf\xbd";  // U+FFFD
+constexpr ByteView kReplacement = "\xef\xbf\xbd";  // U+FFFD
 
 struct Character {
     std::size_t bytes;  // How many to step over; never 0.
@@ -39,7 +39,7 @@ Lead lead_of(unsigned char byte) {
 }
 
 // `text` must begin with a byte above 0x7f.
-Character character_at(base::ByteView text) {
+Character character_at(ByteView text) {
     const Lead lead = lead_of(static_cast<unsigned char>(text[0]));
     std::size_t bytes = 1;
     unsigned char low = lead.low;
@@ -56,7 +56,7 @@ Character character_at(base::ByteView text) {
     return {bytes, lead.followers > 0 && bytes == lead.followers + 1};
 }
 
-void append_escaped(base::Bytes& out, char byte) {
+void append_escaped(Bytes& out, char byte) {
     constexpr std::string_view kShort = "\b\f\n\r\t\"\\";
     constexpr std::string_view kLetters = "bfnrt\"\\";
     if (const std::size_t which = kShort.find(byte); which != std::string_view::npos) {
@@ -74,7 +74,7 @@ bool is_plain(char byte) {
 
 }  // namespace
 
-bool is_text(base::ByteView text) {
+bool is_text(ByteView text) {
     while (!text.empty()) {
         const bool ascii = static_cast<unsigned char>(text[0]) < 0x80;
         const Character character = ascii ? Character{1, true} : character_at(text);
@@ -86,7 +86,7 @@ bool is_text(base::ByteView text) {
     return true;
 }
 
-void append_json_string(base::Bytes& out, base::ByteView text) {
+void append_json_string(Bytes& out, ByteView text) {
     out += '"';
     while (!text.empty()) {
         std::size_t plain = 0;

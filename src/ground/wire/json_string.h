@@ -8,9 +8,9 @@ namespace distkv::wire {
 // Appends `text` in double quotes. Invalid UTF-8 becomes U+FFFD, one for each longest piece that
 // could have started a character, as in browsers. Keys and values that may hold any bytes are
 // better sent as base64.
-void append_json_string(base::Bytes& out, base::ByteView text);
+void append_json_string(Bytes& out, ByteView text);
 
 // Whether all of it is UTF-8, and so comes back from a JSON string as it was.
-bool is_text(base::ByteView text);
+bool is_text(ByteView text);
 
 }  // namespace distkv::wire

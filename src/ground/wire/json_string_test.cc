@@ -7,9 +7,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 Bytes quoted(ByteView text) {
     Bytes out;
     append_json_string(out, text);

@@ -31,7 +31,7 @@ TEST(Json, ComesBackAsItWasWritten) {
 TEST(Json, WhatIsNoneIsRefused) {
     for (const std::string& text : {std::string(), std::string("{"), std::string("{} x"),
                                     std::string(100'000, '['), std::string("{'a':1}")}) {
-        EXPECT_EQ(parse_json(text).error().code, base::Errc::kInvalid) << text.substr(0, 10);
+        EXPECT_EQ(parse_json(text).error().code, Errc::kInvalid) << text.substr(0, 10);
     }
 }
 

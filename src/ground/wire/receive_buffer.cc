@@ -65,7 +65,7 @@ void ReceiveBuffer::erase(std::size_t from, std::size_t to) {
     }
 }
 
-void ReceiveBuffer::feed(base::ByteView bytes) {
+void ReceiveBuffer::feed(ByteView bytes) {
     if (!bytes.empty()) {
         std::memcpy(space(bytes.size()).data(), bytes.data(), bytes.size());
         filled(bytes.size());

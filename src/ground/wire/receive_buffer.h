@@ -20,12 +20,12 @@ public:
     // Room for the next read, at least `bytes_min`; filled() says how much of it was used.
     std::span<char> space(std::size_t bytes_min);
     void filled(std::size_t bytes);
-    void feed(base::ByteView bytes);
+    void feed(ByteView bytes);
 
     [[nodiscard]] const char* data() const { return bytes_.get() + begin_; }
     [[nodiscard]] char* data() { return bytes_.get() + begin_; }
     [[nodiscard]] std::size_t size() const { return end_ - begin_; }
-    [[nodiscard]] base::ByteView view() const { return {data(), size()}; }
+    [[nodiscard]] ByteView view() const { return {data(), size()}; }
     [[nodiscard]] std::size_t capacity() const { return capacity_; }
 
     void take(std::size_t bytes) {

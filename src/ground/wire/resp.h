@@ -16,6 +16,6 @@ namespace distkv::wire {
 enum class RespVersion : std::uint8_t { k2 = 2, k3 = 3 };
 
 // A request as a client encodes it: an array of bulk strings.
-void append_resp_request(base::Bytes& out, std::span<const base::ByteView> arguments);
+void append_resp_request(Bytes& out, std::span<const ByteView> arguments);
 
 }  // namespace distkv::wire

@@ -14,7 +14,7 @@ namespace {
 using EdKey = std::unique_ptr<EVP_PKEY, decltype(&::EVP_PKEY_free)>;
 using EdContext = std::unique_ptr<EVP_MD_CTX, decltype(&::EVP_MD_CTX_free)>;
 
-const unsigned char* as_unsigned(base::ByteView bytes) {
+const unsigned char* as_unsigned(ByteView bytes) {
     return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 
@@ -25,14 +25,14 @@ EdKey ed_key(const Digest& secret) {
 
 }  // namespace
 
-base::Bytes public_key_of(const Digest& private_key) {
+Bytes public_key_of(const Digest& private_key) {
     Digest key{};
     std::size_t size = key.size();
     CHECK(::EVP_PKEY_get_raw_public_key(ed_key(private_key).get(), key.data(), &size) == 1);
     return {key.begin(), key.end()};
 }
 
-base::Bytes signature_of(base::ByteView text, const Digest& private_key) {
+Bytes signature_of(ByteView text, const Digest& private_key) {
     const EdKey key = ed_key(private_key);
     const EdContext context(::EVP_MD_CTX_new(), ::EVP_MD_CTX_free);
     std::array<unsigned char, 64> bytes{};
@@ -43,7 +43,7 @@ base::Bytes signature_of(base::ByteView text, const Digest& private_key) {
     return {bytes.begin(), bytes.end()};
 }
 
-bool is_signed(base::ByteView text, Signature signature) {
+bool is_signed(ByteView text, Signature signature) {
     const auto [public_key, bytes] = signature;
     const EdKey key(::EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr,
                                                   as_unsigned(public_key), public_key.size()),

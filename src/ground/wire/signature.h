@@ -6,14 +6,14 @@
 
 namespace distkv::wire {
 
-base::Bytes public_key_of(const Digest& private_key);
-base::Bytes signature_of(base::ByteView text, const Digest& private_key);
+Bytes public_key_of(const Digest& private_key);
+Bytes signature_of(ByteView text, const Digest& private_key);
 
 struct Signature {
-    base::ByteView public_key;
-    base::ByteView bytes;
+    ByteView public_key;
+    ByteView bytes;
 };
 // All three may be untrusted.
-bool is_signed(base::ByteView text, Signature signature);
+bool is_signed(ByteView text, Signature signature);
 
 }  // namespace distkv::wire

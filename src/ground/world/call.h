@@ -16,13 +16,13 @@ namespace distkv::world {
 // Where the answer to a call goes. Send exactly one.
 template <class T>
 struct ReplyTo {
-    void send(World& here, base::Result<T> value) const {
+    void send(World& here, Result<T> value) const {
         here.reactors().answer(reactor,
                                [to = number, value = std::move(value)](World& there) mutable {
-                                   Awaited<base::Result<T>>::deliver(there, to, std::move(value));
+                                   Awaited<Result<T>>::deliver(there, to, std::move(value));
                                });
     }
-    static Task<void> await(ReplyTo asker, World& here, Task<base::Result<T>> work) {
+    static Task<void> await(ReplyTo asker, World& here, Task<Result<T>> work) {
         asker.send(here, co_await std::move(work));
     }
 
@@ -33,12 +33,12 @@ struct ReplyTo {
 // `work(World& there, ReplyTo<T>)` runs on that reactor and must not wait. Fails with kRetry if its
 // inbox was full; nothing has happened then. Cancelling the caller does not stop the work.
 template <class T, class Work>
-Task<base::Result<T>> call_with_reply(World& here, base::ReactorId to, Work work) {
-    Awaited<base::Result<T>> answer(here);
+Task<Result<T>> call_with_reply(World& here, base::ReactorId to, Work work) {
+    Awaited<Result<T>> answer(here);
     auto sent = [asker = ReplyTo<T>{here.reactor(), answer.number()},
                  work = std::move(work)](World& there) mutable { work(there, asker); };
     if (!here.reactors().post(to, std::move(sent))) {
-        co_return base::fail(base::Errc::kRetry,
+        co_return base::fail(Errc::kRetry,
                              "reactor " + to_string(to) + " has no room for more messages");
     }
     while (!answer.value) {
@@ -49,7 +49,7 @@ Task<base::Result<T>> call_with_reply(World& here, base::ReactorId to, Work work
 
 // The same for `work(World& there)` that returns its answer.
 template <class Work, class T = std::invoke_result_t<Work, World&>>
-Task<base::Result<T>> call(World& here, base::ReactorId to, Work work) {
+Task<Result<T>> call(World& here, base::ReactorId to, Work work) {
     return call_with_reply<T>(here, to,
                               [work = std::move(work)](World& there, ReplyTo<T> asker) mutable {
                                   asker.send(there, work(there));

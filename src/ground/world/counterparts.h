@@ -22,7 +22,7 @@ enum class IfFull : std::uint8_t { kKeep, kDrop };
 template <class T>
 T answer_type_of(T);
 template <class T>
-T answer_type_of(Task<base::Result<T>>);
+T answer_type_of(Task<Result<T>>);
 
 // Declare it after the members that work may use: its end cancels the work that runs here.
 template <class Object>
@@ -81,7 +81,7 @@ public:
     // kRetry: that reactor is full, or has no such object. Cancelling the caller does not stop work
     // on another reactor, so work that waits needs a deadline of its own.
     template <class Work, class T = AnswerOf<Work>>
-    Task<base::Result<T>> ask(base::ReactorId to, Work work) {
+    Task<Result<T>> ask(base::ReactorId to, Work work) {
         if (to == world_.reactor()) {
             return run<T>(std::move(work));
         }
@@ -93,7 +93,7 @@ public:
                         "counterpart",
                         ReplyTo<T>::await(asker, there, found->run<T>(std::move(work))));
                 } else {
-                    asker.send(there, base::fail(base::Errc::kRetry, "a reactor is not running"));
+                    asker.send(there, base::fail(Errc::kRetry, "a reactor is not running"));
                 }
             });
     }
@@ -109,7 +109,7 @@ public:
                 asking.spawn("ask", collect(ask(to, work), timeout, answers));
             }
         }
-        if (base::Result<T> own = co_await run<T>(std::move(work))) {
+        if (Result<T> own = co_await run<T>(std::move(work))) {
             answers.insert(answers.begin(), *std::move(own));
         }
         co_await asking.join();
@@ -127,8 +127,8 @@ private:
     }
 
     template <class T, class Work>
-    Task<base::Result<T>> run(Work work) {
-        if constexpr (std::same_as<std::invoke_result_t<Work&, Object&>, Task<base::Result<T>>>) {
+    Task<Result<T>> run(Work work) {
+        if constexpr (std::same_as<std::invoke_result_t<Work&, Object&>, Task<Result<T>>>) {
             co_return co_await work(here_);
         } else {
             co_return work(here_);
@@ -136,8 +136,8 @@ private:
     }
 
     template <class T>
-    Task<void> collect(Task<base::Result<T>> asked, time::Duration timeout, std::vector<T>& into) {
-        if (base::Result<T> answer = co_await with_deadline(
+    Task<void> collect(Task<Result<T>> asked, time::Duration timeout, std::vector<T>& into) {
+        if (Result<T> answer = co_await with_deadline(
                 world_.scheduler(), world_.mono_now() + timeout, std::move(asked))) {
             into.push_back(*std::move(answer));
         }

@@ -16,7 +16,7 @@ template <class T>
 struct DeadlineRace {
     Scheduler& scheduler;
     time::MonoTime due;
-    Task<base::Result<T>> work;
+    Task<Result<T>> work;
     Timer timer;
 
     static bool await_ready() { return false; }
@@ -24,13 +24,13 @@ struct DeadlineRace {
     std::coroutine_handle<> await_suspend(std::coroutine_handle<P> parent) {
         timer.capture(parent);
         scheduler.arm(timer, due);
-        return Task<base::Result<T>>::start(work.handle(), parent);
+        return Task<Result<T>>::start(work.handle(), parent);
     }
-    base::Result<T> await_resume() {
+    Result<T> await_resume() {
         timer.disarm();
         if (!work.handle().done()) {
             work.drop();
-            return base::fail(base::Errc::kUnknown, "the deadline passed before an answer");
+            return base::fail(Errc::kUnknown, "the deadline passed before an answer");
         }
         return work.handle().promise().take();
     }
@@ -40,8 +40,7 @@ struct DeadlineRace {
 // midway, and the caller must find out whether it took effect. If both happen at the same moment,
 // whichever the scheduler resumes first decides.
 template <class T>
-DeadlineRace<T> with_deadline(Scheduler& scheduler, time::MonoTime due,
-                              Task<base::Result<T>> work) {
+DeadlineRace<T> with_deadline(Scheduler& scheduler, time::MonoTime due, Task<Result<T>> work) {
     return {scheduler, due, std::move(work), {}};
 }
 

@@ -13,7 +13,7 @@ std::string directory_of(const std::string& path) {
 }  // namespace
 
 // Write a temporary file, sync, rename, sync the directory. This order makes it atomic.
-Task<base::Result<void>> Disk::replace(std::string path, base::Bytes contents) {
+Task<Result<void>> Disk::replace(std::string path, Bytes contents) {
     const std::string aside = path + ".new";
     {
         auto file = CO_TRY(co_await open(aside, OpenMode::kCreate));
@@ -23,28 +23,27 @@ Task<base::Result<void>> Disk::replace(std::string path, base::Bytes contents) {
     }
     CO_TRY(co_await rename(aside, path));
     CO_TRY(co_await sync_directory(directory_of(path)));
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
-Task<base::Result<base::Bytes>> Disk::read_all(std::string path, std::size_t bytes_max) {
+Task<Result<Bytes>> Disk::read_all(std::string path, std::size_t bytes_max) {
     auto file = CO_TRY(co_await open(path, OpenMode::kExisting));
     if (file->size() > bytes_max) {
-        co_return base::fail(
-            base::Errc::kInvalid,
-            fmt::format("{} has {} bytes; at most {} are allowed", path, file->size(), bytes_max));
+        co_return base::fail(Errc::kInvalid, fmt::format("{} has {} bytes; at most {} are allowed",
+                                                         path, file->size(), bytes_max));
     }
     co_return co_await file->read(0, file->size());
 }
 
-base::Result<void> check_path(std::string_view path) {
+Result<void> check_path(std::string_view path) {
     const std::string whole(path);
     for (;;) {
         const auto slash = path.find('/');
         const std::string_view part = path.substr(0, slash);
         if (part.empty() || part == "." || part == "..") {
-            return base::fail(base::Errc::kInvalid, "the path \"" + whole +
-                                                        "\": expected names joined by single '/', "
-                                                        "none empty, \".\" or \"..\"");
+            return base::fail(Errc::kInvalid, "the path \"" + whole +
+                                                  "\": expected names joined by single '/', "
+                                                  "none empty, \".\" or \"..\"");
         }
         if (slash == std::string_view::npos) {
             return {};

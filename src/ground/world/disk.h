@@ -36,20 +36,20 @@ public:
     File(const File&) = delete;
     File& operator=(const File&) = delete;
 
-    virtual Task<base::Result<void>> append(base::Bytes data) = 0;
+    virtual Task<Result<void>> append(Bytes data) = 0;
 
     // write(), then sync(), in one step where that is cheaper: a log waits for both. Calls may be
     // queued: each begins only when the previous one is durable, and the disk need not wait for the
     // caller in between. After a failure, all calls fail with kRetry and write nothing, until a
     // truncate() has cut what the failed one left. `zeros` zero bytes follow the data.
-    virtual Task<base::Result<void>> write_synced(std::uint64_t offset, base::Bytes data,
-                                                  std::size_t zeros) = 0;
-    virtual Task<base::Result<void>> write(std::uint64_t offset, base::Bytes data) = 0;
+    virtual Task<Result<void>> write_synced(std::uint64_t offset, Bytes data,
+                                            std::size_t zeros) = 0;
+    virtual Task<Result<void>> write(std::uint64_t offset, Bytes data) = 0;
 
     // Returns fewer bytes than asked for only at the end of the file.
-    virtual Task<base::Result<base::Bytes>> read(std::uint64_t offset, std::size_t size) = 0;
-    virtual Task<base::Result<void>> sync() = 0;
-    virtual Task<base::Result<void>> truncate(std::uint64_t size) = 0;
+    virtual Task<Result<Bytes>> read(std::uint64_t offset, std::size_t size) = 0;
+    virtual Task<Result<void>> sync() = 0;
+    virtual Task<Result<void>> truncate(std::uint64_t size) = 0;
     [[nodiscard]] virtual std::uint64_t size() const = 0;
 };
 
@@ -66,27 +66,27 @@ public:
     Disk(const Disk&) = delete;
     Disk& operator=(const Disk&) = delete;
 
-    virtual Task<base::Result<std::unique_ptr<File>>> open(std::string path, OpenMode mode) = 0;
-    virtual Task<base::Result<void>> remove(std::string path) = 0;
-    virtual Task<base::Result<void>> rename(std::string from, std::string to) = 0;
-    virtual Task<base::Result<void>> sync_directory(std::string directory) = 0;
+    virtual Task<Result<std::unique_ptr<File>>> open(std::string path, OpenMode mode) = 0;
+    virtual Task<Result<void>> remove(std::string path) = 0;
+    virtual Task<Result<void>> rename(std::string from, std::string to) = 0;
+    virtual Task<Result<void>> sync_directory(std::string directory) = 0;
 
     // Roughly how many bytes can still be written. Other programs may use the device, too.
-    virtual Task<base::Result<std::uint64_t>> room() = 0;
+    virtual Task<Result<std::uint64_t>> room() = 0;
 
     // Names in a directory ("" is the data directory), sorted; sub-directories end in '/'.
     // kNotFound if nothing was ever created there; kNotFound or an empty list if all of it is gone.
-    virtual Task<base::Result<std::vector<std::string>>> list(std::string directory) = 0;
+    virtual Task<Result<std::vector<std::string>>> list(std::string directory) = 0;
 
     // Replaces a small file atomically: after a power cut at any moment, the file holds all of the
     // old contents or all of the new.
-    Task<base::Result<void>> replace(std::string path, base::Bytes contents);
+    Task<Result<void>> replace(std::string path, Bytes contents);
 
     // Reads a whole small file. Fails with kInvalid if it is larger than `bytes_max`.
-    Task<base::Result<base::Bytes>> read_all(std::string path, std::size_t bytes_max);
+    Task<Result<Bytes>> read_all(std::string path, std::size_t bytes_max);
 };
 
 // kInvalid unless `path` is relative and stays below its directory.
-base::Result<void> check_path(std::string_view path);
+Result<void> check_path(std::string_view path);
 
 }  // namespace distkv::world

@@ -12,7 +12,7 @@ TEST(CheckPath, TakesWhatStaysBelowItsDirectory) {
     for (const char* bad : {"", "/", "/a", "a/", "a//b", ".", "..", "a/../b", "./a", "a/."}) {
         const auto checked = check_path(bad);
         ASSERT_FALSE(checked.has_value()) << bad;
-        EXPECT_EQ(checked.error().code, base::Errc::kInvalid);
+        EXPECT_EQ(checked.error().code, Errc::kInvalid);
         EXPECT_NE(checked.error().detail.find('"' + std::string(bad) + '"'), std::string::npos);
     }
 }

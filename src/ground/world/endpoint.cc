@@ -4,10 +4,10 @@
 
 namespace distkv::world {
 
-base::Result<Endpoint> parse_endpoint(std::string_view text) {
+Result<Endpoint> parse_endpoint(std::string_view text) {
     const auto bad = [text] {
-        return base::fail(base::Errc::kInvalid, "the address \"" + std::string(text) +
-                                                    "\": expected host:port or [IPv6]:port");
+        return base::fail(Errc::kInvalid, "the address \"" + std::string(text) +
+                                              "\": expected host:port or [IPv6]:port");
     };
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos) {

@@ -17,7 +17,7 @@ struct Endpoint {
 };
 
 // "host:port", "1.2.3.4:7000", "[::1]:7000".
-base::Result<Endpoint> parse_endpoint(std::string_view text);
+Result<Endpoint> parse_endpoint(std::string_view text);
 std::string to_string(const Endpoint& endpoint);
 
 }  // namespace distkv::world

@@ -26,14 +26,14 @@ void Inbox::expect_no_other_receiver() const {
     CHECK(receiver_.empty(), "two tasks receive from one network");
 }
 
-base::Result<void> Network::send_within(World& here, base::ReactorId to, base::Bytes payload) {
+Result<void> Network::send_within(World& here, base::ReactorId to, Bytes payload) {
     auto deliver = [frame = Frame{here.address(), std::move(payload)}](World& there) mutable {
         if (Inbox& inbox = there.network().inbox_; inbox.has_room()) {
             inbox.push(std::move(frame));
         }
     };
     if (to.value >= here.reactor_count() || !here.reactors().post(to, std::move(deliver))) {
-        return base::fail(base::Errc::kRetry, "reactor " + to_string(to) + " takes no frames");
+        return base::fail(Errc::kRetry, "reactor " + to_string(to) + " takes no frames");
     }
     return {};
 }

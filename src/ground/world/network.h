@@ -48,7 +48,7 @@ constexpr Address replica_address(const auto& directory, base::GroupId group, ba
 
 struct Frame {
     Address from;
-    base::Bytes payload;
+    Bytes payload;
 };
 
 // Frames in order, in a ring that only grows: a deque allocates a block for every ten frames.
@@ -93,11 +93,11 @@ public:
         frames_.push() = std::move(frame);
         wake_receiver();
     }
-    void push(const Address& from, base::ByteView payload) {
+    void push(const Address& from, ByteView payload) {
         bytes_ += payload.size();
         Frame& slot = frames_.push();
         slot.from = from;
-        slot.payload = base::Bytes(payload);
+        slot.payload = Bytes(payload);
         wake_receiver();
     }
 
@@ -154,16 +154,16 @@ public:
 
     // Sets the endpoint of a peer's node, "host:port" (see stream.h), which send() needs. Call it
     // again if the node moves. kInvalid: the endpoint is malformed, or there are too many peers.
-    virtual base::Result<void> introduce(Address peer, std::string endpoint) = 0;
+    virtual Result<void> introduce(Address peer, std::string endpoint) = 0;
 
     // Queues a frame and returns at once. Errors: kRetry when the outbox towards that peer is full
     // (nothing was queued; room() tells when to try again), or when the peer has not been
     // introduced yet; kInvalid when the frame is too large.
-    virtual base::Result<void> send(Address to, base::Bytes payload) = 0;
+    virtual Result<void> send(Address to, Bytes payload) = 0;
 
     // Like send(), for a large frame that is independent of the frames around it. It does not hold
     // up the frames of send(), and either may overtake the other.
-    virtual base::Result<void> send_aside(Address to, base::Bytes payload) {
+    virtual Result<void> send_aside(Address to, Bytes payload) {
         return send(to, std::move(payload));
     }
 
@@ -176,7 +176,7 @@ public:
 protected:
     Inbox& inbox() { return inbox_; }
     // Sends a frame to another reactor of this node.
-    static base::Result<void> send_within(World& here, base::ReactorId to, base::Bytes payload);
+    static Result<void> send_within(World& here, base::ReactorId to, Bytes payload);
 
 private:
     Inbox inbox_;

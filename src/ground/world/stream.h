@@ -26,16 +26,16 @@ public:
 
     // Waits for at least one byte, and returns what has arrived. An empty result means that the
     // other side has finished or closed. Fails with kUnknown if the connection is broken.
-    virtual Task<base::Result<base::Bytes>> read(std::size_t bytes_max) = 0;
+    virtual Task<Result<Bytes>> read(std::size_t bytes_max) = 0;
 
     // Returns when the system has taken all bytes; the other side may not have them yet. It waits
     // while the reader does not read. Fails with kUnknown if the connection is broken. After that,
     // or after a cancelled write, it is unknown how much has arrived.
-    virtual Task<base::Result<void>> write(base::Bytes bytes) = 0;
+    virtual Task<Result<void>> write(Bytes bytes) = 0;
 
     // Ends the writing side. Bytes already written still arrive if the connection holds. To be sure
     // that they did, wait for the other side to finish before closing.
-    virtual Task<base::Result<void>> finish() = 0;
+    virtual Task<Result<void>> finish() = 0;
 
     [[nodiscard]] virtual std::string peer() const = 0;  // For display: "10.0.0.7:51234".
 
@@ -52,7 +52,7 @@ public:
     Listener& operator=(const Listener&) = delete;
 
     // Waits for the next connection. Only one task may accept. After an error no more will come.
-    virtual Task<base::Result<std::unique_ptr<Stream>>> accept() = 0;
+    virtual Task<Result<std::unique_ptr<Stream>>> accept() = 0;
     [[nodiscard]] virtual std::uint16_t port() const = 0;
 };
 
@@ -65,10 +65,10 @@ public:
 
     // Port 0 picks a free port. kInvalid: the endpoint is bad or in use. Only the first
     // reactor opens a port. Another one names that port, and gets its share of the connections.
-    virtual Task<base::Result<std::unique_ptr<Listener>>> listen(std::string endpoint) = 0;
+    virtual Task<Result<std::unique_ptr<Listener>>> listen(std::string endpoint) = 0;
 
     // Fails with kRetry if nothing listens there (yet). The caller must supply the timeout.
-    virtual Task<base::Result<std::unique_ptr<Stream>>> connect(std::string endpoint) = 0;
+    virtual Task<Result<std::unique_ptr<Stream>>> connect(std::string endpoint) = 0;
 };
 
 }  // namespace distkv::world

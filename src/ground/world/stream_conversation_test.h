@@ -11,10 +11,6 @@
 
 namespace distkv::world::conformance {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using namespace std::chrono_literals;
 
 // Much longer than any case needs, even under a sanitizer on a busy machine.

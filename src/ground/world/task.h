@@ -134,3 +134,8 @@ struct Promise<void> : PromiseBase {
 };
 
 }  // namespace distkv::world
+
+// Every coroutine returns one, so all modules write it without its namespace.
+namespace distkv {
+using world::Task;
+}  // namespace distkv

@@ -17,8 +17,6 @@
 namespace distkv::world {
 namespace {
 
-using base::Errc;
-using base::Result;
 using namespace std::chrono_literals;
 
 // A scheduler and its clock.

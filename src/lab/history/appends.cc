@@ -116,7 +116,7 @@ public:
         }
     }
 
-    base::Result<void> run() {
+    Result<void> run() {
         for (std::size_t txn = 0; txn < all_.size(); ++txn) {
             if (all_[txn].returned) {
                 TRY(take_answers(txn));
@@ -130,7 +130,7 @@ public:
         for (const auto& [node, why] : order_.cycle()) {
             cycle += node < all_.size() ? fmt::format(" {} {}", text_of(all_[node]), why) : "";
         }
-        return cycle.empty() ? base::Result<void>() : wrong("a cycle:" + cycle);
+        return cycle.empty() ? Result<void>() : wrong("a cycle:" + cycle);
     }
 
 private:
@@ -141,11 +141,11 @@ private:
         std::vector<std::pair<std::size_t, std::uint64_t>> readers;  // With the length they saw.
     };
 
-    static base::Result<void> wrong(std::string what) {
-        return base::fail(base::Errc::kCorrupt, std::move(what));
+    static Result<void> wrong(std::string what) {
+        return base::fail(Errc::kCorrupt, std::move(what));
     }
 
-    base::Result<void> take_answers(std::size_t txn) {
+    Result<void> take_answers(std::size_t txn) {
         std::map<std::uint64_t, std::uint64_t> lengths;  // After its earlier steps.
         for (const ListStep& step : all_[txn].steps) {
             const std::uint64_t before = step.appends != 0 ? step.length - 1 : step.seen.size();
@@ -167,7 +167,7 @@ private:
     }
 
     // Notes the number that the step's answer shows at that place.
-    base::Result<void> place(std::size_t txn, const ListStep& step, std::uint64_t at) {
+    Result<void> place(std::size_t txn, const ListStep& step, std::uint64_t at) {
         const std::uint64_t number = step.appends != 0 ? step.appends : step.seen[at - 1];
         List& list = lists_[step.list];
         const auto shows = [&](std::string_view what) {
@@ -244,7 +244,7 @@ private:
 }  // namespace
 
 std::optional<std::string> check_appends(const std::vector<ListTransaction>& all) {
-    const base::Result<void> checked = AppendCheck(all).run();
+    const Result<void> checked = AppendCheck(all).run();
     return checked ? std::nullopt : std::optional(checked.error().detail);
 }
 

@@ -7,8 +7,6 @@
 
 namespace distkv::load {
 
-using world::Task;
-
 namespace {
 
 // Two servers that answer MOVED with each other must not keep a request for ever.
@@ -106,7 +104,7 @@ void Client::ask(Ticket ticket) {
         action == Action::kRead || (action == Action::kReadModifyWrite && !place.has_read);
     link.ask({.verb = reads ? Request::Verb::kGet : Request::Verb::kSet,
               .key = key.view(),
-              .value = reads ? base::ByteView() : stage_.values.next(place.operation.value_bytes)},
+              .value = reads ? ByteView() : stage_.values.next(place.operation.value_bytes)},
              ticket);
 }
 

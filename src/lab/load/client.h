@@ -54,7 +54,7 @@ private:
     Link& link_to(std::size_t endpoint);
     void ask(Ticket ticket);
     void finish(Ticket ticket);
-    world::Task<void> keep_pace();
+    Task<void> keep_pace();
 
     Stage& stage_;
     Options options_;

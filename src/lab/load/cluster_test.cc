@@ -7,7 +7,6 @@
 namespace distkv::load {
 namespace {
 
-using world::Task;
 using world::World;
 
 // The port of the leader of the lower and of the upper half of the slots, as they stand now.
@@ -15,7 +14,7 @@ struct Leaders {
     int lower = 7001;
     int upper = 7002;
 
-    [[nodiscard]] int of(base::ByteView key) const {
+    [[nodiscard]] int of(ByteView key) const {
         return model::slot_of(key).value < 8192 ? lower : upper;
     }
     [[nodiscard]] std::string slots() const {

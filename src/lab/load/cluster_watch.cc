@@ -7,10 +7,7 @@
 
 namespace distkv::load {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -20,12 +17,12 @@ constexpr time::Duration kLearnEvery = 1s;
 constexpr std::size_t kSlotsBytesMax = std::size_t{64} << 10;
 
 Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string endpoint,
-                                            base::Bytes login) {
+                                            Bytes login) {
     const auto stream = CO_TRY(co_await world.streams().connect(std::move(endpoint)));
     CO_TRY(co_await stream->write(login + "*2\r\n$7\r\nCLUSTER\r\n$5\r\nSLOTS\r\n"));
     wire::RespReplyDecoder decoder;
     for (bool is_logged_in = login.empty();;) {
-        const base::Bytes bytes = CO_TRY(co_await stream->read(kSlotsBytesMax));
+        const Bytes bytes = CO_TRY(co_await stream->read(kSlotsBytesMax));
         if (bytes.empty()) {
             co_return fail(Errc::kUnknown, "the server closed the connection");
         }
@@ -40,7 +37,7 @@ Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string end
 
 }  // namespace
 
-Task<Result<void>> learn_slots(world::World& world, Routes& routes, base::Bytes login) {
+Task<Result<void>> learn_slots(world::World& world, Routes& routes, Bytes login) {
     std::string trouble;
     for (std::size_t i = 0; i < routes.endpoints(); ++i) {
         const std::string endpoint = routes.endpoint(i);
@@ -56,7 +53,7 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes, base::Bytes 
     co_return fail(Errc::kRetry, trouble);
 }
 
-Task<void> keep_learning_slots(world::World& world, Routes& routes, base::Bytes login) {
+Task<void> keep_learning_slots(world::World& world, Routes& routes, Bytes login) {
     for (;;) {
         co_await world.sleep_for(kLearnEvery);
         // On failure the old routes stay.

@@ -10,8 +10,8 @@
 namespace distkv::load {
 
 // Asks one endpoint after the other until one answers. `login` is an encoded AUTH, or empty.
-world::Task<base::Result<void>> learn_slots(world::World& world, Routes& routes, base::Bytes login);
+Task<Result<void>> learn_slots(world::World& world, Routes& routes, Bytes login);
 
-world::Task<void> keep_learning_slots(world::World& world, Routes& routes, base::Bytes login);
+Task<void> keep_learning_slots(world::World& world, Routes& routes, Bytes login);
 
 }  // namespace distkv::load

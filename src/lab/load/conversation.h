@@ -18,8 +18,8 @@ using Ticket = std::uint32_t;
 struct Request {
     enum class Verb : std::uint8_t { kGet, kSet };
     Verb verb;
-    base::ByteView key;
-    base::ByteView value;  // Of kSet.
+    ByteView key;
+    ByteView value;  // Of kSet.
 };
 
 struct Answer {
@@ -30,7 +30,7 @@ struct Answer {
     };
     Ticket ticket;
     Kind kind;
-    base::ByteView error;  // The server's text. Valid until the next call.
+    ByteView error;  // The server's text. Valid until the next call.
 };
 
 class Conversation {
@@ -41,14 +41,14 @@ public:
     Conversation& operator=(const Conversation&) = delete;
 
     // Appends the first bytes of a new connection.
-    virtual void begin(base::Bytes& out) = 0;
+    virtual void begin(Bytes& out) = 0;
 
-    virtual void ask(const Request& request, Ticket ticket, base::Bytes& out) = 0;
+    virtual void ask(const Request& request, Ticket ticket, Bytes& out) = 0;
 
     // Consumes bytes from the front of `in` and returns the next answer. Returns nullopt if `in` is
     // empty and more bytes are needed. The protocol's own replies, such as to a ping, go to `out`.
     // After an error the connection is useless.
-    virtual base::Result<std::optional<Answer>> hear(base::ByteView& in, base::Bytes& out) = 0;
+    virtual Result<std::optional<Answer>> hear(ByteView& in, Bytes& out) = 0;
 };
 
 }  // namespace distkv::load

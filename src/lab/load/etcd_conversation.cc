@@ -14,7 +14,7 @@ constexpr std::uint64_t kReadTag = std::uint64_t{1} << 32U;
 
 }  // namespace
 
-void EtcdConversation::ask(const Request& request, Ticket ticket, base::Bytes& out) {
+void EtcdConversation::ask(const Request& request, Ticket ticket, Bytes& out) {
     CHECK(request.value.size() <= kEtcdValueBytesMax);
     if (request.verb == Request::Verb::kGet) {
         grpc_.call("/etcdserverpb.KV/Range", encode_range(request.key), ticket | kReadTag);
@@ -24,7 +24,7 @@ void EtcdConversation::ask(const Request& request, Ticket ticket, base::Bytes& o
     grpc_.flush(out);
 }
 
-base::Result<std::optional<Answer>> EtcdConversation::hear(base::ByteView& in, base::Bytes& out) {
+Result<std::optional<Answer>> EtcdConversation::hear(ByteView& in, Bytes& out) {
     std::optional<GrpcReply> reply = TRY(grpc_.hear(in, out));
     if (!reply) {
         return std::nullopt;

@@ -14,13 +14,13 @@ inline constexpr std::size_t kEtcdValueBytesMax = 60'000;
 
 class EtcdConversation final : public Conversation {
 public:
-    void begin(base::Bytes& out) override { grpc_.flush(out); }
-    void ask(const Request& request, Ticket ticket, base::Bytes& out) override;
-    base::Result<std::optional<Answer>> hear(base::ByteView& in, base::Bytes& out) override;
+    void begin(Bytes& out) override { grpc_.flush(out); }
+    void ask(const Request& request, Ticket ticket, Bytes& out) override;
+    Result<std::optional<Answer>> hear(ByteView& in, Bytes& out) override;
 
 private:
     GrpcClient grpc_;
-    base::Bytes error_;  // The last Answer points into it.
+    Bytes error_;  // The last Answer points into it.
 };
 
 }  // namespace distkv::load

@@ -10,9 +10,6 @@
 namespace distkv::load {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 Bytes from_hex(ByteView hex) {
     Bytes out;
     for (std::size_t i = 0; i + 1 < hex.size(); i += 2) {

@@ -12,9 +12,9 @@ namespace {
 
 using namespace distkv;
 
-void hear_in_pieces(base::ByteView stream, std::size_t piece) {
+void hear_in_pieces(ByteView stream, std::size_t piece) {
     load::EtcdConversation conversation;
-    base::Bytes out;
+    Bytes out;
     std::set<load::Ticket> unanswered = {0, 1, 2, 3};
     for (const load::Ticket ticket : unanswered) {
         conversation.ask(
@@ -24,7 +24,7 @@ void hear_in_pieces(base::ByteView stream, std::size_t piece) {
             ticket, out);
     }
     for (; !stream.empty(); stream.remove_prefix(std::min(piece, stream.size()))) {
-        base::ByteView in = stream.substr(0, piece);
+        ByteView in = stream.substr(0, piece);
         for (;;) {
             const auto answer = conversation.hear(in, out);
             if (!answer) {

@@ -12,7 +12,6 @@
 namespace distkv::load {
 
 // Fails with kRetry if no endpoint says that it leads.
-world::Task<base::Result<std::string>> find_etcd_leader(world::World& world,
-                                                        std::vector<std::string> endpoints);
+Task<Result<std::string>> find_etcd_leader(world::World& world, std::vector<std::string> endpoints);
 
 }  // namespace distkv::load

@@ -6,11 +6,7 @@
 
 namespace distkv::load {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 
@@ -32,7 +28,7 @@ Bytes prefix_for(std::size_t message_bytes) {
     return prefix;
 }
 
-Bytes with_prefix(base::ByteView message) {
+Bytes with_prefix(ByteView message) {
     return prefix_for(message.size()).append(message);
 }
 

@@ -16,14 +16,14 @@ namespace distkv::load {
 
 inline constexpr std::size_t kGrpcPrefixBytes = 5;
 
-base::Bytes encode_put(base::ByteView key, base::ByteView value);
-base::Bytes encode_range(base::ByteView key);
-base::Bytes encode_status();
+Bytes encode_put(ByteView key, ByteView value);
+Bytes encode_range(ByteView key);
+Bytes encode_status();
 
 // Whether a RangeResponse holds a key. Fails with kCorrupt if the message is malformed.
-base::Result<bool> has_found(base::ByteView message);
+Result<bool> has_found(ByteView message);
 
 // Whether the sender of a StatusResponse leads. Fails with kCorrupt if the message is malformed.
-base::Result<bool> is_leader(base::ByteView message);
+Result<bool> is_leader(ByteView message);
 
 }  // namespace distkv::load

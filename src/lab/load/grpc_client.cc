@@ -10,10 +10,6 @@
 
 namespace distkv::load {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-
 namespace {
 
 // Far enough below the last stream id for all calls that are made before hear() looks again.
@@ -150,7 +146,7 @@ void GrpcClient::flush(Bytes& out) {
     }
 }
 
-base::Result<std::optional<GrpcReply>> GrpcClient::hear(ByteView& in, Bytes& out) {
+Result<std::optional<GrpcReply>> GrpcClient::hear(ByteView& in, Bytes& out) {
     if (const ByteView bytes = std::exchange(in, {}); !bytes.empty() && !error_) {
         const ssize_t taken = nghttp2_session_mem_recv(
             session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());

@@ -20,8 +20,8 @@ namespace distkv::load {
 struct GrpcReply {
     std::uint64_t tag = 0;  // As given to call().
     // gRPC's name for the status, such as "UNAVAILABLE". "RESET" if the call ended without one.
-    base::Bytes status = "RESET";
-    base::Bytes message;
+    Bytes status = "RESET";
+    Bytes message;
 
     [[nodiscard]] bool is_ok() const { return status == "OK"; }
 };
@@ -34,26 +34,26 @@ public:
     GrpcClient& operator=(const GrpcClient&) = delete;
 
     // Starts a call. `method` must outlive the client. Nothing is sent before flush().
-    void call(std::string_view method, base::Bytes message, std::uint64_t tag);
+    void call(std::string_view method, Bytes message, std::uint64_t tag);
 
     // Appends all that may be sent now. The rest waits until the server widens its window.
-    void flush(base::Bytes& out);
+    void flush(Bytes& out);
 
     // Consumes all of `in`, flushes, and returns the next reply, or nullopt if there is none yet.
     // After an error the connection is useless. Replies that came before the error come first.
-    base::Result<std::optional<GrpcReply>> hear(base::ByteView& in, base::Bytes& out);
+    Result<std::optional<GrpcReply>> hear(ByteView& in, Bytes& out);
 
 private:
     struct Callbacks;
 
     struct Call {
-        base::Bytes request;
+        Bytes request;
         std::size_t sent = 0;  // Bytes of the request.
         GrpcReply reply;
     };
 
     // Only the first error is kept.
-    void give_up(base::Errc code, std::string_view why);
+    void give_up(Errc code, std::string_view why);
 
     nghttp2_session* session_ = nullptr;
     std::map<std::int32_t, Call> calls_;  // By stream.

@@ -8,8 +8,6 @@
 
 namespace distkv::load {
 
-using base::ByteView;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -74,7 +72,7 @@ Task<bool> Link::converse(world::Stream& stream) {
     co_return heard_something;
 }
 
-base::Result<void> Link::hear(ByteView in) {
+Result<void> Link::hear(ByteView in) {
     const time::MonoTime now = stage_.world.mono_now();
     while (const auto answer = TRY(conversation_->hear(in, out_))) {
         client_.answered(*answer, now);

@@ -19,7 +19,7 @@ public:
     Link(Stage& stage, Client& client, std::size_t endpoint)
         : stage_(stage), client_(client), endpoint_(endpoint), written_(stage.world.scheduler()) {}
 
-    world::Task<void> run();
+    Task<void> run();
 
     [[nodiscard]] bool is_connected() const { return conversation_ != nullptr; }
     [[nodiscard]] std::size_t endpoint() const { return endpoint_; }
@@ -28,15 +28,15 @@ public:
     void ask(const Request& request, Ticket ticket);
 
 private:
-    world::Task<bool> converse(world::Stream& stream);
-    world::Task<void> write(world::Stream& stream);
-    base::Result<void> hear(base::ByteView in);
+    Task<bool> converse(world::Stream& stream);
+    Task<void> write(world::Stream& stream);
+    Result<void> hear(ByteView in);
 
     Stage& stage_;
     Client& client_;
     std::size_t endpoint_;
     std::unique_ptr<Conversation> conversation_;
-    base::Bytes out_;
+    Bytes out_;
     std::size_t batch_bytes_ = 0;  // Of the last write. The next will be about as large.
     world::Signal written_;        // Wakes the writer when out_ gets bytes.
 };

@@ -7,7 +7,7 @@
 namespace distkv::load {
 namespace {
 
-constexpr base::ByteView kPrefix = "key:";
+constexpr ByteView kPrefix = "key:";
 
 // A value begins at a random offset below this. A compressor that looks back 64 KiB then finds few
 // repeats, and the pool still fits into the processor's cache.
@@ -31,9 +31,9 @@ Values::Values(std::uint64_t bytes_max, std::uint64_t seed) : rng_(seed), bytes_
     }
 }
 
-base::ByteView Values::next(std::uint64_t bytes) {
+ByteView Values::next(std::uint64_t bytes) {
     CHECK(bytes <= bytes_max_);
-    return base::ByteView(pool_).substr(rng_.below(kBeginnings), bytes);
+    return ByteView(pool_).substr(rng_.below(kBeginnings), bytes);
 }
 
 }  // namespace distkv::load

@@ -18,7 +18,7 @@ class KeyName {
 public:
     explicit KeyName(std::uint64_t key);  // key < kKeysMax
 
-    [[nodiscard]] base::ByteView view() const { return {text_.data(), text_.size()}; }
+    [[nodiscard]] ByteView view() const { return {text_.data(), text_.size()}; }
 
 private:
     std::array<char, 16> text_;
@@ -29,11 +29,11 @@ public:
     Values(std::uint64_t bytes_max, std::uint64_t seed);
 
     // bytes <= bytes_max. Valid as long as this object.
-    base::ByteView next(std::uint64_t bytes);
+    ByteView next(std::uint64_t bytes);
 
 private:
     base::Rng rng_;
-    base::Bytes pool_;
+    Bytes pool_;
     std::uint64_t bytes_max_;
 };
 

@@ -18,7 +18,7 @@ TEST(Payload, KeysSortAsTheyAreNumbered) {
 TEST(Payload, ValuesAreAsLongAsTheyShouldBeAndDiffer) {
     Values values(1000, 7);
     Values again(1000, 7);
-    const base::Bytes first(values.next(1000));
+    const Bytes first(values.next(1000));
     EXPECT_EQ(first, again.next(1000));
     EXPECT_EQ(first.size(), 1000U);
     EXPECT_NE(first, values.next(1000));
@@ -34,7 +34,7 @@ TEST(Tally, AServerCannotFillMemoryWithWords) {
     for (int i = 0; i < 100; ++i) {
         tally.error("WORD" + std::to_string(i) + " and so on");
     }
-    tally.error(base::Bytes(100'000, 'x'));
+    tally.error(Bytes(100'000, 'x'));
     EXPECT_EQ(tally.errors(), 101U);
     EXPECT_EQ(tally.errors_by_word().size(), 33U);
     EXPECT_EQ(tally.errors_by_word().at("WORD0"), 1U);

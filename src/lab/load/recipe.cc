@@ -6,9 +6,7 @@
 
 namespace distkv::load {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 

@@ -33,7 +33,7 @@ struct Recipe {
 };
 
 // "a" to "f", "get", "set" (or "put"), or shares: "read=80,update=15,insert=5".
-base::Result<Recipe> parse_recipe(std::string_view text);
-base::Result<Distribution> parse_distribution(std::string_view text);
+Result<Recipe> parse_recipe(std::string_view text);
+Result<Distribution> parse_distribution(std::string_view text);
 
 }  // namespace distkv::load

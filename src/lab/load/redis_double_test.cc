@@ -10,7 +10,6 @@
 
 namespace distkv::load {
 
-using world::Task;
 using world::World;
 
 Task<void> RedisDouble::serve(std::string endpoint) {
@@ -29,7 +28,7 @@ Task<void> RedisDouble::speak(std::unique_ptr<world::Stream> stream) {
             co_return;
         }
         decoder.feed(*bytes);
-        base::Bytes answers;
+        Bytes answers;
         wire::RespArguments request;
         std::size_t batch = 0;
         while (decoder.find(request) == wire::RespRequestDecoder::Found::kRequest) {
@@ -53,7 +52,7 @@ Task<void> RedisDouble::speak(std::unique_ptr<world::Stream> stream) {
 
 std::string RedisDouble::answer(wire::RespArguments request) {
     heard.push_back(std::string(request[0]) + " " + std::string(request[1]));
-    base::Bytes out;
+    Bytes out;
     wire::RespWriter writer(out);
     if (request[0] == "SET") {
         store[std::string(request[1])] = request[2];

@@ -33,10 +33,10 @@ public:
     std::size_t under_way_most = 0;  // Requests of one batch.
     std::size_t connections = 0;
 
-    world::Task<void> serve(std::string endpoint);
+    Task<void> serve(std::string endpoint);
 
 private:
-    world::Task<void> speak(std::unique_ptr<world::Stream> stream);
+    Task<void> speak(std::unique_ptr<world::Stream> stream);
     std::string answer(wire::RespArguments request);
 
     world::World& world_;
@@ -45,7 +45,7 @@ private:
 
 // Runs a story on a planet of one calm node, called "node-1". The servers stand when it begins, at
 // ports 7001 and 7002.
-using Story = std::function<world::Task<void>(world::World&, RedisDouble&, RedisDouble&)>;
+using Story = std::function<Task<void>(world::World&, RedisDouble&, RedisDouble&)>;
 void play(const Story& story);
 
 // A run against "node-1:7001" for two seconds, with what the test changes.

@@ -6,7 +6,7 @@ namespace distkv::load {
 namespace {
 
 // "$5\r\nbytes\r\n"
-void append_bulk(base::Bytes& out, base::ByteView bytes) {
+void append_bulk(Bytes& out, ByteView bytes) {
     char header[32];
     header[0] = '$';
     char* end = std::to_chars(header + 1, header + sizeof header, bytes.size()).ptr;
@@ -17,7 +17,7 @@ void append_bulk(base::Bytes& out, base::ByteView bytes) {
 
 }  // namespace
 
-void RespConversation::begin(base::Bytes& out) {
+void RespConversation::begin(Bytes& out) {
     if (!login_.empty()) {
         out.append(login_);
         greetings_.emplace_back("AUTH");
@@ -28,7 +28,7 @@ void RespConversation::begin(base::Bytes& out) {
     }
 }
 
-void RespConversation::ask(const Request& request, Ticket ticket, base::Bytes& out) {
+void RespConversation::ask(const Request& request, Ticket ticket, Bytes& out) {
     asked_.push_back(ticket);
     if (request.verb == Request::Verb::kGet) {
         out.append("*2\r\n$3\r\nGET\r\n");
@@ -40,12 +40,12 @@ void RespConversation::ask(const Request& request, Ticket ticket, base::Bytes& o
     append_bulk(out, request.value);
 }
 
-base::Result<std::optional<Answer>> RespConversation::hear(base::ByteView& in, base::Bytes&) {
+Result<std::optional<Answer>> RespConversation::hear(ByteView& in, Bytes&) {
     auto reply = TRY(replies_.next(in));
     for (; reply && !greetings_.empty(); greetings_.pop_front()) {
         if (reply->type == '-') {
-            return base::fail(base::Errc::kInvalid,
-                              base::Bytes(greetings_.front()) + ": " + base::Bytes(reply->line));
+            return base::fail(Errc::kInvalid,
+                              Bytes(greetings_.front()) + ": " + Bytes(reply->line));
         }
         reply = TRY(replies_.next(in));
     }
@@ -53,7 +53,7 @@ base::Result<std::optional<Answer>> RespConversation::hear(base::ByteView& in, b
         return std::nullopt;
     }
     if (asked_.empty()) {
-        return base::fail(base::Errc::kCorrupt, "a reply arrived without a request");
+        return base::fail(Errc::kCorrupt, "a reply arrived without a request");
     }
     Answer answer{.ticket = asked_.front(), .kind = Answer::Kind::kDone, .error = {}};
     asked_.pop_front();

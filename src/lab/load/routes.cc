@@ -9,7 +9,6 @@
 
 namespace distkv::load {
 
-using base::ByteView;
 using wire::RespValue;
 
 namespace {

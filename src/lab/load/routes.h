@@ -19,7 +19,7 @@ public:
     explicit Routes(std::vector<std::string> endpoints) : endpoints_(std::move(endpoints)) {}
 
     // Returns an index for endpoint().
-    [[nodiscard]] std::size_t find(base::ByteView key, std::size_t client) const;
+    [[nodiscard]] std::size_t find(ByteView key, std::size_t client) const;
 
     [[nodiscard]] const std::string& endpoint(std::size_t index) const { return endpoints_[index]; }
     [[nodiscard]] std::size_t endpoints() const { return endpoints_.size(); }
@@ -28,13 +28,13 @@ public:
     bool learn(const wire::RespValue& slots, std::size_t asked);
 
     // Takes an error such as "MOVED 3999 10.0.0.7:6379". Returns false for any other error.
-    bool learn_moved(base::ByteView error, std::size_t asked);
+    bool learn_moved(ByteView error, std::size_t asked);
 
 private:
     static constexpr std::uint16_t kNobody = UINT16_MAX;
 
     // Returns kNobody if the address is invalid, or if there are too many endpoints.
-    std::uint16_t index_of(base::ByteView host, std::uint64_t port, std::size_t asked);
+    std::uint16_t index_of(ByteView host, std::uint64_t port, std::size_t asked);
 
     std::vector<std::string> endpoints_;
     std::vector<std::uint16_t> leaders_;  // By slot. Empty without a cluster.

@@ -7,7 +7,7 @@
 namespace distkv::load {
 namespace {
 
-wire::RespValue slots(base::ByteView reply) {
+wire::RespValue slots(ByteView reply) {
     wire::RespReplyDecoder decoder;
     decoder.feed(reply);
     return decoder.next().value().value();

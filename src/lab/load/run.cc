@@ -10,10 +10,7 @@
 
 namespace distkv::load {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -25,7 +25,7 @@ namespace distkv::load {
 struct RunOptions {
     std::vector<std::string> endpoints;  // At least one.
     MakeConversation make_conversation;
-    base::Bytes login = {};  // An encoded AUTH request, for the connections that ask for slots.
+    Bytes login = {};  // An encoded AUTH request, for the connections that ask for slots.
     WorkloadOptions workload;
     std::size_t clients = 50;
     // Operations that a client has in flight. In a closed loop it waits for all answers before it
@@ -55,6 +55,6 @@ struct Outcome {
 };
 
 // Failed operations are only counted. The run fails, with kRetry, if no server can be reached.
-world::Task<base::Result<Outcome>> run(world::World& world, RunOptions options);
+Task<Result<Outcome>> run(world::World& world, RunOptions options);
 
 }  // namespace distkv::load

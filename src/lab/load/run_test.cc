@@ -8,7 +8,6 @@
 namespace distkv::load {
 namespace {
 
-using world::Task;
 using world::World;
 
 // As EXPECT_NEAR, for counts and for spans of time.
@@ -220,7 +219,7 @@ TEST(Run, SomebodyMustBeThere) {
         RunOptions options = options_for("set");
         options.endpoints = {"node-1:9999"};
         const auto nobody = co_await run(world, options);
-        EXPECT_EQ(nobody.error().code, base::Errc::kRetry);
+        EXPECT_EQ(nobody.error().code, Errc::kRetry);
         EXPECT_TRUE(nobody.error().detail.starts_with("node-1:9999: ")) << nobody.error().detail;
         options.endpoints = {"node-1:9999", "node-1:7001"};
         const Outcome outcome = (co_await run(world, options)).value();

@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kWordsMax = 32;
 constexpr std::size_t kWordBytesMax = 32;
 constexpr std::size_t kErrorBytesMax = 200;
-constexpr base::ByteView kOtherWords = "(others)";
+constexpr ByteView kOtherWords = "(others)";
 
 }  // namespace
 
@@ -23,11 +23,11 @@ void Tally::done(Action action, time::Duration latency) {
     at(action).waited(latency);
 }
 
-void Tally::error(base::ByteView said) {
+void Tally::error(ByteView said) {
     if (first_error_.empty()) {
         first_error_ = said.substr(0, kErrorBytesMax);
     }
-    const base::ByteView word = said.substr(0, std::min(said.find(' '), kWordBytesMax));
+    const ByteView word = said.substr(0, std::min(said.find(' '), kWordBytesMax));
     auto found = errors_.find(word);
     if (found == errors_.end()) {
         found =

@@ -29,7 +29,7 @@ public:
 
     void done(Action action, time::Duration latency);
     void found_nothing() { ++nothing_; }
-    void error(base::ByteView said);
+    void error(ByteView said);
     void unknown(Action action, time::Duration waited);  // It was sent, and got no answer.
     void unsent(Action action, time::Duration waited);   // It was never sent.
 

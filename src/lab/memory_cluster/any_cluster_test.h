@@ -13,11 +13,7 @@
 
 namespace distkv::memory_cluster {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using model::OpReply;
-using world::Task;
 
 // A world with nothing but a clock, which advances when all tasks wait.
 class EmptyWorld : public world::World {
@@ -120,7 +116,7 @@ public:
             reply.answers.push_back(answer(op));
         }
         if (ops.size() % 7 == 6) {
-            co_return base::fail(base::Errc::kUnknown, "seven");
+            co_return base::fail(Errc::kUnknown, "seven");
         }
         co_return reply;
     }
@@ -129,15 +125,15 @@ public:
         std::vector<Result<model::Done>> results;
         for (const model::Op& op : ops) {
             if (refuses(op)) {
-                results.emplace_back(base::fail(base::Errc::kUnknown, "seven"));
+                results.emplace_back(base::fail(Errc::kUnknown, "seven"));
             } else {
                 results.emplace_back(model::Done{answer(op), {}, {}});
             }
         }
         co_return results;
     }
-    Task<Result<model::PastPage>> versions(model::Context /*context*/, base::Bytes key,
-                                           time::Hlc until, std::uint64_t versions_max) override {
+    Task<Result<model::PastPage>> versions(model::Context /*context*/, Bytes key, time::Hlc until,
+                                           std::uint64_t versions_max) override {
         model::PastPage page{.kept_from = until, .goes_on = key.size() % 2 == 0};
         page.versions.resize(std::min<std::size_t>(versions_max, key.size()));
         co_return page;
@@ -162,7 +158,7 @@ public:
     }
     Result<service::Keyspace> find_keyspace(ByteView name) override {
         if (name.size() > 8) {
-            return base::fail(base::Errc::kNotFound, "no such keyspace");
+            return base::fail(Errc::kNotFound, "no such keyspace");
         }
         return service::Keyspace{.id = {1}, .name = Bytes(name)};
     }
@@ -188,9 +184,7 @@ public:
                                        time::Budget /*budget*/) override {
         co_return settings_.change(changes);
     }
-    world::Task<base::Result<model::ProposalId>> new_id() override {
-        co_return model::ProposalId();
-    }
+    Task<Result<model::ProposalId>> new_id() override { co_return model::ProposalId(); }
     base::ClusterId id() override { return {7}; }
     const model::Losses& losses() override {
         static const model::Losses none;
@@ -201,7 +195,7 @@ public:
     Result<service::Region> find_region(ByteView name) override {
         return name.size() % 2 == 0
                    ? Result<service::Region>(service::Region{.id = {1}, .name = "here"})
-                   : base::fail(base::Errc::kInvalid, "no such region");
+                   : base::fail(Errc::kInvalid, "no such region");
     }
     service::Region region_of_client(ByteView /*address*/) override { return {}; }
 

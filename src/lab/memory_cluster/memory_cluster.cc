@@ -11,9 +11,6 @@
 
 namespace distkv::memory_cluster {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using model::KeyspaceId;
 using model::Op;
 using model::OpReply;
@@ -25,7 +22,6 @@ using service::ScanFrom;
 using service::ScannedKey;
 using service::ScanPage;
 using service::ServedSlots;
-using world::Task;
 
 namespace {
 
@@ -63,7 +59,7 @@ void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
 Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<const Op> ops) {
     Keys& keys = keyspaces_[keyspace];
     commands::WholeKeys source(
-        [&](base::ByteView key) -> Result<const crdt::KeyState*> { return &keys[Bytes(key)]; });
+        [&](ByteView key) -> Result<const crdt::KeyState*> { return &keys[Bytes(key)]; });
     commands::Workspace workspace(source);
     const bool writes =
         std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });
@@ -154,7 +150,7 @@ Task<Result<Reply>> MemoryCluster::run(model::Context context, std::vector<Op> o
 }
 
 std::optional<model::ValueView> MemoryCluster::get_now(const model::Context& context,
-                                                       model::SlotId slot, base::ByteView key) {
+                                                       model::SlotId slot, ByteView key) {
     if (consistency::need_of(context).needs_home() && led_elsewhere(context.keyspace, slot)) {
         return std::nullopt;
     }
@@ -369,7 +365,7 @@ Task<Result<void>> MemoryCluster::set_limit(KeyspaceId keyspace, service::LimitC
     co_return Result<void>();
 }
 
-Result<Keyspace> MemoryCluster::find_keyspace(base::ByteView name) {
+Result<Keyspace> MemoryCluster::find_keyspace(ByteView name) {
     if (name == service::kDefaultKeyspace) {
         return Keyspace{.id = {1}, .name = "default"};
     }
@@ -379,7 +375,7 @@ Result<Keyspace> MemoryCluster::find_keyspace(base::ByteView name) {
     return base::fail(Errc::kNotFound, "no such keyspace");
 }
 
-Result<Region> MemoryCluster::find_region(base::ByteView name) {
+Result<Region> MemoryCluster::find_region(ByteView name) {
     if (name != "us-east" && name != "eu-west") {
         return base::fail(Errc::kInvalid, "there is no such region");
     }

@@ -38,43 +38,40 @@ public:
     time::Hlc forgotten;  // Events up to this stamp are gone.
 
     // Makes a key that string commands refuse.
-    void make_hash(const base::Bytes& key, model::KeyspaceId keyspace = {1});
+    void make_hash(const Bytes& key, model::KeyspaceId keyspace = {1});
 
-    world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
-                                                std::vector<model::Watched> watched) override;
+    Task<Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                   std::vector<model::Watched> watched) override;
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
-                                            base::ByteView key) override;
-    world::Task<std::vector<base::Result<model::Done>>> run_each(
-        model::Context context, std::span<const model::Op> ops) override;
-    world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
-                                                        time::Hlc until,
-                                                        std::uint64_t versions_max) override;
-    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
-                                                      service::ScanFrom from) override;
-    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
-    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
-    world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+                                            ByteView key) override;
+    Task<std::vector<Result<model::Done>>> run_each(model::Context context,
+                                                    std::span<const model::Op> ops) override;
+    Task<Result<model::PastPage>> versions(model::Context context, Bytes key, time::Hlc until,
+                                           std::uint64_t versions_max) override;
+    Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from) override;
+    Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    Task<Result<model::KeyCount>> count_keys(model::Context context) override;
+    Task<Result<time::Hlc>> flush(model::Context context) override;
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
-    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
-    base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
+    Task<Result<model::EventPage>> listen(model::EventQuery query) override;
+    Result<service::Keyspace> find_keyspace(ByteView name) override;
     bool is_atomic(model::KeyspaceId /*keyspace*/) override { return keyspaces_are_atomic; }
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
-    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
-                                              service::LimitChange change,
-                                              time::Budget budget) override;
+    Task<Result<void>> set_limit(model::KeyspaceId keyspace, service::LimitChange change,
+                                 time::Budget budget) override;
     std::uint64_t copies_certain(model::KeyspaceId keyspace) override {
         return keyspace.value == 3 ? 1 : 2;
     }
-    base::Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
+    Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
     std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
                                                  model::SlotId slot) override;
     service::NodeFacts facts() override {
         return {.id = {1}, .version = "test", .members = 3, .databases = {0, 1}};
     }
     const model::SharedSettings& settings() override { return settings_; }
-    world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
-                                                    time::Budget budget) override;
-    world::Task<base::Result<model::ProposalId>> new_id() override {
+    Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                       time::Budget budget) override;
+    Task<Result<model::ProposalId>> new_id() override {
         co_return model::ProposalId{1, 7, next_dot().hlc.word};
     }
     base::ClusterId id() override { return own_id; }
@@ -83,35 +80,35 @@ public:
     std::string region_of(base::NodeId node) override {
         return node == base::NodeId{} ? "" : node == base::NodeId{1} ? "eu-west" : "us-east";
     }
-    base::Result<service::Region> find_region(base::ByteView name) override;
-    service::Region region_of_client(base::ByteView /*address*/) override { return clients_are_in; }
+    Result<service::Region> find_region(ByteView name) override;
+    service::Region region_of_client(ByteView /*address*/) override { return clients_are_in; }
 
 private:
-    using Keys = std::map<base::Bytes, crdt::KeyState>;
+    using Keys = std::map<Bytes, crdt::KeyState>;
 
-    static std::uint64_t branch_of(model::KeyspaceId keyspace, const base::Bytes& key) {
+    static std::uint64_t branch_of(model::KeyspaceId keyspace, const Bytes& key) {
         return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
     }
     // Returns whether a replica answers. Fails with kRedirect if it lags and no other may answer.
-    base::Result<bool> takes_replica(model::Context& context) const;
+    Result<bool> takes_replica(model::Context& context) const;
     // Returns nullopt unless the operations only read, and need not wait.
-    std::optional<base::Result<model::Reply>> from_memory(const model::Context& context,
-                                                          std::span<const model::Op> ops);
+    std::optional<Result<model::Reply>> from_memory(const model::Context& context,
+                                                    std::span<const model::Op> ops);
     void certify(const model::Context& context, bool by_replica, time::Hlc at) const;
     model::Dot next_dot();
-    base::Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
-                                         std::span<const model::Watched> watched);
-    base::Result<std::vector<model::OpReply>> run(model::KeyspaceId keyspace,
-                                                  std::span<const model::Op> ops);
+    Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
+                                   std::span<const model::Watched> watched);
+    Result<std::vector<model::OpReply>> run(model::KeyspaceId keyspace,
+                                            std::span<const model::Op> ops);
     bool is_as_it_was(Keys& keys, const model::Watched& watched);
     std::vector<service::ScannedKey> living(model::KeyspaceId keyspace);
 
     world::World& world_;
     std::map<model::KeyspaceId, Keys> keyspaces_;
-    std::map<base::Bytes, time::Hlc> written_;  // When each key was last written.
+    std::map<Bytes, time::Hlc> written_;  // When each key was last written.
     model::VersionVector seen_;
     time::Hlc last_;
-    base::Bytes got_;  // The last value of get_now().
+    Bytes got_;  // The last value of get_now().
     model::SharedSettings settings_;
 
     struct Happened {
@@ -122,7 +119,7 @@ private:
     };
     std::vector<Happened> events_;
     world::Signal happened_;
-    base::Bytes writer_;
+    Bytes writer_;
     std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Stored, but not enforced.
 };
 

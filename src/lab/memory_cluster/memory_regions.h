@@ -18,12 +18,12 @@ public:
     std::string region = "eu-west";  // Of the node that answers.
 
     std::string here() override { return region; }
-    service::Spread spread_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/,
+    service::Spread spread_of(model::KeyspaceId /*keyspace*/, ByteView /*key*/,
                               std::uint64_t /*replicated_to*/,
                               model::RegionId /*writer*/) override {
         return spread;
     }
-    world::Task<service::PlanetFacts> facts(time::Budget /*budget*/) override { co_return planet; }
+    Task<service::PlanetFacts> facts(time::Budget /*budget*/) override { co_return planet; }
 };
 
 }  // namespace distkv::memory_cluster

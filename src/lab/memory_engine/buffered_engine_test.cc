@@ -11,7 +11,6 @@
 namespace distkv::memory_engine {
 namespace {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -21,7 +20,7 @@ Task<std::unique_ptr<Engine>> open_buffered(World& world, MemoryEngineOptions op
                                              {.write_bytes = 1000, .bytes_max = 4000});
 }
 
-base::Result<Sequence> put_into(Engine& engine, base::ByteView key) {
+Result<Sequence> put_into(Engine& engine, ByteView key) {
     Batch batch;
     batch.put(key, "value");
     return engine.apply(batch);
@@ -35,7 +34,7 @@ TEST(BufferedEngine, AStallFillsTheBufferUpToItsBoundAndLosesNothing) {
             ++taken;
             co_await world.sleep_for(1ms);
         }
-        EXPECT_EQ(put_into(*engine, "more").error().code, base::Errc::kRetry);
+        EXPECT_EQ(put_into(*engine, "more").error().code, Errc::kRetry);
         EXPECT_GT(engine->stats().memory_bytes, 5000U);
         EXPECT_LT(engine->stats().memory_bytes, 5200U);
         for (int i = 0; i < taken; ++i) {
@@ -51,7 +50,7 @@ TEST(BufferedEngine, WritersOfAKeyNeverHoldUpItsReaders) {
         const auto engine = co_await open_buffered(world, {});
         const Range rows = storage::everything_below(storage::key_prefix({{1}, {0}, "hot"}));
         for (int i = 0; i < 200; ++i) {
-            const base::Bytes name = rows.from + std::to_string(999 - i);
+            const Bytes name = rows.from + std::to_string(999 - i);
             EXPECT_EQ(engine->first(name, storage::behind(name))->presence, Presence::kAbsent);
             EXPECT_TRUE(put_into(*engine, name));
             const auto cursor = engine->cursor(rows, nullptr).value();
@@ -72,13 +71,13 @@ Range rows_of(const char* key) {
 
 // Folds the rows a, b and c of the key "large", between an older a and the removal of b.
 void apply_folded(Engine& engine) {
-    const base::Bytes prefix = rows_of("large").from;
+    const Bytes prefix = rows_of("large").from;
     const storage::EncodedChange change{.key = "large"};
-    const auto unfold = [prefix](base::ByteView names, Batch& into) {
+    const auto unfold = [prefix](ByteView names, Batch& into) {
         for (const char name : names) {
             into.put(prefix + name, {&name, 1});
         }
-        return base::Result<void>();
+        return Result<void>();
     };
     Batch batch;
     batch.put(prefix + 'a', "old");
@@ -133,10 +132,10 @@ TEST(BufferedEngine, ASnapshotHasTheFoldedRowsFromBeforeIt) {
 TEST(BufferedEngine, TheLastChangeOfANameWinsAmongNamesThatDifferLate) {
     EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
         const auto engine = co_await open_buffered(world, {});
-        std::map<base::Bytes, base::Bytes> expected;
+        std::map<Bytes, Bytes> expected;
         Batch batch;
         for (int i = 0; i < 3000; ++i) {
-            base::Bytes name = rows_of("large").from;
+            Bytes name = rows_of("large").from;
             for (auto pieces = world.rng().between(0, 6); pieces > 0; --pieces) {
                 name.append(9, world.rng().between(0, 1) == 0 ? '\0' : '\xff');
             }

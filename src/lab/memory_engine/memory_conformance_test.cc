@@ -12,10 +12,8 @@
 namespace distkv::memory_engine {
 namespace {
 
-using base::Result;
 using storage::conformance::Ledger;
 using storage::conformance::run_seeds;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

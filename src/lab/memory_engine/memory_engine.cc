@@ -9,12 +9,7 @@
 
 namespace distkv::memory_engine {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 

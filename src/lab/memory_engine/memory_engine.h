@@ -61,27 +61,25 @@ struct MemoryEngineOptions {
 
 class MemoryEngine : public storage::BulkEngine {
 public:
-    static world::Task<base::Result<std::unique_ptr<MemoryEngine>>> open(
-        world::World& world, MemoryEngineOptions options);
+    static Task<Result<std::unique_ptr<MemoryEngine>>> open(world::World& world,
+                                                            MemoryEngineOptions options);
     ~MemoryEngine() override;
 
-    base::Result<Lookup> get(base::ByteView key, const Snapshot* at) override;
-    base::Result<First> first(base::ByteView from, base::ByteView until) override;
-    base::Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) override;
+    Result<Lookup> get(ByteView key, const Snapshot* at) override;
+    Result<First> first(ByteView from, ByteView until) override;
+    Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) override;
     std::unique_ptr<Snapshot> snapshot() override;
-    world::Task<base::Result<void>> prefetch(std::vector<base::Bytes> keys,
-                                             const Snapshot* at) override;
-    world::Task<base::Result<void>> prefetch_ranges(std::vector<Range> ranges,
-                                                    std::size_t bytes_max,
-                                                    const Snapshot* at) override;
-    base::Result<Sequence> apply(const Batch& batch) override;
-    world::Task<base::Result<Sequence>> apply_off_reactor(MakeChanges make) override;
-    world::Task<base::Result<void>> flush() override;
+    Task<Result<void>> prefetch(std::vector<Bytes> keys, const Snapshot* at) override;
+    Task<Result<void>> prefetch_ranges(std::vector<Range> ranges, std::size_t bytes_max,
+                                       const Snapshot* at) override;
+    Result<Sequence> apply(const Batch& batch) override;
+    Task<Result<Sequence>> apply_off_reactor(MakeChanges make) override;
+    Task<Result<void>> flush() override;
     [[nodiscard]] Sequence durable() const override { return {durable_}; }
-    world::Task<base::Result<void>> compact(Range range) override;  // Writes a new image.
+    Task<Result<void>> compact(Range range) override;  // Writes a new image.
     // `directory` is below the world's data directory.
     [[nodiscard]] EngineStats stats() const override;
-    world::Task<base::Result<std::uint64_t>> disk_bytes(Range range) override;
+    Task<Result<std::uint64_t>> disk_bytes(Range range) override;
 
     // For tests: versions that are kept, newest ones included.
     [[nodiscard]] std::size_t versions() const { return table_.versions(); }
@@ -93,7 +91,7 @@ private:
 
     struct Pending {
         std::uint64_t sequence;
-        base::Bytes record;
+        Bytes record;
     };
 
     MemoryEngine(world::World& world, MemoryEngineOptions options);
@@ -104,14 +102,13 @@ private:
     [[nodiscard]] std::string path(const std::string& name) const;
     [[nodiscard]] std::string journal_path() const;
 
-    world::Task<void> flush_now_and_then();
-    world::Task<void> wait_until_idle();
-    world::Task<base::Result<void>> append_to_journal();
-    world::Task<base::Result<void>> append_and_sync(base::Bytes data);
-    world::Task<base::Result<void>> begin_journal();
-    world::Task<base::Result<void>> replace_image();
-    world::Task<base::Result<std::uint64_t>> write_image(std::string file_path,
-                                                         std::uint64_t generation);
+    Task<void> flush_now_and_then();
+    Task<void> wait_until_idle();
+    Task<Result<void>> append_to_journal();
+    Task<Result<void>> append_and_sync(Bytes data);
+    Task<Result<void>> begin_journal();
+    Task<Result<void>> replace_image();
+    Task<Result<std::uint64_t>> write_image(std::string file_path, std::uint64_t generation);
     void now_durable(std::uint64_t sequence);
 
     world::World& world_;

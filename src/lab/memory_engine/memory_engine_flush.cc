@@ -11,11 +11,7 @@
 
 namespace distkv::memory_engine {
 
-using base::Bytes;
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 

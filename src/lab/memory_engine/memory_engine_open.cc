@@ -10,13 +10,8 @@
 
 namespace distkv::memory_engine {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 using journal::Record;
-using world::Task;
 
 class MemoryEngineOpening {
 public:

@@ -8,8 +8,6 @@
 namespace distkv::memory_engine {
 namespace {
 
-using base::Errc;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -64,7 +62,7 @@ void damage_and_open(std::string file, std::uint64_t offset_from_end, std::strin
         auto damaged = co_await world.disk().open(file, world::OpenMode::kExisting);
         EXPECT_TRUE(damaged.has_value());
         const std::uint64_t at = (*damaged)->size() - offset_from_end;
-        base::Bytes byte = *co_await (*damaged)->read(at, 1);
+        Bytes byte = *co_await (*damaged)->read(at, 1);
         byte[0] = static_cast<char>(byte[0] ^ 1);
         EXPECT_TRUE((co_await (*damaged)->write(at, byte)).has_value());
         const auto opened = co_await MemoryEngine::open(world, {.directory = "e"});

@@ -9,13 +9,9 @@
 
 namespace distkv::memory_engine::journal {
 
-using base::Bytes;
-using base::ByteView;
 using base::Decoder;
 using base::Encoder;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 
@@ -41,8 +37,8 @@ Result<Batch> read_changes(Decoder& in) {
     Batch batch;
     for (std::uint64_t i = 0; i < count; ++i) {
         const auto kind = TRY(in.fixed<std::uint8_t>());
-        const base::ByteView key = TRY(in.bytes(in.rest().size()));
-        const base::ByteView value = TRY(in.bytes(in.rest().size()));
+        const ByteView key = TRY(in.bytes(in.rest().size()));
+        const ByteView value = TRY(in.bytes(in.rest().size()));
         switch (kind) {
             case static_cast<std::uint8_t>(Batch::Kind::kPut):
                 batch.put(key, value);

@@ -29,10 +29,10 @@ namespace distkv::memory_engine::journal {
 
 using storage::Batch;
 
-base::Bytes batch_record(std::uint64_t sequence, const Batch& batch);
-base::Bytes mark_record(std::uint64_t offset);
-base::Bytes header_record(std::uint64_t generation, std::uint64_t sequence);
-base::Bytes end_record(std::uint64_t entries);
+Bytes batch_record(std::uint64_t sequence, const Batch& batch);
+Bytes mark_record(std::uint64_t offset);
+Bytes header_record(std::uint64_t generation, std::uint64_t sequence);
+Bytes end_record(std::uint64_t entries);
 
 struct Record {
     enum class Kind : std::uint8_t { kBatch = 1, kMark = 2, kHeader = 3, kEnd = 4 };
@@ -46,9 +46,9 @@ struct Record {
 };
 
 // The record that `input` begins with.
-base::Result<Record> read_record(base::ByteView input);
+Result<Record> read_record(ByteView input);
 
 // The place of the first valid mark at or beyond `from`.
-std::optional<std::uint64_t> find_mark(base::ByteView file, std::uint64_t from);
+std::optional<std::uint64_t> find_mark(ByteView file, std::uint64_t from);
 
 }  // namespace distkv::memory_engine::journal

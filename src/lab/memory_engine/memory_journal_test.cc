@@ -7,8 +7,6 @@
 namespace distkv::memory_engine::journal {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using namespace std::string_literals;
 
 Batch sample() {

@@ -7,9 +7,6 @@
 
 namespace distkv::memory_engine {
 
-using base::Bytes;
-using base::ByteView;
-
 MemoryTable::Pin::Pin(MemoryTable& table, std::uint64_t sequence)
     : table_(table), sequence_(sequence) {
     CHECK(sequence == table.newest_ || table.pinned_.contains(sequence));

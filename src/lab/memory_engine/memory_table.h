@@ -53,15 +53,14 @@ public:
 
     // Returns null if there is no such key. A value found under a pinned sequence stays valid until
     // the pin is destroyed.
-    [[nodiscard]] const base::Bytes* find(base::ByteView key, std::uint64_t at) const;
+    [[nodiscard]] const Bytes* find(ByteView key, std::uint64_t at) const;
 
     struct Entry {
-        const base::Bytes* key;
-        const base::Bytes* value;
+        const Bytes* key;
+        const Bytes* value;
     };
     // The first entry not below `key`, or (`beyond`) above it.
-    [[nodiscard]] std::optional<Entry> find_from(base::ByteView key, bool beyond,
-                                                 std::uint64_t at) const;
+    [[nodiscard]] std::optional<Entry> find_from(ByteView key, bool beyond, std::uint64_t at) const;
 
     // Including those that only pins can see.
     [[nodiscard]] std::size_t keys() const { return keys_.size(); }
@@ -71,12 +70,12 @@ public:
 private:
     struct Version {
         std::uint64_t sequence;
-        std::optional<base::Bytes> value;  // nullopt marks a removal.
+        std::optional<Bytes> value;  // nullopt marks a removal.
     };
     using Versions = std::forward_list<Version>;  // Newest first, never empty.
-    using Keys = std::map<base::Bytes, Versions, std::less<>>;
+    using Keys = std::map<Bytes, Versions, std::less<>>;
     struct Superseded {
-        base::Bytes key;
+        Bytes key;
         std::uint64_t sequence;
         std::uint64_t successor;
     };
@@ -86,15 +85,15 @@ private:
     };
 
     void change(const Batch& batch);
-    void set(base::ByteView key, std::optional<base::Bytes> value);
-    void remove_range(base::ByteView from, base::ByteView until);
-    void set_newest(Keys::iterator at, std::optional<base::Bytes> value);
+    void set(ByteView key, std::optional<Bytes> value);
+    void remove_range(ByteView from, ByteView until);
+    void set_newest(Keys::iterator at, std::optional<Bytes> value);
     void settle(Superseded version);
     void drop(const Superseded& version);
     void unpin(std::uint64_t sequence);
-    void count_out(const base::Bytes& key, const Version& version);
+    void count_out(const Bytes& key, const Version& version);
 
-    static const base::Bytes* visible(const Versions& versions, std::uint64_t at);
+    static const Bytes* visible(const Versions& versions, std::uint64_t at);
 
     Keys keys_;
     std::map<std::uint64_t, Pinned> pinned_;

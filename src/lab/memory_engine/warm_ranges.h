@@ -17,7 +17,7 @@ public:
     static constexpr std::size_t kRangesMax = 256;
 
     // The keys from `from` to `to`, both included; without `to` there is no end.
-    void add(base::Bytes from, std::optional<base::Bytes> to) {
+    void add(Bytes from, std::optional<Bytes> to) {
         if (ranges_.size() == kRangesMax) {
             ranges_.pop_front();
         }
@@ -25,7 +25,7 @@ public:
     }
 
     // Whether all keys from `from` to `to` are warm.
-    [[nodiscard]] bool covers(base::ByteView from, std::optional<base::ByteView> to) const {
+    [[nodiscard]] bool covers(ByteView from, std::optional<ByteView> to) const {
         return std::ranges::any_of(ranges_, [&](const Warm& warm) {
             return warm.from <= from && (!warm.to || (to && *to <= *warm.to));
         });
@@ -33,8 +33,8 @@ public:
 
 private:
     struct Warm {
-        base::Bytes from;
-        std::optional<base::Bytes> to;
+        Bytes from;
+        std::optional<Bytes> to;
     };
     std::deque<Warm> ranges_;
 };

@@ -47,7 +47,7 @@ Task<Result<void>> Client::connect() {
         problem = selected.error().detail;
         link_.hang_up();
     }
-    co_return base::fail(base::Errc::kRetry, problem);
+    co_return base::fail(Errc::kRetry, problem);
 }
 
 Task<std::vector<Reply>> Client::ask_all(std::vector<Words> requests, time::Duration patience) {

@@ -71,7 +71,7 @@ struct Between {
     // Takes the reply to an increment by one.
     void count(const Reply& reply) {
         least += reply ? 1 : 0;
-        most += reply || reply.error().code == base::Errc::kUnknown ? 1 : 0;
+        most += reply || reply.error().code == Errc::kUnknown ? 1 : 0;
     }
 };
 

@@ -111,7 +111,7 @@ Task<Reply> Crowd::ask_once(Client& client) {
         seen.returned = director_.now().count();
         seen.count = static_cast<std::uint64_t>(number_in(*reply));
     }
-    if (reply || (seen.increments && reply.error().code == base::Errc::kUnknown)) {
+    if (reply || (seen.increments && reply.error().code == Errc::kUnknown)) {
         counters_.visits.push_back(seen);
     }
     co_return reply;

@@ -69,7 +69,7 @@ std::string span_text(time::Duration span) {
 }
 
 Result<void> holds_if(bool holds, std::string otherwise) {
-    return holds ? Result<void>() : base::fail(base::Errc::kRetry, std::move(otherwise));
+    return holds ? Result<void>() : base::fail(Errc::kRetry, std::move(otherwise));
 }
 
 Director::Director(Stage& its_stage)

@@ -14,8 +14,6 @@
 
 namespace distkv::play {
 
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 // "82 ms", "3.7 s", "5 min"

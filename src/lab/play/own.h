@@ -37,6 +37,6 @@ struct OwnScenario {
     std::multimap<time::Duration, Fault> faults;  // By the time since the load began.
 };
 
-world::Task<base::Result<void>> play_own(Director& director, OwnScenario own);
+Task<Result<void>> play_own(Director& director, OwnScenario own);
 
 }  // namespace distkv::play

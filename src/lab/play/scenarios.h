@@ -22,20 +22,20 @@ struct Scenario {
     std::string name;
     std::string summary;
     // An error ends the story, and counts as a failed check.
-    std::function<world::Task<base::Result<void>>(Director&)> story;
+    std::function<Task<Result<void>>(Director&)> story;
     // The simulator builds this planet. Any other stage has its own.
     std::vector<Region> regions;
     std::uint64_t nodes_per_region = 1;
 };
 
 std::vector<Scenario> scenarios();
-base::Result<Scenario> find_scenario(const std::string& name);
+Result<Scenario> find_scenario(const std::string& name);
 
 // Heals the stage, drops the keyspaces of earlier runs ("scenario-..."), and plays. Returns whether
 // all checks passed. The task may be cancelled; clean_up() must follow in any case.
-world::Task<bool> perform(Stage& stage, const Scenario& scenario);
+Task<bool> perform(Stage& stage, const Scenario& scenario);
 // Ends all faults, and resumes the replication that a scenario has paused.
-world::Task<base::Result<void>> clean_up(Stage& stage);
+Task<Result<void>> clean_up(Stage& stage);
 
 // Performs it on a simulated planet of whole nodes. The same seed shows the same lines.
 bool simulate(const Scenario& scenario, std::uint64_t seed, std::function<void(ScenarioLine)> show);

@@ -10,8 +10,6 @@
 namespace distkv::play {
 
 using base::NodeId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -65,7 +65,7 @@ public:
     // Whether a person waits for each second that passes.
     [[nodiscard]] virtual bool takes_real_time() const = 0;
 
-    virtual world::Task<base::Result<void>> cause(Fault fault) = 0;
+    virtual Task<Result<void>> cause(Fault fault) = 0;
     virtual void show(ScenarioLine line) = 0;
 };
 

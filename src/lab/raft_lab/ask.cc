@@ -90,7 +90,7 @@ Lab::Done Lab::propose(Words& words) {
         return wrong("there is nothing to propose", "a text like x=1");
     }
     raft::Propose propose{.ticket = next_ticket_++, .bodies = {}};
-    propose.bodies.emplace_back(base::Bytes(text));
+    propose.bodies.emplace_back(Bytes(text));
     step(id, std::move(propose));
     return {};
 }

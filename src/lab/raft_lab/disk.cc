@@ -47,7 +47,7 @@ raft::Start Disk::start() {
     return start;
 }
 
-base::Result<std::vector<raft::Entry>> Disk::fetch(const raft::Fetch& what) const {
+Result<std::vector<raft::Entry>> Disk::fetch(const raft::Fetch& what) const {
     std::vector<raft::Entry> found;
     std::size_t bytes = 0;
     for (std::uint64_t index = what.first; index <= std::min(what.last, last()); ++index) {
@@ -61,7 +61,7 @@ base::Result<std::vector<raft::Entry>> Disk::fetch(const raft::Fetch& what) cons
         found.push_back(at(index));
     }
     if (found.empty()) {
-        return base::fail(base::Errc::kNotFound,
+        return base::fail(Errc::kNotFound,
                           "entry " + std::to_string(what.first) + " is no longer in the log");
     }
     return found;

@@ -33,7 +33,7 @@ struct Disk {
     raft::Start start();
 
     // Reads entries that a core no longer has in memory. Returns kNotFound if they were cut away.
-    [[nodiscard]] base::Result<std::vector<raft::Entry>> fetch(const raft::Fetch& what) const;
+    [[nodiscard]] Result<std::vector<raft::Entry>> fetch(const raft::Fetch& what) const;
 };
 
 }  // namespace distkv::raft_lab

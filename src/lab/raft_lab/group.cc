@@ -6,7 +6,6 @@
 
 namespace distkv::raft_lab {
 
-using base::Result;
 using raft::Member;
 using raft::Membership;
 using raft::ReplicaId;

@@ -5,7 +5,6 @@
 
 namespace distkv::raft_lab {
 
-using base::Result;
 using raft::ReplicaId;
 
 Lab::Lab() : rng_(1) {

@@ -72,7 +72,7 @@ public:
     Lab();
 
     // Runs one line. An error says what was wrong and what would be right.
-    base::Result<void> run(std::string_view line);
+    Result<void> run(std::string_view line);
 
     // Returns what has happened since the last call, one event per line.
     std::vector<std::string> take_trace();
@@ -86,7 +86,7 @@ public:
     static std::vector<std::string_view> verb_names();
 
 private:
-    using Done = base::Result<void>;
+    using Done = Result<void>;
     struct Verb;
     static std::span<const Verb> verbs();
 
@@ -100,9 +100,9 @@ private:
     void write_oldest(raft::ReplicaId id);
     void apply_waiting(raft::ReplicaId id);
     void send_snapshot(raft::ReplicaId from, raft::ReplicaId to);
-    base::Result<Replica*> up(raft::ReplicaId id);
-    base::Result<Replica*> known(raft::ReplicaId id);
-    base::Result<Replica*> next_up(Words& words, raft::ReplicaId& id);
+    Result<Replica*> up(raft::ReplicaId id);
+    Result<Replica*> known(raft::ReplicaId id);
+    Result<Replica*> next_up(Words& words, raft::ReplicaId& id);
     [[nodiscard]] std::string names() const;
 
     // told.cc: writes the trace
@@ -133,7 +133,7 @@ private:
     Done cut(Words& words);
     Done heal(Words& words);
     Done mail(Words& words);
-    base::Result<std::vector<std::uint64_t>> choose(Words& words, bool only_open);
+    Result<std::vector<std::uint64_t>> choose(Words& words, bool only_open);
     [[nodiscard]] std::optional<std::uint64_t> next_of_election() const;
     [[nodiscard]] bool is_cut(raft::ReplicaId from, raft::ReplicaId to) const;
 

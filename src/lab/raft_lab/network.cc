@@ -6,7 +6,6 @@
 
 namespace distkv::raft_lab {
 
-using base::Result;
 using raft::ReplicaId;
 
 bool Lab::is_cut(ReplicaId from, ReplicaId to) const {

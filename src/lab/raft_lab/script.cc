@@ -4,17 +4,16 @@
 
 namespace distkv::raft_lab {
 
-base::Result<bool> Script::take(std::string_view line) {
+Result<bool> Script::take(std::string_view line) {
     ++line_;
-    base::Result<void> done;
+    Result<void> done;
     if (line_ > kLinesMax) {
         done = wrong("the file is too long", "up to " + std::to_string(kLinesMax) + " lines");
     } else {
         done = lab_.run(line);
     }
     if (!done) {
-        return base::fail(base::Errc::kInvalid,
-                          fmt::format("line {}: {}", line_, done.error().detail));
+        return base::fail(Errc::kInvalid, fmt::format("line {}: {}", line_, done.error().detail));
     }
     return !Lab::says_nothing(line);
 }

@@ -13,7 +13,7 @@ inline constexpr std::size_t kLinesMax = 5000;
 class Script {
 public:
     // Runs the line. Returns false for a blank line or a comment. An error names the line.
-    base::Result<bool> take(std::string_view line);
+    Result<bool> take(std::string_view line);
 
     [[nodiscard]] Lab& lab() { return lab_; }
 

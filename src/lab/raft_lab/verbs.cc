@@ -62,7 +62,7 @@ std::vector<std::string_view> Lab::verb_names() {
     return names;
 }
 
-base::Result<void> Lab::run(std::string_view line) {
+Result<void> Lab::run(std::string_view line) {
     if (line.size() > kLineBytesMax) {
         return wrong("the line is too long", "up to " + std::to_string(kLineBytesMax) + " bytes");
     }
@@ -83,7 +83,7 @@ base::Result<void> Lab::run(std::string_view line) {
                                   : "'" + std::string(near) + "'");
     }
     if (Done done = (this->*verb->run)(words); !done) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           done.error().detail + " (" + std::string(verb->usage) + ")");
     }
     if (net_.size() > kLettersMax) {

@@ -7,9 +7,6 @@
 
 namespace distkv::raft_lab {
 
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r";

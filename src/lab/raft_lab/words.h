@@ -31,13 +31,13 @@ struct Range {
     std::uint64_t min = 0;
     std::uint64_t max = UINT64_MAX;
 };
-base::Result<std::uint64_t> parse_number(std::string_view word, Range range);
+Result<std::uint64_t> parse_number(std::string_view word, Range range);
 
 // "n1" or "1".
-base::Result<raft::ReplicaId> parse_id(std::string_view word);
+Result<raft::ReplicaId> parse_id(std::string_view word);
 
 // ID[@REGION][^PRIORITY]: "3", "3@2" in region 2, "3^5" with priority 5.
-base::Result<raft::Member> parse_member(std::string_view word);
+Result<raft::Member> parse_member(std::string_view word);
 
 // A sender and a receiver, such as "n1->n2" or "n1->*". kNobody matches every core.
 struct Path {
@@ -48,7 +48,7 @@ struct Path {
         return (from == raft::kNobody || from == a) && (to == raft::kNobody || to == b);
     }
 };
-base::Result<Path> parse_path(std::string_view word);
+Result<Path> parse_path(std::string_view word);
 
 std::string name_of(raft::ReplicaId id);  // "n1"
 
@@ -63,12 +63,12 @@ public:
     std::string_view rest();           // Consumes the rest of the line, and trims it.
 
     // These parse the next word. If the line has ended, the error asks for `what`.
-    base::Result<std::uint64_t> number(std::string_view what, Range range);
-    base::Result<raft::ReplicaId> id();
-    base::Result<Path> path();
+    Result<std::uint64_t> number(std::string_view what, Range range);
+    Result<raft::ReplicaId> id();
+    Result<Path> path();
     // Returns `otherwise` if the line has ended.
-    base::Result<std::uint64_t> number_or(std::uint64_t otherwise, Range range);
-    base::Result<void> end() const;
+    Result<std::uint64_t> number_or(std::uint64_t otherwise, Range range);
+    Result<void> end() const;
 
 private:
     [[nodiscard]] std::size_t end_of_word() const;

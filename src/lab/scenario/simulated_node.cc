@@ -7,7 +7,7 @@
 
 namespace distkv::scenario {
 
-using OpenedEngine = world::Task<base::Result<std::unique_ptr<storage::Engine>>>;
+using OpenedEngine = Task<Result<std::unique_ptr<storage::Engine>>>;
 
 node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std::uint64_t contacts,
                                      directory::Bootstrap cluster) {

@@ -17,7 +17,7 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
                                      directory::Bootstrap cluster);
 
 // Opens a memory engine behind a write buffer. The buffer's size is drawn anew at each start.
-world::Task<base::Result<std::unique_ptr<storage::Engine>>> open_engine(
+Task<Result<std::unique_ptr<storage::Engine>>> open_engine(
     world::World& world, memory_engine::MemoryEngineOptions options, bool folds_few_rows = false);
 
 // Runs a function at the end of a scope, also if a crash destroys the task.

@@ -10,10 +10,7 @@
 
 namespace distkv::sim {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -38,7 +35,7 @@ Result<void> check_chunk(std::size_t size) {
 
 // ---- the device
 
-void DiskImage::apply(base::Bytes& content, const Write& write) {
+void DiskImage::apply(Bytes& content, const Write& write) {
     if (write.truncate) {
         content.resize(write.offset);
         return;
@@ -203,7 +200,7 @@ bool DiskImage::flip_bit(const std::string& directory) {
     Inode& inode = *candidates[stage_.rng.below(candidates.size())];
     const std::size_t byte = stage_.rng.below(inode.durable.size());
     const auto mask = static_cast<char>(1U << stage_.rng.below(8));
-    for (base::Bytes* bytes : {&inode.durable, &inode.content}) {
+    for (Bytes* bytes : {&inode.durable, &inode.content}) {
         if (byte < bytes->size()) {
             (*bytes)[byte] = static_cast<char>((*bytes)[byte] ^ mask);
         }
@@ -219,13 +216,13 @@ public:
     SimFile(Disk& disk, DiskImage::InodeRef inode)
         : disk_(disk), inode_(std::move(inode)), turns_(disk.world_.scheduler()) {}
 
-    Task<Result<void>> append(base::Bytes data) override {
+    Task<Result<void>> append(Bytes data) override {
         co_return co_await write(inode_->content.size(), std::move(data));
     }
 
     // The change takes place at once and may be lost until it is synced; only the answer takes
     // time. So an operation that is cancelled, or hit by a crash, has happened in part or whole.
-    Task<Result<void>> write(std::uint64_t offset, base::Bytes data) override {
+    Task<Result<void>> write(std::uint64_t offset, Bytes data) override {
         DiskImage& image = disk_.image_;
         Stage& stage = image.stage_;
         CO_TRY(check_chunk(data.size()));
@@ -250,7 +247,7 @@ public:
         co_return Result<void>();
     }
 
-    Task<Result<base::Bytes>> read(std::uint64_t offset, std::size_t size) override {
+    Task<Result<Bytes>> read(std::uint64_t offset, std::size_t size) override {
         CO_TRY(check_chunk(size));
         Stage& stage = disk_.image_.stage_;
         co_await disk_.latency(kUsualAccess);
@@ -259,7 +256,7 @@ public:
             co_return fail(Errc::kCorrupt, "the device failed to read");
         }
         if (offset >= inode_->content.size()) {
-            co_return base::Bytes();
+            co_return Bytes();
         }
         co_return inode_->content.substr(offset, size);
     }
@@ -284,8 +281,7 @@ public:
         co_return Result<void>();
     }
 
-    Task<Result<void>> write_synced(std::uint64_t offset, base::Bytes data,
-                                    std::size_t zeros) override {
+    Task<Result<void>> write_synced(std::uint64_t offset, Bytes data, std::size_t zeros) override {
         data.resize(data.size() + zeros);
         CO_TRY(check_chunk(data.size()));
         const Turn turn(*this);

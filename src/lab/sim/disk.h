@@ -32,7 +32,7 @@ public:
     void hang_for(time::Duration length) { hangs_until_ = stage_.now() + length; }
 
     // A backup of all files at one instant. restore() takes the disk back to it; the node is down.
-    using Backup = std::map<std::string, base::Bytes>;
+    using Backup = std::map<std::string, Bytes>;
     [[nodiscard]] Backup back_up() const;
     void restore(const Backup& backup);
 
@@ -50,12 +50,12 @@ private:
 
     struct Write {  // A write, or a truncation to `offset`.
         std::uint64_t offset = 0;
-        base::Bytes data;
+        Bytes data;
         bool truncate = false;
     };
     struct Inode {
-        base::Bytes content;  // What readers see.
-        base::Bytes durable;  // What survives a crash.
+        Bytes content;  // What readers see.
+        Bytes durable;  // What survives a crash.
         std::deque<Write> unsynced;
         std::uint64_t synced = 0;  // The number of writes before the first of `unsynced`.
     };
@@ -67,7 +67,7 @@ private:
         std::string renamed_from;  // Empty unless this is a rename.
     };
 
-    static void apply(base::Bytes& content, const Write& write);
+    static void apply(Bytes& content, const Write& write);
     void change(Inode& inode, Write write);
     enum class Fate : std::uint8_t { kKept, kLost, kTorn };
     Fate settle(Inode& inode);
@@ -92,13 +92,13 @@ class Disk : public world::Disk {
 public:
     Disk(DiskImage& image, world::World& world) : image_(image), world_(world) {}
 
-    world::Task<base::Result<std::unique_ptr<world::File>>> open(std::string path,
-                                                                 world::OpenMode mode) override;
-    world::Task<base::Result<void>> remove(std::string path) override;
-    world::Task<base::Result<void>> rename(std::string from, std::string to) override;
-    world::Task<base::Result<void>> sync_directory(std::string directory) override;
-    world::Task<base::Result<std::uint64_t>> room() override;
-    world::Task<base::Result<std::vector<std::string>>> list(std::string directory) override;
+    Task<Result<std::unique_ptr<world::File>>> open(std::string path,
+                                                    world::OpenMode mode) override;
+    Task<Result<void>> remove(std::string path) override;
+    Task<Result<void>> rename(std::string from, std::string to) override;
+    Task<Result<void>> sync_directory(std::string directory) override;
+    Task<Result<std::uint64_t>> room() override;
+    Task<Result<std::vector<std::string>>> list(std::string directory) override;
 
 private:
     friend class SimFile;

@@ -14,9 +14,6 @@
 namespace distkv::sim {
 namespace {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -25,22 +25,22 @@ bool read_whole(std::string_view digits, T& number) {
 
 }  // namespace
 
-base::Result<Port> parse_port(std::string_view endpoint) {
+Result<Port> parse_port(std::string_view endpoint) {
     constexpr std::string_view kHost = "node-";
     const auto colon = endpoint.rfind(':');
     Port port;
     if (!endpoint.starts_with(kHost) || colon == std::string_view::npos || colon < kHost.size() ||
         !read_whole(endpoint.substr(kHost.size(), colon - kHost.size()), port.node.value) ||
         !read_whole(endpoint.substr(colon + 1), port.number)) {
-        return base::fail(base::Errc::kInvalid, "the address \"" + std::string(endpoint) +
-                                                    "\": expected node-NUMBER:port");
+        return base::fail(Errc::kInvalid, "the address \"" + std::string(endpoint) +
+                                              "\": expected node-NUMBER:port");
     }
     return port;
 }
 
 // ---- listening
 
-base::Result<Port> Exchange::listen(Port at, Wake wake) {
+Result<Port> Exchange::listen(Port at, Wake wake) {
     if (at.number == 0) {
         at.number = kFreePortsFrom;
         while (listeners_.contains(at)) {
@@ -49,7 +49,7 @@ base::Result<Port> Exchange::listen(Port at, Wake wake) {
         }
     }
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("address already in use: node-{}:{}", at.node, at.number));
     }
     return at;
@@ -84,9 +84,9 @@ bool Exchange::has_listener(base::NodeId node) const {
 
 // ---- calling
 
-base::Result<Exchange::End> Exchange::connect(base::NodeId from, Port to) {
+Result<Exchange::End> Exchange::connect(base::NodeId from, Port to) {
     if (!fabric_.knows(from, to.node)) {
-        return base::fail(base::Errc::kRetry, "no node " + to_string(to.node) + " is known");
+        return base::fail(Errc::kRetry, "no node " + to_string(to.node) + " is known");
     }
     const std::uint64_t number = make_call(from, to);
     arrange(number);
@@ -104,7 +104,7 @@ std::uint64_t Exchange::make_call(base::NodeId from, Port to) {
     return number;
 }
 
-void Exchange::send_garbage(base::NodeId from, base::NodeId to, base::ByteView bytes) {
+void Exchange::send_garbage(base::NodeId from, base::NodeId to, ByteView bytes) {
     std::vector<Port> ports;
     for (const auto& [port, listening] : listeners_) {
         if (port.node == to) {
@@ -138,9 +138,9 @@ void Exchange::knock(std::uint64_t number) {
     wake();
 }
 
-base::Result<bool> Exchange::is_open(End end) const {
+Result<bool> Exchange::is_open(End end) const {
     if (at(end).sides[end.side].broken) {
-        return base::fail(base::Errc::kRetry, "connection timed out");
+        return base::fail(Errc::kRetry, "connection timed out");
     }
     return at(end).answered;
 }
@@ -158,24 +158,24 @@ std::string Exchange::peer(End end) const {
 
 // ---- bytes
 
-base::Result<std::optional<base::Bytes>> Exchange::read(End end, std::size_t bytes_max) {
+Result<std::optional<Bytes>> Exchange::read(End end, std::size_t bytes_max) {
     Call& call = calls_.at(end.call);
     Pipe& pipe = call.pipes[1 - end.side];
     if (pipe.unread() > 0) {
-        base::Bytes bytes = pipe.take(bytes_max);
+        Bytes bytes = pipe.take(bytes_max);
         arrange(end.call);
         return bytes;
     }
     if (call.sides[end.side].broken) {
-        return base::fail(base::Errc::kUnknown, "the connection is broken");
+        return base::fail(Errc::kUnknown, "the connection is broken");
     }
-    return pipe.ended() ? std::optional(base::Bytes()) : std::nullopt;
+    return pipe.ended() ? std::optional(Bytes()) : std::nullopt;
 }
 
-base::Result<std::size_t> Exchange::write(End end, base::ByteView bytes) {
+Result<std::size_t> Exchange::write(End end, ByteView bytes) {
     Call& call = calls_.at(end.call);
     if (call.sides[end.side].broken) {
-        return base::fail(base::Errc::kUnknown, "the connection is broken");
+        return base::fail(Errc::kUnknown, "the connection is broken");
     }
     Pipe& pipe = call.pipes[end.side];
     const std::size_t taken = std::min(bytes.size(), pipe.room());
@@ -184,10 +184,10 @@ base::Result<std::size_t> Exchange::write(End end, base::ByteView bytes) {
     return taken;
 }
 
-base::Result<void> Exchange::finish(End end) {
+Result<void> Exchange::finish(End end) {
     Call& call = calls_.at(end.call);
     if (call.sides[end.side].broken) {
-        return base::fail(base::Errc::kUnknown, "the connection is broken");
+        return base::fail(Errc::kUnknown, "the connection is broken");
     }
     call.pipes[end.side].finish();
     arrange(end.call);

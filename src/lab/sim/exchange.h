@@ -34,7 +34,7 @@ struct Port {
 };
 
 // "node-7:7001"
-base::Result<Port> parse_port(std::string_view endpoint);
+Result<Port> parse_port(std::string_view endpoint);
 
 class Exchange {
 public:
@@ -47,25 +47,25 @@ public:
     Exchange(Stage& stage, Fabric& fabric) : stage_(stage), fabric_(fabric) {}
 
     // Port 0 picks a free port. Fails with kInvalid if the port is in use.
-    base::Result<Port> listen(Port at, Wake wake);
+    Result<Port> listen(Port at, Wake wake);
     void stop_listening(Port at);
     std::optional<End> accept(Port at);
 
     // Fails with kRetry if there is no such node.
-    base::Result<End> connect(base::NodeId from, Port to);
+    Result<End> connect(base::NodeId from, Port to);
 
     // The holder of an end registers its Wake with hold(), and finally calls close().
     void hold(End end, Wake wake);
     void close(End end);
 
     // True once the other side has answered; kRetry when it has refused.
-    base::Result<bool> is_open(End end) const;
+    Result<bool> is_open(End end) const;
 
     // nullopt means wait; no bytes, that the other side has finished; kUnknown, that it is broken.
-    base::Result<std::optional<base::Bytes>> read(End end, std::size_t bytes_max);
+    Result<std::optional<Bytes>> read(End end, std::size_t bytes_max);
     // Returns how many bytes were taken; 0 means wait.
-    base::Result<std::size_t> write(End end, base::ByteView bytes);
-    base::Result<void> finish(End end);
+    Result<std::size_t> write(End end, ByteView bytes);
+    Result<void> finish(End end);
     [[nodiscard]] std::string peer(End end) const;
 
     // The process or its machine is gone. The other sides find out sooner or later.
@@ -73,7 +73,7 @@ public:
 
     // send_garbage() connects and sends nonsense. It requires has_listener(to).
     [[nodiscard]] bool has_listener(base::NodeId node) const;
-    void send_garbage(base::NodeId from, base::NodeId to, base::ByteView bytes);
+    void send_garbage(base::NodeId from, base::NodeId to, ByteView bytes);
 
     // For tests: calls that are not over.
     [[nodiscard]] std::size_t calls() const { return calls_.size(); }

@@ -31,20 +31,20 @@ const LinkShape& Fabric::link(base::NodeId from, base::NodeId to) const {
     return links_.at({from, to}).shape;
 }
 
-base::Result<void> Fabric::send(world::Address from, world::Address to, base::Bytes payload) {
+Result<void> Fabric::send(world::Address from, world::Address to, Bytes payload) {
     const auto found = links_.find({from.node, to.node});
     if (found == links_.end()) {
-        return base::fail(base::Errc::kInvalid, "no node " + to_string(to.node) + " is known");
+        return base::fail(Errc::kInvalid, "no node " + to_string(to.node) + " is known");
     }
     if (payload.size() > base::limits::kFrameBytesMax) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
                                       base::limits::kFrameBytesMax));
     }
     // However small an outbox is, one frame has room in an empty one.
     const std::size_t backlog = backlog_bytes(from.node, to.node);
     if (backlog > 0 && backlog + payload.size() > stage_.weather.outbox_bytes_max) {
-        return base::fail(base::Errc::kRetry,
+        return base::fail(Errc::kRetry,
                           "the outbox towards node " + to_string(to.node) + " is full");
     }
     stage_.trace.add(stage_.now(), TraceKind::kSend, from.node, place(from, to), payload);

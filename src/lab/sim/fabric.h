@@ -42,11 +42,11 @@ public:
     void detach(world::Address at) { receivers_.erase(at); }
 
     // Delivers forged bytes as if they came from `from`.
-    void inject(world::Address from, world::Address to, base::Bytes payload) {
+    void inject(world::Address from, world::Address to, Bytes payload) {
         arrive(to, {from, std::move(payload)});
     }
 
-    base::Result<void> send(world::Address from, world::Address to, base::Bytes payload);
+    Result<void> send(world::Address from, world::Address to, Bytes payload);
     [[nodiscard]] std::size_t backlog_bytes(base::NodeId from, base::NodeId to);
 
     // Cuts are counted, so that overlapping ones end one by one.
@@ -68,7 +68,7 @@ public:
     void mend_everything();
 
     // If set, it sees each frame that is sent, also one that is then lost.
-    std::function<void(base::NodeId from, base::NodeId to, base::ByteView payload)> tap;
+    std::function<void(base::NodeId from, base::NodeId to, ByteView payload)> tap;
 
 private:
     using Pair = std::pair<base::NodeId, base::NodeId>;

@@ -86,15 +86,15 @@ TEST_F(FabricTest, AFullOutboxSaysRetryAndQueuesNothing) {
     send(std::string(600, 'x'));
     const auto refused = fabric.send(kA, kB, std::string(600, 'y'));
     ASSERT_FALSE(refused.has_value());
-    EXPECT_EQ(refused.error().code, base::Errc::kRetry);
+    EXPECT_EQ(refused.error().code, Errc::kRetry);
     run();
     EXPECT_EQ(arrivals.size(), 1U);
     send(std::string(600, 'z'));
 }
 
 TEST_F(FabricTest, UnknownNodesAndHugeFramesAreInvalid) {
-    EXPECT_EQ(fabric.send(kA, {{9}, {0}}, "x").error().code, base::Errc::kInvalid);
-    EXPECT_EQ(fabric.send(kA, kB, std::string(18U << 20U, 'x')).error().code, base::Errc::kInvalid);
+    EXPECT_EQ(fabric.send(kA, {{9}, {0}}, "x").error().code, Errc::kInvalid);
+    EXPECT_EQ(fabric.send(kA, kB, std::string(18U << 20U, 'x')).error().code, Errc::kInvalid);
 }
 
 TEST_F(FabricTest, LossDuplicationAndReorderingStrikeAndAreCounted) {

@@ -119,7 +119,7 @@ void Nemesis::send_garbage(Node& victim) {
         return;
     }
     note(Fault::kNetGarbage, victim);
-    base::Bytes bytes(stage_.rng.below(kGarbageBytesMax), '\0');
+    Bytes bytes(stage_.rng.below(kGarbageBytesMax), '\0');
     for (char& byte : bytes) {
         byte = static_cast<char>(stage_.rng.next());
     }

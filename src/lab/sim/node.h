@@ -25,7 +25,7 @@
 namespace distkv::sim {
 
 // What a node runs, once per reactor.
-using Program = std::function<world::Task<void>(world::World& world)>;
+using Program = std::function<Task<void>(world::World& world)>;
 
 class Reactor;
 

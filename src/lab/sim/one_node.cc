@@ -14,7 +14,7 @@ PlanetOptions one_calm_node(time::Duration length, std::uint64_t seed) {
 
 bool run_on_one_node(const Program& program) {
     bool ended = false;
-    Planet planet(one_calm_node(1h), [&](world::World& world) -> world::Task<void> {
+    Planet planet(one_calm_node(1h), [&](world::World& world) -> Task<void> {
         co_await program(world);
         ended = true;
         co_await world.sleep_for(2h);  // If the program returned, it would be started again.

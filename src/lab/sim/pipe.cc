@@ -39,7 +39,7 @@ Pipe::Pipe(Stage& stage, Fabric& fabric, Way way)
       way_(way),
       window_(kWindowMin << stage.rng.below(kWindowSteps)) {}
 
-void Pipe::put(base::ByteView bytes) {
+void Pipe::put(ByteView bytes) {
     CHECK(bytes.size() <= room() && !finished_);
     in_use_ += bytes.size();
     if (!stopped_) {
@@ -77,8 +77,8 @@ void Pipe::cut_off() {
     answers_.clear();
 }
 
-base::Bytes Pipe::take(std::size_t bytes_max) {
-    base::Bytes bytes = arrived_.substr(0, bytes_max);
+Bytes Pipe::take(std::size_t bytes_max) {
+    Bytes bytes = arrived_.substr(0, bytes_max);
     arrived_.erase(0, bytes.size());
     if (!cut_off_) {
         const LinkShape& back = fabric_.link(way_.to, way_.from);
@@ -140,12 +140,12 @@ void Pipe::launch_bytes() {
         std::min<std::uint64_t>({1 + stage_.rng.below(largest), in_a_second, unsent_.size()});
     const bool from_the_end = MUTANT(stream_loses_order_after_a_split) && size < unsent_.size();
     const std::size_t begin = from_the_end ? unsent_.size() - size : 0;
-    base::Bytes bytes = unsent_.substr(begin, size);
+    Bytes bytes = unsent_.substr(begin, size);
     unsent_.erase(begin, size);
     send(Kind::kBytes, std::move(bytes));
 }
 
-void Pipe::send(Kind kind, base::Bytes bytes) {
+void Pipe::send(Kind kind, Bytes bytes) {
     if (cut_off_) {
         return;
     }

@@ -34,14 +34,14 @@ public:
     // The writer's end. At most `room` bytes may be put; the rest waits until the reader has taken
     // some, and its answer has come back.
     [[nodiscard]] std::size_t room() const { return window_ - in_use_; }
-    void put(base::ByteView bytes);
+    void put(ByteView bytes);
     void open();    // Sends or answers a connection request; the first segment.
     void finish();  // Ends the stream after all bytes that were put.
     void reset();   // Ends the stream after the bytes in flight; drops the rest.
     void stop();    // Nothing more leaves this end.
 
     // The reader's end.
-    [[nodiscard]] base::Bytes take(std::size_t bytes_max);
+    [[nodiscard]] Bytes take(std::size_t bytes_max);
     [[nodiscard]] std::size_t unread() const { return arrived_.size(); }
     [[nodiscard]] bool ended() const { return ended_; }
     [[nodiscard]] bool finished() const { return finished_; }  // By the writer.
@@ -68,7 +68,7 @@ private:
     struct Segment {
         TrueTime at;
         Kind kind;
-        base::Bytes bytes;
+        Bytes bytes;
     };
     struct Answer {
         TrueTime at;
@@ -78,7 +78,7 @@ private:
 
     void launch();
     void launch_bytes();
-    void send(Kind kind, base::Bytes bytes = {});
+    void send(Kind kind, Bytes bytes = {});
     TrueTime arrival_of(std::size_t bytes);
     void land(const Segment& segment, News& news);
     bool passes(base::NodeId from, base::NodeId to, TrueTime& at, Deadline& gives_up_at);
@@ -88,10 +88,10 @@ private:
     Way way_;
     std::size_t window_;
     std::size_t in_use_ = 0;  // Put, and not known to be taken.
-    base::Bytes unsent_;
+    Bytes unsent_;
     std::deque<Segment> segments_;
     std::deque<Answer> answers_;
-    base::Bytes arrived_;
+    Bytes arrived_;
     TrueTime busy_until_{};
     TrueTime last_arrival_{};
     TrueTime last_answer_{};

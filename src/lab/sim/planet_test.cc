@@ -16,8 +16,6 @@
 namespace distkv::sim {
 namespace {
 
-using base::Result;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -123,7 +121,7 @@ TEST(Planet, ACancelledCallLeavesNothingBehind) {
             };
             const auto late =
                 co_await world::with_deadline(world.scheduler(), world.mono_now(), ask(world));
-            EXPECT_EQ(late.error().code, base::Errc::kUnknown);
+            EXPECT_EQ(late.error().code, Errc::kUnknown);
             co_await world.sleep_for(100ms);
             pending = world.pending_calls().size();
         }

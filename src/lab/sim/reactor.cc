@@ -52,28 +52,27 @@ SimNetwork::SimNetwork(Stage& stage, Fabric& fabric, world::World& world, world:
     : Network(world.scheduler()), stage_(stage), fabric_(fabric), world_(world), self_(self) {}
 
 // Simulated nodes can reach each other without this, unless peers_are_strangers is set.
-base::Result<void> SimNetwork::introduce(world::Address peer, std::string endpoint) {
+Result<void> SimNetwork::introduce(world::Address peer, std::string endpoint) {
     static_cast<void>(TRY(parse_port(endpoint)));
     introduced_.insert(peer.node);
     return {};
 }
 
-base::Result<void> SimNetwork::send(world::Address to, base::Bytes payload) {
+Result<void> SimNetwork::send(world::Address to, Bytes payload) {
     if (stage_.peers_are_strangers && to.node != self_.node && !introduced_.contains(to.node)) {
-        return base::fail(base::Errc::kRetry,
-                          "the address of " + to_string(to) + " is not known yet");
+        return base::fail(Errc::kRetry, "the address of " + to_string(to) + " is not known yet");
     }
     if (to.node == self_.node && to != self_) {
         return send_within(world_, to.reactor, std::move(payload));
     }
     auto sent = fabric_.send(self_, to, std::move(payload));
-    if (!sent && sent.error().code == base::Errc::kRetry) {
+    if (!sent && sent.error().code == Errc::kRetry) {
         world_.mark(world::Mark::kOutboxFull);
     }
     return sent;
 }
 
-world::Task<void> SimNetwork::room(world::Address to) {
+Task<void> SimNetwork::room(world::Address to) {
     while (fabric_.backlog_bytes(self_.node, to.node) > stage_.weather.outbox_bytes_max / 2) {
         co_await world_.sleep_for(kRoomCheckedEvery);
     }
@@ -137,7 +136,7 @@ void Reactor::spawn_program() {
     schedule_wake();
 }
 
-world::Task<void> Reactor::run_program() {
+Task<void> Reactor::run_program() {
     co_await node_.program_(*this);
     program_ended_ = true;
 }

@@ -24,9 +24,9 @@ class SimNetwork : public world::Network {
 public:
     SimNetwork(Stage& stage, Fabric& fabric, world::World& world, world::Address self);
 
-    base::Result<void> introduce(world::Address peer, std::string endpoint) override;
-    base::Result<void> send(world::Address to, base::Bytes payload) override;
-    world::Task<void> room(world::Address to) override;
+    Result<void> introduce(world::Address peer, std::string endpoint) override;
+    Result<void> send(world::Address to, Bytes payload) override;
+    Task<void> room(world::Address to) override;
 
     // Returns false if the inbox is full.
     bool deliver(const world::Frame& frame);
@@ -68,7 +68,7 @@ private:
     [[nodiscard]] bool post(base::ReactorId to, Work work) override;
     void answer(base::ReactorId to, Work work) override;
 
-    world::Task<void> run_program();
+    Task<void> run_program();
     void send_to(base::ReactorId to, Work work);
     void take_messages();
     void schedule_wake();

@@ -9,10 +9,7 @@
 
 namespace distkv::sim {
 
-using base::Bytes;
-using base::Result;
 using world::Exclusive;
-using world::Task;
 
 class SimStream final : public world::Stream {
 public:
@@ -54,7 +51,7 @@ public:
     Task<Result<void>> write(Bytes bytes) override {
         CHECK(!finished_, "a write after the end");
         const Exclusive::Use use(writing_);
-        base::ByteView left = bytes;
+        ByteView left = bytes;
         while (!left.empty()) {
             const std::size_t taken = CO_TRY(exchange_.write(end_, left));
             left.remove_prefix(taken);
@@ -135,7 +132,7 @@ private:
 Task<Result<std::unique_ptr<world::Listener>>> SimStreams::listen(std::string endpoint) {
     const Port at = CO_TRY(parse_port(endpoint));
     if (at.node != world_.node()) {
-        co_return base::fail(base::Errc::kInvalid, endpoint + " is another machine");
+        co_return base::fail(Errc::kInvalid, endpoint + " is another machine");
     }
     auto listener = std::make_unique<SimListener>(*this, at);
     CO_TRY(listener->listen());

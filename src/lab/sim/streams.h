@@ -17,10 +17,8 @@ public:
     SimStreams(Exchange& exchange, world::World& world, std::function<void()> run)
         : exchange_(exchange), world_(world), run_(std::move(run)) {}
 
-    world::Task<base::Result<std::unique_ptr<world::Listener>>> listen(
-        std::string endpoint) override;
-    world::Task<base::Result<std::unique_ptr<world::Stream>>> connect(
-        std::string endpoint) override;
+    Task<Result<std::unique_ptr<world::Listener>>> listen(std::string endpoint) override;
+    Task<Result<std::unique_ptr<world::Stream>>> connect(std::string endpoint) override;
 
 private:
     friend class SimStream;

@@ -14,10 +14,7 @@
 namespace distkv::sim {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using world::Stream;
-using world::Task;
 using world::World;
 using world::conformance::Meeting;
 using world::conformance::StreamCase;

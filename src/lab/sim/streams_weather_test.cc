@@ -10,10 +10,7 @@
 namespace distkv::sim {
 namespace {
 
-using base::Bytes;
-using base::Result;
 using world::Stream;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

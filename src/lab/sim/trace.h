@@ -34,7 +34,7 @@ using Lines = std::function<void(std::string_view line)>;
 class Trace {
 public:
     void add(TrueTime at, TraceKind kind, base::NodeId node, std::uint64_t detail,
-             base::ByteView payload = {});
+             ByteView payload = {});
 
     [[nodiscard]] std::uint64_t hash() const { return hash_; }
 

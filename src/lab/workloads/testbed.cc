@@ -104,8 +104,7 @@ void Testbed::log_disaster(const std::set<NodeId>& nodes, std::string_view what)
     }
 }
 
-world::Task<bool> submit(node::Running& running, directory::Command command,
-                         time::Duration timeout) {
+Task<bool> submit(node::Running& running, directory::Command command, time::Duration timeout) {
     const auto answer = co_await running.directory.submit(
         std::move(command), time::Budget::starting(running.world.mono_now(), timeout));
     co_return answer.has_value() && answer->changed;

@@ -138,7 +138,6 @@ inline time::Duration up_to(base::Rng& rng, time::Duration longest) {
 }
 
 // Submits a command to the directory, as an operator would. Returns whether it changed anything.
-world::Task<bool> submit(node::Running& running, directory::Command command,
-                         time::Duration timeout);
+Task<bool> submit(node::Running& running, directory::Command command, time::Duration timeout);
 
 }  // namespace distkv::workloads

@@ -10,9 +10,6 @@
 
 namespace distkv::node {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr const char* kAuditFile = "audit.log";
@@ -52,7 +49,7 @@ struct AuditLines {
             share.bytes = 0;
         }
         const bool is_shared = share.bytes < kAuditShareBytes;
-        base::Bytes& text = unwritten[is_shared ? kAuditFile : own];
+        Bytes& text = unwritten[is_shared ? kAuditFile : own];
         share.missing += left_out;
         if (text.size() > kUnwrittenBytesMax) {
             ++share.missing;
@@ -78,13 +75,13 @@ struct AuditLines {
 
     world::World& world;
     service::AuditLog& log;
-    std::map<std::string, Share> shares;           // By own_audit_file().
-    std::map<std::string, base::Bytes> unwritten;  // By file.
+    std::map<std::string, Share> shares;     // By own_audit_file().
+    std::map<std::string, Bytes> unwritten;  // By file.
     world::Signal added{world.scheduler()};
 };
 
 // Opens the file each time, so that an operator may move it away.
-Task<Result<void>> append_audit_lines(world::Disk& disk, std::string name, base::Bytes lines) {
+Task<Result<void>> append_audit_lines(world::Disk& disk, std::string name, Bytes lines) {
     const auto file = CO_TRY(co_await disk.open(name, world::OpenMode::kCreate));
     const std::uint64_t before = file->size();
     if (const Result<void> appended = co_await file->append(std::move(lines)); !appended) {

@@ -11,6 +11,6 @@
 
 namespace distkv::node {
 
-world::Task<void> write_audit_file(world::World& world, service::AuditLog& log);
+Task<void> write_audit_file(world::World& world, service::AuditLog& log);
 
 }  // namespace distkv::node

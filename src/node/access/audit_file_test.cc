@@ -14,7 +14,7 @@ using service::AuditEntry;
 using namespace std::chrono_literals;
 
 TEST(AuditFile, AFloodPushesOutOnlyTheEntriesOfItsOwnUser) {
-    EXPECT_TRUE(sim::run_on_one_node([](world::World& world) -> world::Task<void> {
+    EXPECT_TRUE(sim::run_on_one_node([](world::World& world) -> Task<void> {
         service::AuditLog log(world);
         world::Scope writing(world.scheduler());
         writing.spawn("audit_file", write_audit_file(world, log));

@@ -6,9 +6,7 @@
 
 namespace distkv::node {
 
-using base::Result;
 using service::KnownUsers;
-using world::Task;
 
 namespace {
 
@@ -40,8 +38,8 @@ void send_users(world::World& world, world::Address to, const UsersFrame& frame)
     static_cast<void>(world.network().send(to, base::to_bytes(frame, kUsersFrameFields)));
 }
 
-base::Bytes encode_users(const KnownUsers& known) {
-    const base::Bytes fields = base::to_bytes(known, kKnownUsersFields);
+Bytes encode_users(const KnownUsers& known) {
+    const Bytes fields = base::to_bytes(known, kKnownUsersFields);
     base::Encoder out;
     out.fixed(base::crc32c(fields));
     out.raw(fields);
@@ -49,12 +47,12 @@ base::Bytes encode_users(const KnownUsers& known) {
 }
 
 Task<Result<KnownUsers>> read_users(world::World& world) {
-    const base::Bytes file =
+    const Bytes file =
         CO_TRY(co_await world.disk().read_all(kUsersFile, 2 * model::kSharedBytesMax));
     base::Decoder in(file);
     const auto checksum = CO_TRY(in.fixed<std::uint32_t>());
     if (checksum != base::crc32c(in.rest())) {
-        co_return base::fail(base::Errc::kCorrupt, "the checksum does not match");
+        co_return base::fail(Errc::kCorrupt, "the checksum does not match");
     }
     co_return base::from_bytes<KnownUsers>(in.rest(), kUsersFile, kKnownUsersFields);
 }
@@ -81,7 +79,7 @@ Task<void> load_users(world::World& world, service::Users& users) {
         co_return;
     }
     users.forget();
-    if (known.error().code != base::Errc::kNotFound) {
+    if (known.error().code != Errc::kNotFound) {
         world.log().warn("users_not_loaded", {{"why", known.error()}});
     }
 }

@@ -11,9 +11,6 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using world::World;
 
 namespace {
@@ -113,7 +110,7 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner) {
     CHECK(had <= world.reactor_count());
     for (std::size_t reactor = 1; reactor < world.reactor_count(); ++reactor) {
         const std::string text = fmt::format(
-            "{} {}\n", base::hex(base::Bytes(owner.bytes.begin(), owner.bytes.end())), reactor);
+            "{} {}\n", base::hex(Bytes(owner.bytes.begin(), owner.bytes.end())), reactor);
         if (reactor >= had) {
             CO_TRY(co_await world.disk().replace(round_file(reactor), ""));  // Of an earlier use.
             CO_TRY(co_await world.disk().replace(owner_file(reactor), text));

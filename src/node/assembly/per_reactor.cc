@@ -73,7 +73,7 @@ multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t lev
                     at.node, is_directory ? Condition::kDiskFull : Condition::kDiskLow);
             },
         .is_essential =
-            [&](GroupId group, base::ByteView entry) {
+            [&](GroupId group, ByteView entry) {
                 return !knowledge.has_condition(reactor.world.node(), Condition::kDiskFull) &&
                        (group == control::kDirectoryGroup || partition::is_steering(entry));
             },
@@ -136,7 +136,7 @@ std::function<const directory::State&()> directory_in(const Knowledge& knowledge
 
 }  // namespace
 
-world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& options) {
+Task<Result<void>> ReactorStorage::open(const AssemblyOptions& options) {
     if (options.checks_promotions) {
         store.pool().check_promotions();
     }
@@ -157,7 +157,7 @@ world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& opti
     partitions->writes.set_room([&known = knowledge](GroupId group) {
         return known.probes->has_room(group, known.addresses);
     });
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
 ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
@@ -192,7 +192,7 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
              Databases(storage.world, storage.clock, plane.directory, plane.probes)),
       service(storage.world, served) {}
 
-world::Task<void> ReactorServices::list_orphans(Running& running) {
+Task<void> ReactorServices::list_orphans(Running& running) {
     outcome = std::unexpected(co_await orphans::run_worker(orphan_parts(running)));
     running.world.ask_to_stop();
 }

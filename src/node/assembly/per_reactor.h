@@ -12,7 +12,7 @@ namespace distkv::node {
 // A reactor's store, log and groups, and its connection to other nodes.
 struct ReactorStorage {
     // Recovers the log and the groups. Afterwards `host` and `partitions` exist.
-    world::Task<base::Result<void>> open(const AssemblyOptions& options);
+    Task<Result<void>> open(const AssemblyOptions& options);
 
     world::World& world;
     clock::DurableClock& clock;
@@ -30,9 +30,9 @@ struct ReactorServices {
 
     // Starts the background work on replicas, other than the reconciler.
     void start(world::Scope& actors, Running& running);
-    world::Task<void> list_orphans(Running& running);
+    Task<void> list_orphans(Running& running);
 
-    base::Result<void> outcome;  // An error if a service has stopped the node.
+    Result<void> outcome;  // An error if a service has stopped the node.
     replication::Replicator replicator;
     control::Reconciler reconciler;
     control::Auditor auditor;

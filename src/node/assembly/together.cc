@@ -4,7 +4,6 @@
 
 namespace distkv::node {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -28,7 +27,7 @@ bool has_left_surplus(const Running& running, std::size_t wanted) {
 }
 
 // Returns false if the node stops meanwhile.
-Task<base::Result<bool>> await_folders(world::World& world, directory::Incarnation owner) {
+Task<Result<bool>> await_folders(world::World& world, directory::Incarnation owner) {
     world::Tally checked = world.shared_tally("folders checked");
     if (world.is_first_reactor() && world.reactor_count() > 1) {
         CO_TRY(co_await open_folders(world, owner));
@@ -68,11 +67,10 @@ Task<void> Together::await_last_client(time::MonoTime due) {
     }
 }
 
-Task<base::Result<void>> run_together(world::World& world, directory::Incarnation owner,
-                                      Task<base::Result<void>> reactor) {
-    const base::Result<bool> may_open = co_await await_folders(world, owner);
-    base::Result<void> outcome =
-        may_open ? base::Result<void>() : std::unexpected(may_open.error());
+Task<Result<void>> run_together(world::World& world, directory::Incarnation owner,
+                                Task<Result<void>> reactor) {
+    const Result<bool> may_open = co_await await_folders(world, owner);
+    Result<void> outcome = may_open ? Result<void>() : std::unexpected(may_open.error());
     world::Scope rounds(world.scheduler());
     if (may_open.value_or(false)) {
         if (world.is_first_reactor() && world.reactor_count() > 1) {

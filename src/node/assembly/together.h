@@ -14,13 +14,13 @@ public:
     explicit Together(Running& running) : running_(running) {}
 
     // Returns false if the node stops before this reactor may begin.
-    world::Task<bool> await_start();
+    Task<bool> await_start();
     // The first reactor calls this once it listens.
     void start_others(Ports ports);
     [[nodiscard]] Ports ports() const { return ports_.value_or(Ports()); }
 
     // Call it when this reactor has no clients left. Those of the others still need its replicas.
-    world::Task<void> await_last_client(time::MonoTime due);
+    Task<void> await_last_client(time::MonoTime due);
 
 private:
     Running& running_;
@@ -32,13 +32,13 @@ private:
 };
 
 // Runs `reactor` once the first reactor has checked all folders, and then stops the others.
-world::Task<base::Result<void>> run_together(world::World& world, directory::Incarnation owner,
-                                             world::Task<base::Result<void>> reactor);
+Task<Result<void>> run_together(world::World& world, directory::Incarnation owner,
+                                Task<Result<void>> reactor);
 
 void stop_other_reactors(world::World& world);
 
 // Runs on the first reactor of a node that wants fewer. Once the rest are empty, the next start
 // need not run them.
-world::Task<void> retire_reactors(Running& running, std::size_t wanted);
+Task<void> retire_reactors(Running& running, std::size_t wanted);
 
 }  // namespace distkv::node

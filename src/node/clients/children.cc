@@ -11,10 +11,8 @@
 #include "world/scope.h"
 namespace distkv::node {
 
-using base::Result;
 using model::KeyspaceId;
 using model::Op;
-using world::Task;
 
 namespace {
 
@@ -68,7 +66,7 @@ Result<void> check_saga_arguments(const directory::State& state, KeyspaceId pare
 Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
                              std::span<const Op> ops, std::span<const model::Watched> watched) {
     std::optional<KeyspaceId> holder;
-    const auto is_elsewhere = [&](base::ByteView key) {
+    const auto is_elsewhere = [&](ByteView key) {
         if (model::placing_name(key).empty()) {
             return false;
         }
@@ -242,8 +240,7 @@ Task<Result<time::Hlc>> Families::flush(model::Context context) {
         const Result<time::Hlc> at =
             co_await coordinator_.clear(for_member(context, one->keyspace));
         if (!at && one->number > 0) {
-            co_return base::fail(base::Errc::kUnknown,
-                                 "some keys were deleted; " + at.error().detail);
+            co_return base::fail(Errc::kUnknown, "some keys were deleted; " + at.error().detail);
         }
         newest = std::max(newest, CO_TRY(at));
     }

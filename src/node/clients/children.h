@@ -10,9 +10,9 @@
 namespace distkv::node {
 
 // As State::holder_of(), for all keys that a request names. kInvalid: they have several holders.
-base::Result<model::KeyspaceId> holder_of(const directory::State& state, model::KeyspaceId keyspace,
-                                          std::span<const model::Op> ops,
-                                          std::span<const model::Watched> watched = {});
+Result<model::KeyspaceId> holder_of(const directory::State& state, model::KeyspaceId keyspace,
+                                    std::span<const model::Op> ops,
+                                    std::span<const model::Watched> watched = {});
 
 // Does what the functions of service::Cluster with these names say, for the context's keyspace and
 // its children. A context that passes a closed keyspace is for that one alone.
@@ -28,15 +28,14 @@ public:
         return found != nullptr && !found->children.empty() && !context.passes_closed;
     }
 
-    using Outcomes = std::vector<base::Result<model::Done>>;
-    world::Task<Outcomes> run_each(model::Context context, std::span<const model::Op> ops);
+    using Outcomes = std::vector<Result<model::Done>>;
+    Task<Outcomes> run_each(model::Context context, std::span<const model::Op> ops);
     // Its cursors are the words of places, with the number of a child.
-    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
-                                                      service::ScanFrom from, bool is_by_position);
-    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context,
-                                                   service::Cluster::TakeKey take);
-    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context);
-    world::Task<base::Result<time::Hlc>> flush(model::Context context);
+    Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from,
+                                         bool is_by_position);
+    Task<Result<time::Hlc>> walk_keys(model::Context context, service::Cluster::TakeKey take);
+    Task<Result<model::KeyCount>> count_keys(model::Context context);
+    Task<Result<time::Hlc>> flush(model::Context context);
 
 private:
     struct Member {
@@ -47,10 +46,9 @@ private:
     // calls. The parent comes first, so its answer has told this node of all children.
     [[nodiscard]] std::optional<Member> member_from(const model::Context& context,
                                                     std::uint64_t number) const;
-    world::Task<base::Result<service::ScanPage>> scan_anywhere(model::Context context,
-                                                               std::size_t keys_max);
-    world::Task<void> run_part(model::Context context, std::span<const model::Op> ops,
-                               std::vector<std::size_t> places, Outcomes& done);
+    Task<Result<service::ScanPage>> scan_anywhere(model::Context context, std::size_t keys_max);
+    Task<void> run_part(model::Context context, std::span<const model::Op> ops,
+                        std::vector<std::size_t> places, Outcomes& done);
 
     world::World& world_;
     coordinator::Coordinator& coordinator_;

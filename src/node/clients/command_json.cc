@@ -13,10 +13,6 @@
 
 namespace distkv::node {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using http::Problem;
 using wire::Json;
 using wire::RespValue;

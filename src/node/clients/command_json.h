@@ -17,25 +17,24 @@ struct CommandBatch {
     // Kept small: a body is parsed whole before any other client is served.
     static constexpr std::size_t kBodyBytesMax = std::size_t{1} << 20;
 
-    std::vector<std::vector<base::Bytes>> commands;  // None is empty.
+    std::vector<std::vector<Bytes>> commands;  // None is empty.
     bool is_single = false;
     bool is_atomic = false;
-    std::vector<base::Bytes> exec = {"EXEC"};  // The command that ends an atomic batch.
+    std::vector<Bytes> exec = {"EXEC"};  // The command that ends an atomic batch.
 
     // Takes the words of guards (http/guards.h). With a guard, several commands are atomic.
-    void guard_with(std::span<const base::ByteView> words);
+    void guard_with(std::span<const ByteView> words);
 };
-base::Result<CommandBatch> parse_batch(base::ByteView body);
+Result<CommandBatch> parse_batch(ByteView body);
 
 // `where` names the value in errors.
-base::Result<base::Bytes> word_in(const wire::Json& word, const std::string& where);
-base::Result<std::vector<base::Bytes>> words_in(const wire::Json& command,
-                                                const std::string& where);
+Result<Bytes> word_in(const wire::Json& word, const std::string& where);
+Result<std::vector<Bytes>> words_in(const wire::Json& command, const std::string& where);
 
 wire::Json reply_json(const wire::RespValue& reply);
 
 // Returns the problem for an error reply, such as "WRONGTYPE Operation against ...".
-http::HttpReply command_problem(base::ByteView error);
+http::HttpReply command_problem(ByteView error);
 
 // Returns the answer to the request. `replies` has one for each command; if the batch is atomic,
 // also those of MULTI and EXEC.

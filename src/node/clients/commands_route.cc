@@ -14,13 +14,8 @@
 
 namespace distkv::node {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using http::HttpReply;
 using http::HttpTurn;
-using world::Task;
 
 namespace {
 

@@ -21,7 +21,7 @@ http::HttpRoute whole_transaction_route(resp::RespService& service);
 // ---- For other routes that run commands
 
 // Parses the body, and refuses commands that do not exist, or need a connection.
-base::Result<CommandBatch> commands_in(const http::HttpTurn& turn);
+Result<CommandBatch> commands_in(const http::HttpTurn& turn);
 
 using BatchAnswer =
     std::function<http::HttpReply(const CommandBatch&, const std::vector<wire::RespValue>&)>;
@@ -32,7 +32,7 @@ struct BatchRun {
     std::optional<resp::OpenSnapshot>* open = nullptr;
 };
 // Runs the commands as the caller, in the session of `context`, which it brings up to date.
-world::Task<http::HttpReply> run_batch(resp::RespService& service, const http::HttpTurn& turn,
-                                       http::HttpContext& context, BatchRun run);
+Task<http::HttpReply> run_batch(resp::RespService& service, const http::HttpTurn& turn,
+                                http::HttpContext& context, BatchRun run);
 
 }  // namespace distkv::node

@@ -14,8 +14,6 @@
 namespace distkv::node {
 namespace {
 
-using base::Errc;
-using world::Task;
 using namespace std::chrono_literals;
 
 struct CommandStage {
@@ -236,7 +234,7 @@ TEST(CommandsRoute, AClientThatHasGoneTakesNoElement) {
             EXPECT_TRUE((co_await router.start()).has_value());
             co_await stage.expect({{R"({"command":["RPUSH","b","x"]})", "200 "}});
             const auto client = *co_await stage.world.streams().connect(endpoint);
-            base::Bytes request;
+            Bytes request;
             wire::append_http_ask(request,
                                   {.method = "POST",
                                    .target = "/v1/commands/default",
@@ -248,7 +246,7 @@ TEST(CommandsRoute, AClientThatHasGoneTakesNoElement) {
             co_await stage.expect({{R"({"command":["RPUSH","a","x"]})", "200 "}});
             std::string said;
             while (!said.contains("]}")) {
-                const base::Bytes more = (co_await client->read(1000)).value_or("");
+                const Bytes more = (co_await client->read(1000)).value_or("");
                 said += more.empty() ? "]}" : more;
             }
             EXPECT_TRUE(said.contains(R"([{"result":null},{"result":null}])")) << said;

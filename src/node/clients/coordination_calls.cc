@@ -10,7 +10,6 @@
 
 namespace distkv::node {
 
-using base::ByteView;
 using http::Problem;
 using wire::Json;
 

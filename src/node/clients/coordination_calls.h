@@ -17,29 +17,29 @@ struct CoordinationCall {
     struct Argument {
         enum class Place : std::uint8_t { kPath, kQuery, kBody, kIfMatch };
 
-        base::ByteView keyword;
-        base::ByteView name;       // Empty: the keyword stands alone.
-        base::ByteView otherwise;  // The default value, if it has one.
+        ByteView keyword;
+        ByteView name;       // Empty: the keyword stands alone.
+        ByteView otherwise;  // The default value, if it has one.
         bool is_optional = false;
         Place place = Place::kPath;
     };
 
-    base::ByteView name;
-    base::ByteView method;
-    base::ByteView path;
+    ByteView name;
+    ByteView method;
+    ByteView path;
     // "LIST {after=0} [MATCH {match}]". A value is in the path if that names it. The others are in
     // the query of a GET, or else in the JSON body. {If-Match} is the tag in that header.
-    base::ByteView command;
+    ByteView command;
     // The schema of the reply, or of each item of a LIST. A reply that is no map becomes its first
     // member. Without a schema, the answer is 204.
-    base::ByteView answer;
-    base::ByteView what;
-    base::ByteView example = {};  // Of the body.
+    ByteView answer;
+    ByteView what;
+    ByteView example = {};  // Of the body.
 
     // What it means if the reply is null; or 0, where that would be a 204.
     struct Refusal {
         http::Problem kind = http::Problem::kNoSuchName;
-        base::ByteView detail = "nothing of that kind has that name in this keyspace";
+        ByteView detail = "nothing of that kind has that name in this keyspace";
     };
     Refusal refusal = {};
 
@@ -52,6 +52,6 @@ struct CoordinationCall {
 std::span<const CoordinationCall> coordination_calls();
 
 // Returns the JSON Schema of an argument or an answer.
-const wire::Json& coordination_schema(base::ByteView name);
+const wire::Json& coordination_schema(ByteView name);
 
 }  // namespace distkv::node

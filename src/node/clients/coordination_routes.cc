@@ -14,15 +14,10 @@
 
 namespace distkv::node {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using http::HttpReply;
 using http::HttpTurn;
 using wire::Json;
 using wire::RespValue;
-using world::Task;
 
 namespace {
 

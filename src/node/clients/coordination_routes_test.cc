@@ -7,7 +7,6 @@ namespace distkv::node {
 namespace {
 
 using test::HttpClient;
-using world::Task;
 using world::World;
 
 std::string refusal_as(int status, const std::string& kind) {

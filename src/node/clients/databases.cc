@@ -12,10 +12,7 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
 using model::KeyspaceId;
-using world::Task;
 
 namespace {
 
@@ -104,8 +101,7 @@ std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              world::World& world) {
     const time::WallTime now = world.wall_now();
     const crdt::KeyState nothing;
-    NoKeys source([&nothing](base::ByteView) { return &nothing; },
-                  [&world] { return world.mono_now(); });
+    NoKeys source([&nothing](ByteView) { return &nothing; }, [&world] { return world.mono_now(); });
     commands::Workspace keys(source);
     keys.begin(time::Hlc::at(now), {time::Hlc::at(now), {}}, {});
     model::Reply reply{.at = kBeginning};

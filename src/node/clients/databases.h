@@ -31,12 +31,11 @@ public:
 
     // Returns nullopt if the keyspace certainly did not exist at the call, so nothing was written
     // to it. Returns kRetry if the directory does not answer.
-    world::Task<base::Result<std::optional<model::KeyspaceId>>> find(model::KeyspaceId chosen,
-                                                                     time::Budget budget);
+    Task<Result<std::optional<model::KeyspaceId>>> find(model::KeyspaceId chosen,
+                                                        time::Budget budget);
     // Creates the keyspace if there is none. After an error nothing has been written. The error is
     // kRetry, unless no further keyspace can be created.
-    world::Task<base::Result<model::KeyspaceId>> find_or_make(model::KeyspaceId chosen,
-                                                              time::Budget budget);
+    Task<Result<model::KeyspaceId>> find_or_make(model::KeyspaceId chosen, time::Budget budget);
 
 private:
     world::World& world_;

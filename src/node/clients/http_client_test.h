@@ -18,7 +18,7 @@ struct HttpClient {
     std::string last = {};  // The body of the last answer.
 
     // `line` is "METHOD target". Returns the status and the body.
-    world::Task<std::string> ask(std::string line, std::string body = "") {
+    Task<std::string> ask(std::string line, std::string body = "") {
         const std::size_t blank = line.find(' ');
         admin::HttpQuestion question{.endpoint = kHttp,
                                      .method = line.substr(0, blank),
@@ -40,7 +40,7 @@ struct HttpClient {
         std::string body;
         std::string part;
     };
-    world::Task<void> expect(std::vector<Exchange> dialogue) {
+    Task<void> expect(std::vector<Exchange> dialogue) {
         for (const auto& [line, body, part] : dialogue) {
             const std::string said = co_await ask(line, body);
             EXPECT_TRUE(said.contains(part)) << line << " " << body << "\n" << said.substr(0, 500);

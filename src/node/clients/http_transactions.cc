@@ -11,15 +11,10 @@
 
 namespace distkv::node {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using http::HttpReply;
 using http::HttpTurn;
 using http::Problem;
 using wire::RespValue;
-using world::Task;
 
 namespace {
 

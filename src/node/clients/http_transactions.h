@@ -45,18 +45,17 @@ private:
     using Table = std::map<std::string, Open, std::less<>>;
     class Use;
 
-    world::Task<http::OrProblem<http::HttpReply>> begin(const http::HttpTurn& turn);
+    Task<http::OrProblem<http::HttpReply>> begin(const http::HttpTurn& turn);
     // Without a command, it runs those of the body.
-    world::Task<http::OrProblem<http::HttpReply>> resume(const http::HttpTurn& turn,
-                                                         base::ByteView command);
-    world::Task<http::HttpReply> run(const http::HttpTurn& turn, http::HttpContext& context,
-                                     Use& use, BatchRun batch);
+    Task<http::OrProblem<http::HttpReply>> resume(const http::HttpTurn& turn, ByteView command);
+    Task<http::HttpReply> run(const http::HttpTurn& turn, http::HttpContext& context, Use& use,
+                              BatchRun batch);
 
-    [[nodiscard]] base::Result<void> check_room(const service::Login& login) const;
+    [[nodiscard]] Result<void> check_room(const service::Login& login) const;
     [[nodiscard]] std::string place() const;
     std::string new_id();
     http::OrProblem<Table::iterator> find(const http::HttpTurn& turn);
-    world::Task<void> end_idle_ones();
+    Task<void> end_idle_ones();
 
     resp::RespService& service_;
     AddressOf address_of_;

@@ -7,7 +7,6 @@ namespace distkv::node {
 namespace {
 
 using test::HttpClient;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -8,7 +8,6 @@
 
 namespace distkv::node {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -7,10 +7,10 @@ namespace distkv::node {
 
 // Runs as long as the node. A drained node goes for good, so its clients are sent to the nearest
 // other region if their own has no other node.
-world::Task<void> redirect_clients_when_drained(Running& running);
+Task<void> redirect_clients_when_drained(Running& running);
 
 // Returns when the clients have moved, or after two seconds. A stopped node comes back and its
 // clients would not, so they are only sent to nodes of the same region.
-world::Task<void> redirect_clients_before_stop(Running& running);
+Task<void> redirect_clients_before_stop(Running& running);
 
 }  // namespace distkv::node

@@ -18,12 +18,9 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
 using http::Problem;
 using wire::HttpRequest;
 using wire::HttpRequestDecoder;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -127,12 +124,11 @@ Task<void> follow_health(world::World& world, WatchedNode& node) {
 
 // Whether a header field is forwarded. Framing fields hold for one connection, and are set again
 // for the next. So is X-Region, because the node does not see the client's address.
-bool travels(base::ByteView field) {
-    constexpr base::ByteView kStay[] = {"Connection", "Content-Length",    "Expect",
-                                        "Host",       "Transfer-Encoding", "Keep-Alive",
-                                        "TE",         "X-Region"};
-    return std::ranges::none_of(
-        kStay, [field](base::ByteView name) { return wire::same_name(name, field); });
+bool travels(ByteView field) {
+    constexpr ByteView kStay[] = {"Connection",        "Content-Length", "Expect", "Host",
+                                  "Transfer-Encoding", "Keep-Alive",     "TE",     "X-Region"};
+    return std::ranges::none_of(kStay,
+                                [field](ByteView name) { return wire::same_name(name, field); });
 }
 
 // One client's connection. A request is held until all of it has come.
@@ -171,7 +167,7 @@ private:
                 co_await refuse(http::http_problem(decoder_.error()), {.keep_alive = false});
                 co_return false;
             case HttpRequestDecoder::Found::kHead:
-                co_return !request.waits || co_await send(base::Bytes(wire::kHttpContinue));
+                co_return !request.waits || co_await send(Bytes(wire::kHttpContinue));
             case HttpRequestDecoder::Found::kRequest:
                 request.manner.keep_alive = request.manner.keep_alive && !leaving_;
                 co_return co_await pass_on(request) && request.manner.keep_alive;
@@ -243,7 +239,7 @@ private:
                 fields.push_back({field.name, field.value});
             }
         }
-        base::Bytes out;
+        Bytes out;
         wire::append_http_answer(out, {.status = said->status,
                                        .fields = fields,
                                        .body = said->body,
@@ -272,11 +268,11 @@ private:
     }
 
     Task<bool> refuse(const http::HttpReply& reply, const wire::HttpManner& manner) {
-        base::Bytes out;
+        Bytes out;
         http::append_http_reply(out, reply, manner, world_.wall_now());
         return send(std::move(out));
     }
-    Task<bool> send(base::Bytes bytes) {
+    Task<bool> send(Bytes bytes) {
         begin_waiting();
         const auto sent = co_await stream_.write(std::move(bytes));
         end_waiting();
@@ -290,7 +286,7 @@ private:
     std::optional<geo::Coordinates> place_by_address_;
     HttpRequestDecoder decoder_{{.body_bytes_max = service::kCopyBytesMax}};
     service::UncheckedBytes unchecked_;
-    base::Bytes early_;  // Received while a request, which is in the decoder, was passed on.
+    Bytes early_;  // Received while a request, which is in the decoder, was passed on.
     bool idle_ = false;
     bool leaving_ = false;
 };

@@ -39,12 +39,12 @@ public:
         std::function<bool()> is_ready = [] { return true; });
 
     // See service::Server.
-    world::Task<base::Result<void>> start() { return server_.start(); }
-    world::Task<void> stop() { return server_.stop(); }
+    Task<Result<void>> start() { return server_.start(); }
+    Task<void> stop() { return server_.stop(); }
 
     // For nodes on other machines, which may hang, vanish or move. While this runs, nodes that are
     // not ready are asked last, and no request waits for a name to be resolved. It never returns.
-    world::Task<void> watch();
+    Task<void> watch();
 
 private:
     world::World& world_;

@@ -12,7 +12,6 @@
 namespace distkv::node {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 constexpr const char* kProxy = "node-1:8009";
@@ -51,7 +50,7 @@ Task<void> serve_one(world::World& world, Behind& behind, std::unique_ptr<world:
         co_return;
     }
     if (request.target == "/health") {
-        base::Bytes out;
+        Bytes out;
         wire::append_http_answer(out, {.status = behind.is_ready ? 200 : 503});
         static_cast<void>(co_await stream->write(std::move(out)));
         static_cast<void>(co_await stream->read(1));
@@ -68,7 +67,7 @@ Task<void> serve_one(world::World& world, Behind& behind, std::unique_ptr<world:
                              std::string(request.target) + " " + std::string(request.body);
     const wire::HttpField version{"ETag",
                                   wire::find_field(request.fields, "If-Match").value_or("")};
-    base::Bytes out;
+    Bytes out;
     wire::append_http_answer(out, {.status = 201, .fields = {&version, 1}, .body = body});
     static_cast<void>(co_await stream->write(out.substr(0, behind.answer_bytes_max)));
     static_cast<void>(co_await stream->finish());

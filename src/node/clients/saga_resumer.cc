@@ -10,7 +10,6 @@
 namespace distkv::node {
 
 using base::GroupId;
-using world::Task;
 
 namespace {
 
@@ -50,10 +49,10 @@ public:
     }
 
 private:
-    using Name = std::pair<model::KeyspaceId, base::Bytes>;
+    using Name = std::pair<model::KeyspaceId, Bytes>;
 
     // It scans the replica here. The coordinator would ask later partitions too, and wake them.
-    Task<base::Result<void>> look_at(GroupId group, std::set<Name>& found) {
+    Task<Result<void>> look_at(GroupId group, std::set<Name>& found) {
         const partition::GroupState state =
             CO_TRY(node_.partitions.replicas.here(group)).machine.now().state;
         model::Scan scan{.context = {.keyspace = state.keyspace, .level = model::Level::kEventual},
@@ -77,7 +76,7 @@ private:
             }
             next = page.next;
         }
-        co_return base::Result<void>();
+        co_return Result<void>();
     }
 
     // Parked sagas take turns, so their cost does not grow with their number.
@@ -107,8 +106,7 @@ private:
             saga.keyspaces.push_back(its->name);
         }
         model::Context context{.keyspace = name.first, .client = {.name = "saga"}};
-        const base::ByteView why =
-            co_await sagas_.resume(context, saga, sagas_.parked.contains(name));
+        const ByteView why = co_await sagas_.resume(context, saga, sagas_.parked.contains(name));
         if (why.empty()) {
             sagas_.parked.erase(name);
         } else {

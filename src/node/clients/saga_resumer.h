@@ -7,7 +7,7 @@
 namespace distkv::node {
 
 // Runs until cancelled. It asks no partition that has no running saga.
-world::Task<void> resume_sagas(Running& node);
+Task<void> resume_sagas(Running& node);
 
 // Counts the sagas of those partitions that have not ended.
 std::int64_t running_sagas(const Running& node);

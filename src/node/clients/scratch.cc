@@ -8,7 +8,6 @@
 
 namespace distkv::node {
 
-using base::Result;
 using consistency::needs_replicas;
 
 namespace {
@@ -45,11 +44,11 @@ Result<void> Scratch::core(model::KeyName& name, crdt::KeyState& into) {
     return {};
 }
 
-Result<void> Scratch::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+Result<void> Scratch::element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                               crdt::KeyState& into) {
     if (const auto key = entries_.find({keyspace_, name.slot, name.key}); key != entries_.end()) {
         const auto& parts = key->second.parts;
-        if (const auto part = parts.find({tag, base::Bytes(element)}); part != parts.end()) {
+        if (const auto part = parts.find({tag, Bytes(element)}); part != parts.end()) {
             into = part->second;
         }
     }
@@ -69,7 +68,7 @@ Result<model::Reply> Scratch::run(const model::Context& context, std::span<const
         return needs_replicas("a write level");
     }
     keyspace_ = context.keyspace;
-    std::vector<base::Bytes> unswept;
+    std::vector<Bytes> unswept;
     model::Reply reply = TRY(evaluate(request, unswept));
     while (!unswept.empty()) {
         const model::Op reap{std::move(unswept.back()), model::Reap{}};
@@ -95,8 +94,7 @@ void Scratch::vouch(const model::Context& context) const {
     }
 }
 
-Result<model::Reply> Scratch::evaluate(const model::Request& request,
-                                       std::vector<base::Bytes>& unswept) {
+Result<model::Reply> Scratch::evaluate(const model::Request& request, std::vector<Bytes>& unswept) {
     const time::Hlc now = time::Hlc::at(world_.wall_now());
     model::VersionVector seen;
     seen.raise(last_);

@@ -19,8 +19,8 @@ public:
     explicit Scratch(world::World& world);
 
     // These are as those of service::Cluster, but never wait.
-    base::Result<model::Reply> run(const model::Context& context, std::span<const model::Op> ops,
-                                   std::span<const model::Watched> watched = {});
+    Result<model::Reply> run(const model::Context& context, std::span<const model::Op> ops,
+                             std::span<const model::Watched> watched = {});
     service::ScanPage scan(model::KeyspaceId keyspace, service::ScanFrom from);
     model::KeyCount count(model::KeyspaceId keyspace);
     void flush(model::KeyspaceId keyspace);
@@ -34,29 +34,28 @@ private:
     struct Name {
         model::KeyspaceId keyspace;
         model::SlotId slot = {};
-        base::Bytes key = {};
+        Bytes key = {};
 
         auto operator<=>(const Name&) const = default;
     };
     struct Entry {
         crdt::KeyState core;
-        std::map<std::pair<crdt::Tag, base::Bytes>, crdt::KeyState> parts;
+        std::map<std::pair<crdt::Tag, Bytes>, crdt::KeyState> parts;
         std::size_t bytes = 0;
         std::list<const Name*>::iterator place;  // In `by_use_`.
     };
     using Entries = std::map<Name, Entry>;
 
-    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
-    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
-                               crdt::KeyState& into) override;
-    [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
+    Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                         crdt::KeyState& into) override;
+    [[nodiscard]] time::Hlc last_gone(ByteView key) const override {
         return gone_.last_written(key);
     }
     lua::Interpreter& interpreter() override { return interpreter_; }
 
     // Adds to `unswept` the keys that still hold elements of a former value.
-    base::Result<model::Reply> evaluate(const model::Request& request,
-                                        std::vector<base::Bytes>& unswept);
+    Result<model::Reply> evaluate(const model::Request& request, std::vector<Bytes>& unswept);
     void store(commands::OpenKey& key);
     void erase(Entries::iterator entry);
     [[nodiscard]] crdt::Type type_of(const Entry& entry) const;

@@ -14,15 +14,12 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::NodeId;
-using base::Result;
 using consistency::is_scratch;
 using consistency::needs_replicas;
 using model::KeyspaceId;
 using model::Op;
 using model::Reply;
-using world::Task;
 
 namespace {
 
@@ -74,7 +71,7 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
 }
 
 std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
-                                                       model::SlotId slot, base::ByteView key) {
+                                                       model::SlotId slot, ByteView key) {
     if (is_scratch(context.level) || recorder_.diverts_get()) {
         return std::nullopt;
     }
@@ -131,7 +128,7 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
     co_return std::make_unique<ServedSnapshot>(txn_, copy_.state(), keyspace, as_of);
 }
 
-Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, base::Bytes key,
+Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, Bytes key,
                                                       time::Hlc until, std::uint64_t versions_max) {
     if (is_scratch(context.level)) {
         co_return needs_replicas("a read of the past");
@@ -260,7 +257,7 @@ Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
     co_return model::EventPage{.until = std::max(query.after, time::Hlc{1}), .has_gap = begins};
 }
 
-Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
+Result<service::Keyspace> ServedCluster::find_keyspace(ByteView name) {
     if (probes_.is_removed()) {
         return base::fail(Errc::kRetry, "this node has been removed from its cluster; use another");
     }

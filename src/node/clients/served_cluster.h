@@ -35,89 +35,83 @@ public:
     [[nodiscard]] Recorder& recorder() { return recorder_; }
     [[nodiscard]] const Scratch& scratch() const { return scratch_; }
 
-    world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
-                                                std::vector<model::Watched> watched) override;
+    Task<Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                   std::vector<model::Watched> watched) override;
     [[nodiscard]] std::uint64_t expired_keys() const override {
         return txn_.partitions.writes.expired();
     }
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
-                                            base::ByteView key) override;
-    world::Task<std::vector<base::Result<model::Done>>> run_each(
-        model::Context context, std::span<const model::Op> ops) override;
+                                            ByteView key) override;
+    Task<std::vector<Result<model::Done>>> run_each(model::Context context,
+                                                    std::span<const model::Op> ops) override;
 
-    world::Task<base::Result<std::unique_ptr<service::Snapshot>>> begin(
-        model::Context context) override;
-    world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
-                                                        time::Hlc until,
-                                                        std::uint64_t versions_max) override;
-    base::Result<service::Journal> journal_of(model::KeyspaceId chosen) override;
-    world::Task<base::Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
+    Task<Result<std::unique_ptr<service::Snapshot>>> begin(model::Context context) override;
+    Task<Result<model::PastPage>> versions(model::Context context, Bytes key, time::Hlc until,
+                                           std::uint64_t versions_max) override;
+    Result<service::Journal> journal_of(model::KeyspaceId chosen) override;
+    Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
         return coordinator_.read_journal(std::move(query));
     }
     bool was_dropped(model::KeyspaceId chosen, model::Origin origin) override;
-    base::ByteView view_of(model::KeyspaceId keyspace) override;
-    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
-                                                      service::ScanFrom from) override;
-    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
-    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
-    world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+    ByteView view_of(model::KeyspaceId keyspace) override;
+    Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from) override;
+    Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    Task<Result<model::KeyCount>> count_keys(model::Context context) override;
+    Task<Result<time::Hlc>> flush(model::Context context) override;
     std::vector<model::KeyspaceId> children(model::KeyspaceId keyspace) override;
-    std::string home_of(model::KeyspaceId keyspace, base::ByteView key) override;
-    base::Result<void> check_is_here(model::KeyspaceId keyspace) override {
+    std::string home_of(model::KeyspaceId keyspace, ByteView key) override;
+    Result<void> check_is_here(model::KeyspaceId keyspace) override {
         return coordinator_.border().check_here(keyspace);
     }
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
-    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
+    Task<Result<model::EventPage>> listen(model::EventQuery query) override;
 
-    base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
+    Result<service::Keyspace> find_keyspace(ByteView name) override;
     bool is_atomic(model::KeyspaceId keyspace) override;
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
-    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
-                                              service::LimitChange change,
-                                              time::Budget budget) override;
+    Task<Result<void>> set_limit(model::KeyspaceId keyspace, service::LimitChange change,
+                                 time::Budget budget) override;
     std::uint64_t copies_certain(model::KeyspaceId keyspace) override;
-    base::Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
+    Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
     std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
                                                  model::SlotId slot) override;
     service::NodeFacts facts() override;
     const model::SharedSettings& settings() override { return copy_.state().contents().settings; }
-    world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
-                                                    time::Budget budget) override;
-    world::Task<base::Result<model::ProposalId>> new_id() override;
+    Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                       time::Budget budget) override;
+    Task<Result<model::ProposalId>> new_id() override;
     base::ClusterId id() override { return copy_.state().cluster().id; }
     time::Hlc now() override;
     const model::Losses& losses() override { return coordinator_.losses(); }
     std::string region_of(base::NodeId node) override;
     // For a place without a region, returns the nearest region.
-    base::Result<service::Region> find_region(base::ByteView name) override;
-    service::Region region_of_client(base::ByteView address) override;
+    Result<service::Region> find_region(ByteView name) override;
+    service::Region region_of_client(ByteView address) override;
 
 private:
     // served_recordings.cc: these call their namesakes above with an explanation.
-    world::Task<base::Result<model::Reply>> record_run(model::Context context,
-                                                       std::vector<model::Op> ops,
-                                                       std::vector<model::Watched> watched);
-    world::Task<std::vector<base::Result<model::Done>>> record_run_each(
-        model::Context context, std::span<const model::Op> ops);
+    Task<Result<model::Reply>> record_run(model::Context context, std::vector<model::Op> ops,
+                                          std::vector<model::Watched> watched);
+    Task<std::vector<Result<model::Done>>> record_run_each(model::Context context,
+                                                           std::span<const model::Op> ops);
     void note_subject(const model::Context& context, std::span<const model::Op> ops);
 
     [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
     // served_scratch.cc
-    world::Task<base::Result<model::Reply>> run_in_scratch(model::Context context,
-                                                           std::vector<model::Op> ops,
-                                                           std::vector<model::Watched> watched);
-    world::Task<std::vector<base::Result<model::Done>>> run_each_in_scratch(
-        model::Context context, std::span<const model::Op> ops);
-    world::Task<base::Result<service::ScanPage>> scan_scratch(model::KeyspaceId keyspace,
-                                                              service::ScanFrom from);
-    base::Result<model::Reply> run_in_own_scratch(const model::Context& context,
-                                                  std::span<const model::Op> ops,
-                                                  std::span<const model::Watched> watched);
+    Task<Result<model::Reply>> run_in_scratch(model::Context context, std::vector<model::Op> ops,
+                                              std::vector<model::Watched> watched);
+    Task<std::vector<Result<model::Done>>> run_each_in_scratch(model::Context context,
+                                                               std::span<const model::Op> ops);
+    Task<Result<service::ScanPage>> scan_scratch(model::KeyspaceId keyspace,
+                                                 service::ScanFrom from);
+    Result<model::Reply> run_in_own_scratch(const model::Context& context,
+                                            std::span<const model::Op> ops,
+                                            std::span<const model::Watched> watched);
 
-    world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
-    world::Task<base::Result<void>> catch_up(time::Budget budget);
-    world::Task<std::vector<base::Result<model::Done>>> run_each_in_new(
-        model::Context context, std::span<const model::Op> ops);
+    Task<Result<void>> submit(directory::Command command, time::Budget budget);
+    Task<Result<void>> catch_up(time::Budget budget);
+    Task<std::vector<Result<model::Done>>> run_each_in_new(model::Context context,
+                                                           std::span<const model::Op> ops);
 
     world::World& world_;
     clock::DurableClock& clock_;

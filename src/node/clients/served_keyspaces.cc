@@ -8,8 +8,6 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
 using model::KeyspaceId;
 
 Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
@@ -48,7 +46,7 @@ std::vector<KeyspaceId> ServedCluster::children(KeyspaceId chosen) {
     return here;
 }
 
-std::string ServedCluster::home_of(KeyspaceId chosen, base::ByteView key) {
+std::string ServedCluster::home_of(KeyspaceId chosen, ByteView key) {
     const directory::State& state = copy_.state();
     const KeyspaceId id = state.holder_of(databases_.known(chosen).value_or(chosen), key);
     const auto group = state.branch_of(id, model::slot_of(key));
@@ -65,9 +63,9 @@ bool ServedCluster::was_dropped(KeyspaceId chosen, model::Origin origin) {
     return copy_.state().was_dropped(databases_.known(chosen).value_or(chosen), origin);
 }
 
-base::ByteView ServedCluster::view_of(KeyspaceId keyspace) {
+ByteView ServedCluster::view_of(KeyspaceId keyspace) {
     const directory::Keyspace* const found = copy_.state().find(keyspace);
-    return found == nullptr ? base::ByteView() : found->view;
+    return found == nullptr ? ByteView() : found->view;
 }
 
 std::string ServedCluster::region_of(base::NodeId node) {
@@ -75,12 +73,12 @@ std::string ServedCluster::region_of(base::NodeId node) {
     return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
 }
 
-Result<service::Region> ServedCluster::find_region(base::ByteView name) {
+Result<service::Region> ServedCluster::find_region(ByteView name) {
     const model::RegionId id = TRY(directory::nearest_region(copy_.state(), name));
     return service::Region{.id = id, .name = copy_.state().cluster().regions.at(id).name};
 }
 
-service::Region ServedCluster::region_of_client(base::ByteView address) {
+service::Region ServedCluster::region_of_client(ByteView address) {
     const std::string_view name = node::region_of_client(networks_, address);
     return name.empty() ? service::Region() : find_region(name).value_or(service::Region());
 }

@@ -7,10 +7,8 @@
 
 namespace distkv::node {
 
-using base::Result;
 using model::Op;
 using model::Reply;
-using world::Task;
 
 namespace {
 

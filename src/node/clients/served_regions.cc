@@ -14,7 +14,6 @@ namespace distkv::node {
 using service::PlanetFacts;
 using service::RegionFacts;
 using service::Spread;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -41,7 +40,7 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(const directory::Bra
 
 // A region has a write for certain if its branch has said so, or if the voters outside of it are
 // no majority.
-Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
+Spread ServedRegions::spread_of(model::KeyspaceId keyspace, ByteView key,
                                 std::uint64_t replicated_to, model::RegionId writer) {
     keyspace = databases_.known(keyspace).value_or(keyspace);
     auto group =

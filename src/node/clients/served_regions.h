@@ -24,9 +24,9 @@ public:
           databases_(databases) {}
 
     std::string here() override { return region_of(world_.node()); }
-    service::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
-                              std::uint64_t replicated_to, model::RegionId writer) override;
-    world::Task<service::PlanetFacts> facts(time::Budget budget) override;
+    service::Spread spread_of(model::KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+                              model::RegionId writer) override;
+    Task<service::PlanetFacts> facts(time::Budget budget) override;
 
 private:
     [[nodiscard]] std::string region_of(base::NodeId node) const;

@@ -7,7 +7,6 @@
 namespace distkv::node {
 namespace {
 
-using world::Task;
 using world::World;
 
 TEST(ServedRegions, ANodeAloneIsARegion) {

@@ -3,10 +3,8 @@
 
 namespace distkv::node {
 
-using base::Result;
 using model::Op;
 using model::Reply;
-using world::Task;
 
 Result<Reply> ServedCluster::run_in_own_scratch(const model::Context& context,
                                                 std::span<const Op> ops,

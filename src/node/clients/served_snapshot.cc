@@ -7,9 +7,6 @@
 
 namespace distkv::node {
 
-using base::Result;
-using world::Task;
-
 txn::Snapshot& ServedSnapshot::snapshot_in(model::KeyspaceId holder) {
     return snapshot_ ? *snapshot_
                      : snapshot_.emplace(parts_, holder, partition::end_of_tick(as_of_));

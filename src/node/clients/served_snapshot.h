@@ -14,10 +14,8 @@ public:
                    model::KeyspaceId keyspace, time::Hlc as_of)
         : parts_(parts), state_(state), keyspace_(keyspace), as_of_(as_of) {}
 
-    world::Task<base::Result<model::Reply>> run(std::vector<model::Op> ops,
-                                                time::Budget budget) override;
-    world::Task<base::Result<time::Hlc>> commit(model::Context context,
-                                                service::Isolation isolation) override;
+    Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget) override;
+    Task<Result<time::Hlc>> commit(model::Context context, service::Isolation isolation) override;
     [[nodiscard]] std::size_t bytes() const override { return snapshot_ ? snapshot_->bytes() : 0; }
 
 private:

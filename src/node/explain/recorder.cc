@@ -36,11 +36,11 @@ void fields(auto& f, base::Like<std::vector<KeptRequest>> auto& requests) {
     f.list(requests, admin::ListRequests::kLimitMax, "request");
 }
 
-base::Bytes encode(const std::vector<KeptRequest>& requests) {
+Bytes encode(const std::vector<KeptRequest>& requests) {
     return base::to_bytes(requests);
 }
 
-base::Result<std::vector<KeptRequest>> decode_kept_requests(base::ByteView bytes) {
+Result<std::vector<KeptRequest>> decode_kept_requests(ByteView bytes) {
     return base::from_bytes<std::vector<KeptRequest>>(bytes);
 }
 

@@ -41,8 +41,8 @@ struct KeptRequest {
     bool operator==(const KeptRequest&) const = default;
 };
 std::string hex_of(const service::TraceId& id);
-base::Bytes encode(const std::vector<KeptRequest>& requests);
-base::Result<std::vector<KeptRequest>> decode_kept_requests(base::ByteView bytes);
+Bytes encode(const std::vector<KeptRequest>& requests);
+Result<std::vector<KeptRequest>> decode_kept_requests(ByteView bytes);
 
 class Recorder {
 public:

@@ -10,8 +10,6 @@
 namespace distkv::node {
 
 using admin::ListRequests;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -32,8 +30,8 @@ Task<std::vector<KeptRequest>> kept_by_node(Running& running, ListRequests wante
 
 Result<void> check_listing(const ListRequests& wanted) {
     if (wanted.limit == 0 || wanted.limit > ListRequests::kLimitMax) {
-        return base::fail(base::Errc::kInvalid, fmt::format("limit must be a number from 1 to {}",
-                                                            ListRequests::kLimitMax));
+        return base::fail(Errc::kInvalid, fmt::format("limit must be a number from 1 to {}",
+                                                      ListRequests::kLimitMax));
     }
     return {};
 }
@@ -55,7 +53,7 @@ Requests::Requests(Running& running, double distance_share)
          .exports_traces = [this] { return !recorder_.options().otlp.empty(); }});
     running.calls.serve(
         peer::Service::kRequests,
-        [this](world::Address, base::Bytes question, time::Budget) -> Task<Result<base::Bytes>> {
+        [this](world::Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {
             const auto wanted = CO_TRY(admin::from_json<ListRequests>(question));
             CO_TRY(check_listing(wanted));
             co_return encode(co_await kept_by_node(running_, wanted));
@@ -156,7 +154,7 @@ Task<Result<void>> Requests::post(std::string body) {
         running_.world, std::move(question),
         time::Budget::starting(running_.world.mono_now(), kCollectorTimeout)));
     if (said.status / 100 != 2) {
-        co_return base::fail(base::Errc::kRetry, fmt::format("the collector says {}", said.status));
+        co_return base::fail(Errc::kRetry, fmt::format("the collector says {}", said.status));
     }
     co_return Result<void>();
 }

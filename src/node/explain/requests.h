@@ -13,7 +13,7 @@ public:
     Requests& operator=(const Requests&) = delete;
 
     // Tells the recorder of each new second, and exports what it has kept. It never returns.
-    world::Task<void> run();
+    Task<void> run();
 
     http::HttpRoute route();  // GET /v1/requests
     void write_metrics(metrics::MetricsText& text) const;
@@ -22,9 +22,9 @@ private:
     [[nodiscard]] admin::Waterfall waterfall(const KeptRequest& request) const {
         return waterfall_of(request, running_.directory.state(), distance_share_);
     }
-    world::Task<base::Result<admin::RequestList>> list(const admin::ListRequests& wanted);
-    world::Task<void> export_unsent();
-    world::Task<base::Result<void>> post(std::string body);
+    Task<Result<admin::RequestList>> list(const admin::ListRequests& wanted);
+    Task<void> export_unsent();
+    Task<Result<void>> post(std::string body);
 
     Running& running_;
     Recorder& recorder_;

@@ -31,10 +31,10 @@ std::string failure_text(const base::Error& error) {
     if (!error.detail.empty()) {
         return error.detail;
     }
-    return error.code == base::Errc::kRedirect  ? "it is not the leader, or it lags"
-           : error.code == base::Errc::kRetry   ? "nothing happened, and a retry may succeed"
-           : error.code == base::Errc::kUnknown ? "no answer came, so the outcome is unknown"
-                                                : std::string(name_of(error.code));
+    return error.code == Errc::kRedirect  ? "it is not the leader, or it lags"
+           : error.code == Errc::kRetry   ? "nothing happened, and a retry may succeed"
+           : error.code == Errc::kUnknown ? "no answer came, so the outcome is unknown"
+                                          : std::string(name_of(error.code));
 }
 
 std::string_view reason_for(Choice choice, bool writes) {

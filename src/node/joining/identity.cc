@@ -12,10 +12,7 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -32,7 +29,7 @@ static_assert(directory::kEndpointBytesMax + 100 < 512);
 // some file systems put at their mount point.
 constexpr std::array<std::string_view, 2> kIgnoredFiles{"identity.new", "lost+found/"};
 
-std::string checksum_line(base::ByteView lines) {
+std::string checksum_line(ByteView lines) {
     return fmt::format("checksum {:08x}\n", base::crc32c(lines));
 }
 
@@ -157,7 +154,7 @@ Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
 std::string encode(const Identity& identity) {
     const auto& drawn = identity.incarnation.bytes;
     std::string text = fmt::format("{}{}\nincarnation {}\n", kTitle, kFormat,
-                                   base::hex(base::Bytes(drawn.begin(), drawn.end())));
+                                   base::hex(Bytes(drawn.begin(), drawn.end())));
     if (identity.member) {
         const Membership& member = *identity.member;
         text += fmt::format("cluster {} {}\n", member.cluster, member.cluster_name);
@@ -172,7 +169,7 @@ std::string encode(const Identity& identity) {
     return text + checksum_line(text);
 }
 
-Result<Identity> decode_identity(base::ByteView text) {
+Result<Identity> decode_identity(ByteView text) {
     std::string_view lines =
         text.substr(0, text.size() - std::min(text.size(), kChecksumLineBytes));
     if (text.substr(lines.size()) != checksum_line(lines) || !lines.starts_with(kTitle)) {

@@ -63,13 +63,13 @@ struct Identity {
 
 // Reads the directory's identity, or prepares one if it is empty. Returns kInvalid if the directory
 // is foreign, of a later version, or at odds with the settings; kCorrupt if it is damaged.
-world::Task<base::Result<Identity>> open_identity(world::World& world, Settings settings);
+Task<Result<Identity>> open_identity(world::World& world, Settings settings);
 
 // Call this before the node does anything as a member. After an error the file may hold either the
 // old identity or the new one.
-world::Task<base::Result<void>> save_identity(world::World& world, Identity identity);
+Task<Result<void>> save_identity(world::World& world, Identity identity);
 
 std::string encode(const Identity& identity);
-base::Result<Identity> decode_identity(base::ByteView text);
+Result<Identity> decode_identity(ByteView text);
 
 }  // namespace distkv::node

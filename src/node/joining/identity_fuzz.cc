@@ -8,7 +8,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView text(reinterpret_cast<const char*>(data), size);
+    const ByteView text(reinterpret_cast<const char*>(data), size);
     if (const auto identity = node::decode_identity(text)) {
         CHECK(node::encode(*identity) == text);
     }

@@ -12,9 +12,7 @@
 namespace distkv::node {
 namespace {
 
-using base::Errc;
 using sim::Planet;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -14,10 +14,7 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -28,7 +25,7 @@ constexpr time::Duration kTellAgainAfter = 30s;
 constexpr std::size_t kInvitingNodesMax = 5;
 
 std::string hex(const directory::Incarnation& incarnation) {
-    return base::hex(base::Bytes(incarnation.bytes.begin(), incarnation.bytes.end()));
+    return base::hex(Bytes(incarnation.bytes.begin(), incarnation.bytes.end()));
 }
 
 Result<directory::Incarnation> incarnation_in(std::string_view text) {

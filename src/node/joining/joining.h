@@ -37,9 +37,9 @@ struct Admitted {
 };
 
 std::string encode(const JoinAsk& ask);
-base::Result<JoinAsk> decode_join_ask(std::string_view json);
+Result<JoinAsk> decode_join_ask(std::string_view json);
 std::string encode(const Admitted& admitted);
-base::Result<Admitted> decode_admitted(std::string_view json);
+Result<Admitted> decode_admitted(std::string_view json);
 
 // The routes that make tokens and admit nodes. The references must outlive them.
 struct Gate {
@@ -52,8 +52,7 @@ struct Gate {
 std::vector<http::HttpRoute> join_routes(const Gate& gate);
 
 // Tries the endpoints in turn until one answers. Returns kInvalid if the cluster refuses the node.
-world::Task<base::Result<Admitted>> ask_to_join(world::World& world,
-                                                std::vector<std::string> endpoints, JoinAsk ask,
-                                                time::Budget budget);
+Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
+                                   JoinAsk ask, time::Budget budget);
 
 }  // namespace distkv::node

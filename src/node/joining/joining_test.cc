@@ -8,8 +8,6 @@
 namespace distkv::node {
 namespace {
 
-using base::Errc;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

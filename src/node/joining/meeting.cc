@@ -9,10 +9,7 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -27,7 +27,7 @@ struct SeatInfo {
     }
 };
 std::vector<SeatInfo> seat_infos(const std::vector<control::Seat>& seats);
-base::Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos);
+Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos);
 
 struct Meeting {
     base::ClusterId cluster;
@@ -39,7 +39,6 @@ struct Meeting {
 http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory);
 
 // Keeps asking the endpoints until this node has caught up with the directory.
-world::Task<void> find_others(world::World& world, control::DirectoryClient& directory,
-                              Meeting meeting);
+Task<void> find_others(world::World& world, control::DirectoryClient& directory, Meeting meeting);
 
 }  // namespace distkv::node

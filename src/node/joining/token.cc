@@ -24,13 +24,13 @@ std::string fingerprint_in(std::string_view token) {
     return std::string(token.contains('.') ? token.substr(0, token.find('.')) : "");
 }
 
-base::Result<time::WallTime> verify_join_token(std::string_view token, std::string_view secret) {
+Result<time::WallTime> verify_join_token(std::string_view token, std::string_view secret) {
     const model::SharedSettings key = keyed_by(secret);
     token.remove_prefix(token.contains('.') ? token.find('.') + 1 : 0);
     const auto body = access::Signer({}, key).verify(access::Purpose::kJoin, token);
     const auto expires = base::to_number<std::int64_t>(body.value_or(""));
     if (!expires || secret.empty()) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "cluster.token is missing, is damaged, or belongs to another cluster; "
                           "`distkv cluster add` makes one");
     }

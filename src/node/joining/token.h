@@ -26,6 +26,6 @@ struct JoinToken {
 std::string fingerprint_in(std::string_view token);
 
 // Returns when the token expires, or kInvalid unless it was signed with the secret.
-base::Result<time::WallTime> verify_join_token(std::string_view token, std::string_view secret);
+Result<time::WallTime> verify_join_token(std::string_view token, std::string_view secret);
 
 }  // namespace distkv::node

@@ -10,11 +10,8 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::KeyspaceId;
-using world::Task;
 
 namespace {
 

@@ -10,9 +10,7 @@
 
 namespace distkv::node {
 
-using base::Result;
 using model::KeyspaceId;
-using world::Task;
 
 namespace {
 

@@ -9,17 +9,17 @@
 namespace distkv::node {
 
 // Runs as long as the node. It sleeps while no keyspace needs it.
-world::Task<void> keep_places(Running& node, admin::RegionWatch& watch);
+Task<void> keep_places(Running& node, admin::RegionWatch& watch);
 
 void write_places(const Running& node, metrics::MetricsText& text);
 
 // These are its parts. Each makes one attempt.
 
 // Makes sure that this node keeps the pin for good, and tells the directory.
-world::Task<base::Result<void>> confirm_pin(Running& node, model::KeyspaceId keyspace);
+Task<Result<void>> confirm_pin(Running& node, model::KeyspaceId keyspace);
 
 // Runs while this node leads the directory, and a keyspace follows the sun.
-world::Task<void> follow_sun(Running& node, admin::RegionWatch& watch);
+Task<void> follow_sun(Running& node, admin::RegionWatch& watch);
 [[nodiscard]] inline bool follows_sun(const directory::Keyspace& keyspace) {
     return keyspace.state == directory::KeyspaceState::kActive && keyspace.sun.is_set() &&
            !keyspace.sun.is_paused;

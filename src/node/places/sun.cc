@@ -11,7 +11,6 @@ namespace distkv::node {
 
 using model::KeyspaceId;
 using model::RegionId;
-using world::Task;
 
 namespace {
 

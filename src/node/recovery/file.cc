@@ -10,10 +10,6 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr const char* kRecoveryFile = "recovery";
@@ -21,7 +17,7 @@ constexpr const char* kRecoveryFile = "recovery";
 }  // namespace
 
 Task<Result<void>> save_recovery(world::World& world, Recovery recovery) {
-    const base::Bytes bytes = encode(recovery);
+    const Bytes bytes = encode(recovery);
     base::Encoder out;
     out.fixed(base::crc32c(bytes));
     out.raw(bytes);
@@ -33,7 +29,7 @@ Task<Result<std::optional<Recovery>>> load_recovery(world::World& world) {
     if (!file && file.error().code == Errc::kNotFound) {
         co_return std::optional<Recovery>();
     }
-    const base::Bytes bytes = CO_TRY(std::move(file));
+    const Bytes bytes = CO_TRY(std::move(file));
     base::Decoder in(bytes);
     const auto checksum = in.fixed<std::uint32_t>();
     if (!checksum || *checksum != base::crc32c(in.rest())) {

@@ -11,10 +11,10 @@
 
 namespace distkv::node {
 
-world::Task<base::Result<void>> save_recovery(world::World& world, Recovery recovery);
-world::Task<base::Result<std::optional<Recovery>>> load_recovery(world::World& world);
+Task<Result<void>> save_recovery(world::World& world, Recovery recovery);
+Task<Result<std::optional<Recovery>>> load_recovery(world::World& world);
 
 // Call it at each start of a member, before run(). Returns the identity to run with.
-world::Task<base::Result<Identity>> finish_recovery(world::World& world, Identity identity);
+Task<Result<Identity>> finish_recovery(world::World& world, Identity identity);
 
 }  // namespace distkv::node

@@ -9,25 +9,23 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::fail;
 using base::NodeId;
-using base::Result;
 
 namespace {
 
 void directory_field(auto& f, auto& contents) {
     f.nested(
         contents, kRecoveryBytesMax,
-        [](base::ByteView bytes) { return directory::Contents::decode(bytes); },
+        [](ByteView bytes) { return directory::Contents::decode(bytes); },
         [](const directory::Contents& all) { return all.encode(); });
 }
 
-base::Bytes encode_taken(const std::optional<Recovery>& taken) {
+Bytes encode_taken(const std::optional<Recovery>& taken) {
     return taken ? encode(*taken) : "";
 }
 
-Result<std::optional<Recovery>> decode_taken(base::ByteView bytes) {
+Result<std::optional<Recovery>> decode_taken(ByteView bytes) {
     if (bytes.empty()) {
         return std::nullopt;
     }
@@ -74,19 +72,19 @@ void fields(auto& f, base::Like<SurvivorState> auto& survivor) {
     f.set(survivor.whole, base::kUnbounded, "group");
 }
 
-base::Bytes encode(const Recovery& recovery) {
+Bytes encode(const Recovery& recovery) {
     return base::to_bytes(recovery);
 }
 
-Result<Recovery> decode_recovery(base::ByteView bytes) {
+Result<Recovery> decode_recovery(ByteView bytes) {
     return base::from_bytes<Recovery>(bytes);
 }
 
-base::Bytes encode(const SurvivorState& survivor) {
+Bytes encode(const SurvivorState& survivor) {
     return base::to_bytes(survivor);
 }
 
-Result<SurvivorState> decode_survivor_state(base::ByteView bytes) {
+Result<SurvivorState> decode_survivor_state(ByteView bytes) {
     return base::from_bytes<SurvivorState>(bytes);
 }
 

@@ -30,8 +30,8 @@ struct Recovery {
     [[nodiscard]] bool keeps(base::NodeId node) const;
     bool operator==(const Recovery&) const = default;
 };
-base::Bytes encode(const Recovery& recovery);
-base::Result<Recovery> decode_recovery(base::ByteView bytes);
+Bytes encode(const Recovery& recovery);
+Result<Recovery> decode_recovery(ByteView bytes);
 
 // What one node has left of the directory.
 //
@@ -48,16 +48,16 @@ struct SurvivorState {
 
     bool operator==(const SurvivorState&) const = default;
 };
-base::Bytes encode(const SurvivorState& survivor);
-base::Result<SurvivorState> decode_survivor_state(base::ByteView bytes);
+Bytes encode(const SurvivorState& survivor);
+Result<SurvivorState> decode_survivor_state(ByteView bytes);
 
 // `survivors` are all nodes that answer; the first one names the cluster. Returns the recovery
 // that only some of them have finished, else a new one with that id. An error says why a recovery
 // must not happen.
-base::Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id,
-                                     time::Hlc now);
+Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id,
+                               time::Hlc now);
 
 // Refuses a recovery that is not meant for this node as it is now.
-base::Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here);
+Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here);
 
 }  // namespace distkv::node

@@ -106,12 +106,12 @@ TEST(Recovery, IsReadAsItWasWritten) {
     survivor.taken = recovery_of_the_west();
     survivor.whole = {kWestBranch};
     survivor.hears = {base::NodeId{3}};
-    const auto sized = [](const base::Bytes& bytes) {
+    const auto sized = [](const Bytes& bytes) {
         base::Encoder out;
         out.bytes(bytes);
         return std::move(out).take();
     };
-    const base::Bytes taken = "\x01\x07\x02\x14" + sized(survivor.taken->directory.encode());
+    const Bytes taken = "\x01\x07\x02\x14" + sized(survivor.taken->directory.encode());
     EXPECT_EQ(encode(*survivor.taken), taken);
     EXPECT_EQ(encode(survivor), "\x01\x02\x02\x14" + sized(survivor.members.encode()) +
                                     sized(survivor.directory.encode()) + sized(taken) + "\1\3\1" +
@@ -120,7 +120,7 @@ TEST(Recovery, IsReadAsItWasWritten) {
 }
 
 TEST(Recovery, ANodeWithAMajorityRefusesIt) {
-    test::beside_a_node("majority", [](world::World& world) -> world::Task<void> {
+    test::beside_a_node("majority", [](world::World& world) -> Task<void> {
         const auto budget = time::Budget::starting(world.mono_now(), std::chrono::seconds(10));
         admin::HttpQuestion question{.endpoint = test::kHttp, .target = kRecoveryPath};
         const admin::HttpCallResult told =

@@ -8,10 +8,7 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
 using http::HttpReply;
-using world::Task;
 
 namespace {
 

@@ -14,8 +14,6 @@
 
 namespace distkv::node {
 
-using base::Result;
-
 namespace {
 
 constexpr std::array<unsigned char, 12> kBeforeIpv4{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
@@ -53,7 +51,7 @@ IpAddress begin_of(IpAddress address, std::size_t bits) {
 
 Result<ClientNetwork> parse_network(std::string_view text) {
     const auto instead = [text](const std::string& right) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           right + " instead of " + base::quoted(text.substr(0, 100)));
     };
     text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
@@ -84,7 +82,7 @@ Result<ClientNetwork> parse_network(std::string_view text) {
 
 Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& texts) {
     if (texts.size() > kClientNetworksMax) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "at most " + std::to_string(kClientNetworksMax) + " networks");
     }
     ClientNetworks networks;
@@ -93,9 +91,9 @@ Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& tex
         for (const ClientNetwork& other : networks) {
             if (other.address == network.address && other.bits == network.bits &&
                 other.region != network.region) {
-                return base::fail(base::Errc::kInvalid, "one region instead of " + other.region +
-                                                            " and " + network.region + " for " +
-                                                            to_text(network.address));
+                return base::fail(Errc::kInvalid, "one region instead of " + other.region +
+                                                      " and " + network.region + " for " +
+                                                      to_text(network.address));
             }
         }
         networks.push_back(std::move(network));
@@ -106,7 +104,7 @@ Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& tex
 
 std::string_view region_of_client(const ClientNetworks& networks, std::string_view client) {
     const auto endpoint =
-        networks.empty() ? base::Result<world::Endpoint>() : world::parse_endpoint(client);
+        networks.empty() ? Result<world::Endpoint>() : world::parse_endpoint(client);
     if (!endpoint) {
         return "";
     }

@@ -28,7 +28,7 @@ using ClientNetworks = std::vector<ClientNetwork>;  // The smallest first.
 inline constexpr std::size_t kClientNetworksMax = 1000;
 
 // Each text is a network and a region: "10.1.0.0/16 us-east". The error says what is expected.
-base::Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& texts);
+Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& texts);
 
 // Returns the region of the smallest network that the client is in; empty if it is in none.
 // `client` is an address and a port, as world::Stream::peer() has them.

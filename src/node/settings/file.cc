@@ -9,7 +9,6 @@
 
 namespace distkv::node {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -58,8 +57,8 @@ void collect(const toml::table& table, const std::string& section, std::vector<S
 
 }  // namespace
 
-base::Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
-                                      const Environment& environment) {
+Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
+                                const Environment& environment) {
     if (toml_text.size() > kSettingsBytesMax) {
         return fail(Errc::kInvalid, fmt::format("{} has {} bytes; the maximum is {}", file,
                                                 toml_text.size(), kSettingsBytesMax));

@@ -33,12 +33,12 @@ std::uint64_t beyond(std::uint64_t bytes, std::uint64_t taken) {
 
 }  // namespace
 
-base::Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offered,
-                                         std::size_t reactors) {
+Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offered,
+                                   std::size_t reactors) {
     const std::uint64_t least = reactors > 1 ? reactors * kReactorBytes : kMemoryBytesMin;
     MemoryShares shares{.limit = set_or(settings.memory_bytes, std::max(offered, least))};
     if (shares.limit < least) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("memory.limit is too small for {} reactors (node.reactors); "
                                       "use {}MiB or more",
                                       reactors, least >> 20));
@@ -69,7 +69,7 @@ base::Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t
     const std::uint64_t caches = shares.cache + shares.keys;
     if (caches > room && settings.memory_bytes != 0) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             fmt::format("memory.limit of {}MiB leaves {}MiB for memory.cache and memory.keys, "
                         "which take {}MiB; raise it, or lower those two or limits.in_flight",
                         shares.limit >> 20, room >> 20, caches >> 20));

@@ -27,7 +27,7 @@ struct MemoryShares {
 
 // `offered` is the limit if the settings have none. It then grows to what they need, and only a
 // limit that is set can be too small (kInvalid).
-base::Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offered,
-                                         std::size_t reactors);
+Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offered,
+                                   std::size_t reactors);
 
 }  // namespace distkv::node

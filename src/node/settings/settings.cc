@@ -112,7 +112,7 @@ public:
 
     void hear(const Said& said);
     void hear(const std::string& variable, const std::string& text);
-    base::Result<Settings> finish();
+    Result<Settings> finish();
 
 private:
     void take(const Setting& setting, const std::vector<Value>& readings, const std::string& where);
@@ -244,7 +244,7 @@ void Settling::check_apart(const Listener& one, const Listener& other) {
     }
 }
 
-base::Result<Settings> Settling::finish() {
+Result<Settings> Settling::finish() {
     if (!places_.contains("node.data")) {
         wrong(file_,
               "node.data, the data directory, is missing; add data = \"/var/lib/distkv\" below "
@@ -270,7 +270,7 @@ base::Result<Settings> Settling::finish() {
     for (const std::string& mistake : mistakes_) {
         all += (all.empty() ? "" : "\n") + mistake;
     }
-    return base::fail(base::Errc::kInvalid, all);
+    return base::fail(Errc::kInvalid, all);
 }
 
 }  // namespace
@@ -296,8 +296,8 @@ bool Settings::clients_speak_tls() const {
            client_tls_verify != "off";
 }
 
-base::Result<Settings> settle(const std::vector<Said>& said, const std::string& file,
-                              const Environment& environment) {
+Result<Settings> settle(const std::vector<Said>& said, const std::string& file,
+                        const Environment& environment) {
     Settling settling(file);
     for (const Said& each : said) {
         settling.hear(each);

@@ -101,8 +101,8 @@ using Environment = std::map<std::string, std::string>;
 
 // The error has a line for each mistake, up to ten: where it is, what is wrong, what would be
 // right. `file` is the name that errors give the text.
-base::Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
-                                      const Environment& environment);
+Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
+                                const Environment& environment);
 
 // Names as errors give them, "listen.resp", in the order of the example.
 std::vector<std::string> names_of_settings();

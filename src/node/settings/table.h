@@ -82,7 +82,7 @@ struct Said {
 };
 
 // Makes Settings of the file's values, overridden by the environment.
-base::Result<Settings> settle(const std::vector<Said>& said, const std::string& file,
-                              const Environment& environment);
+Result<Settings> settle(const std::vector<Said>& said, const std::string& file,
+                        const Environment& environment);
 
 }  // namespace distkv::node

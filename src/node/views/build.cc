@@ -10,11 +10,8 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
 using model::KeyspaceId;
 using service::View;
-using world::Task;
 
 namespace {
 

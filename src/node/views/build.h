@@ -9,14 +9,14 @@
 namespace distkv::node {
 
 // The keyspace gets the regions, the level and the protection of the source.
-world::Task<base::Result<void>> create_view(Running& node, std::string name, service::View view,
-                                            std::uint64_t partitions, time::Budget budget);
+Task<Result<void>> create_view(Running& node, std::string name, service::View view,
+                               std::uint64_t partitions, time::Budget budget);
 
 // Begins to build `view`, which will replace the old one and has its settings. It drops the
 // successor `begun`, and fails if there is another.
-world::Task<base::Result<void>> rebuild_view(Running& node, model::KeyspaceId old,
-                                             std::optional<model::KeyspaceId> begun,
-                                             service::View view, time::Budget budget);
+Task<Result<void>> rebuild_view(Running& node, model::KeyspaceId old,
+                                std::optional<model::KeyspaceId> begun, service::View view,
+                                time::Budget budget);
 
 // Whether this node knows a leader for each home of the keyspace.
 bool is_led(const Running& node, model::KeyspaceId keyspace);

@@ -21,12 +21,9 @@ using admin::Changed;
 using admin::KeyspaceRequest;
 using admin::ViewInfo;
 using admin::ViewStage;
-using base::Errc;
 using base::fail;
-using base::Result;
 using model::KeyspaceId;
 using service::View;
-using world::Task;
 
 namespace {
 

@@ -16,15 +16,12 @@
 
 namespace distkv::node {
 
-using base::Errc;
-using base::Result;
 using model::KeyspaceId;
 using service::Feed;
 using service::FeedCursor;
 using service::ViewCursor;
 using service::ViewPartition;
 using service::ViewState;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -144,7 +141,7 @@ private:
                                 [](const auto& one) { return one.cursor.is_frozen; })) {
             co_return co_await replace("it has stopped for a rebuild");
         }
-        const auto shows = [pattern = base::Glob(view_.pattern)](base::ByteView key) {
+        const auto shows = [pattern = base::Glob(view_.pattern)](ByteView key) {
             return pattern.matches(key);
         };
         Feed feed(node_.world, node_.served,
@@ -270,8 +267,8 @@ private:
                       std::vector<Lane>& lanes) const {
         const auto keys =
             view_.is_index() ? std::vector{step.key} : std::exchange(step.targets, {});
-        std::map<std::size_t, std::vector<base::Bytes>> targets;
-        for (const base::Bytes& key : keys) {
+        std::map<std::size_t, std::vector<Bytes>> targets;
+        for (const Bytes& key : keys) {
             const auto found =
                 std::ranges::upper_bound(state_.partitions, model::slot_of(key), {},
                                          [](const ViewPartition& one) { return one.slots.until; });

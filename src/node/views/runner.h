@@ -8,6 +8,6 @@
 namespace distkv::node {
 
 // Runs until cancelled.
-world::Task<void> run_views(Running& node);
+Task<void> run_views(Running& node);
 
 }  // namespace distkv::node

@@ -13,9 +13,6 @@
 
 namespace distkv::node {
 
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using service::View;
 
 namespace {
@@ -61,8 +58,8 @@ ViewSteps events_in(const model::Change& change) {
 
 }  // namespace
 
-world::Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& interpreter,
-                                         const View& view, const service::Feed::Item& item) {
+Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& interpreter,
+                                  const View& view, const service::Feed::Item& item) {
     const model::Change& change = item.change;
     if (view.is_index()) {
         co_return steps_of_index(view, change);

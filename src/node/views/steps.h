@@ -12,9 +12,8 @@ using ViewSteps = std::vector<commands::ViewBatch::Step>;
 
 // The change is no flush. Each event has all its targets, in whichever partitions. kInvalid says
 // why the view cannot go on.
-world::Task<base::Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& interpreter,
-                                               const service::View& view,
-                                               const service::Feed::Item& item);
+Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& interpreter,
+                                  const service::View& view, const service::Feed::Item& item);
 
 // Whether FLUSHDB has made changes that no steps can express.
 [[nodiscard]] bool needs_rebuild(const service::View& view,

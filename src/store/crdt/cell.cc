@@ -6,8 +6,6 @@
 
 namespace distkv::crdt {
 
-using base::Result;
-
 namespace {
 
 constexpr std::uint8_t kCellVersion = 1;
@@ -82,19 +80,19 @@ void encode_cell(const Cell& cell, base::Encoder& out) {
     base::write_fields(out, cell);
 }
 
-base::Bytes encode_cell(const Cell& cell) {
+Bytes encode_cell(const Cell& cell) {
     base::Encoder out(cell.value.size() + sizeof kCellVersion + 1);
     encode_cell(cell, out);
     return std::move(out).take();
 }
 
-Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot) {
+Result<Cell> decode_cell(ByteView bytes, const model::Dot& dot) {
     Cell cell{.dot = dot};
     TRY(read_cell(bytes, cell));
     return cell;
 }
 
-Result<void> read_cell(base::ByteView bytes, Cell& cell) {
+Result<void> read_cell(ByteView bytes, Cell& cell) {
     base::Decoder in(bytes);
     base::FromBytes f(in);
     fields(f, cell);
@@ -102,7 +100,7 @@ Result<void> read_cell(base::ByteView bytes, Cell& cell) {
     return f.ok() ? Result<void>() : std::move(f).error("a cell");
 }
 
-std::optional<base::ByteView> plain_value(base::ByteView bytes) {
+std::optional<ByteView> plain_value(ByteView bytes) {
     if (bytes.size() < 2 || bytes[0] != kCellVersion ||
         (bytes[1] & ~kHasClears) != static_cast<char>(Kind::kValue)) {
         return std::nullopt;

@@ -58,7 +58,7 @@ enum class Kind : std::uint8_t {
 struct Cell {
     model::Dot dot;
     Kind kind = Kind::kGone;
-    base::Bytes value;
+    Bytes value;
 
     // Cells of the same element (of the header: of the whole key) that the writer saw and replaced.
     // Their owners' later cells are not among them: a removal affects what was observed.
@@ -83,13 +83,13 @@ struct Effect {
 using Effects = std::vector<Effect>;
 
 void encode_cell(const Cell& cell, base::Encoder& out);
-base::Bytes encode_cell(const Cell& cell);
-base::Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot);
+Bytes encode_cell(const Cell& cell);
+Result<Cell> decode_cell(ByteView bytes, const model::Dot& dot);
 // The same into a new cell, which gets no dot.
-base::Result<void> read_cell(base::ByteView bytes, Cell& cell);
+Result<void> read_cell(ByteView bytes, Cell& cell);
 
 // Returns the value of an encoded cell that holds nothing else but its `clears`; otherwise nullopt.
-std::optional<base::ByteView> plain_value(base::ByteView bytes);
+std::optional<ByteView> plain_value(ByteView bytes);
 
 // Keeps the newer of both for each origin.
 void join(Absorptions& into, const Absorptions& other);

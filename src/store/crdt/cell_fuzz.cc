@@ -9,7 +9,6 @@
 namespace {
 
 using namespace distkv;
-using base::ByteView;
 using crdt::Tag;
 
 constexpr Tag kTags[] = {Tag::kHeader, Tag::kFlag,         Tag::kCount,    Tag::kRegister,

@@ -75,24 +75,24 @@ TEST(Cell, GoldenBytes) {
 // truncation decodes.
 TEST(Cell, EveryTruncationIsRefusedOrHarmless) {
     for (const auto& [name, cell, unused] : golden()) {
-        const base::Bytes whole = encode_cell(cell);
+        const Bytes whole = encode_cell(cell);
         for (std::size_t size = 0; size < whole.size(); ++size) {
-            const auto part = decode_cell(base::ByteView(whole).substr(0, size), kDot);
+            const auto part = decode_cell(ByteView(whole).substr(0, size), kDot);
             if (part.has_value()) {
                 EXPECT_EQ(part->kind, Kind::kValue) << name << " cut to " << size;
                 EXPECT_EQ(part->clears, cell.clears) << name << " cut to " << size;
                 EXPECT_EQ(encode_cell(*part), whole.substr(0, size));
             } else {
-                EXPECT_EQ(part.error().code, base::Errc::kCorrupt);
+                EXPECT_EQ(part.error().code, Errc::kCorrupt);
             }
         }
     }
 }
 
 TEST(Cell, UnknownVersionsKindsAndBitsAreRefused) {
-    for (const base::ByteView bytes :
-         {base::ByteView("\x02\x00", 2), base::ByteView("\x00\x00", 2), base::ByteView("\x01\x03"),
-          base::ByteView("\x01\x21"), base::ByteView("\x01\x80"), base::ByteView("\x01\x00z", 3)}) {
+    for (const ByteView bytes :
+         {ByteView("\x02\x00", 2), ByteView("\x00\x00", 2), ByteView("\x01\x03"),
+          ByteView("\x01\x21"), ByteView("\x01\x80"), ByteView("\x01\x00z", 3)}) {
         EXPECT_FALSE(decode_cell(bytes, kDot).has_value()) << base::hex(bytes);
     }
 }
@@ -140,11 +140,11 @@ TEST(Header, GoldenBytesOfSettings) {
         {persists, "0102005000000000000000"},
     };
     for (const auto& [setting, bytes] : cases) {
-        const base::Bytes whole = encode_setting(setting);
+        const Bytes whole = encode_setting(setting);
         EXPECT_EQ(base::hex(whole), bytes);
         EXPECT_EQ(*decode_setting(whole), setting);
         for (std::size_t size = 0; size < whole.size(); ++size) {
-            EXPECT_FALSE(decode_setting(base::ByteView(whole).substr(0, size)).has_value());
+            EXPECT_FALSE(decode_setting(ByteView(whole).substr(0, size)).has_value());
         }
     }
 }
@@ -154,13 +154,13 @@ TEST(Summary, GoldenBytes) {
     summary.live[static_cast<std::size_t>(Type::kFlag)] = 1;
     summary.live[static_cast<std::size_t>(Type::kMap)] = 300;
     summary.written = vector({{{0x2000}, kTwo}});
-    const base::Bytes whole = encode_summary(summary);
+    const Bytes whole = encode_summary(summary);
     EXPECT_EQ(base::hex(whole),
               "01000203010aac020102030020000000"
               "000000");
     EXPECT_EQ(*decode_summary(whole), summary);
     for (std::size_t size = 0; size < whole.size(); ++size) {
-        EXPECT_FALSE(decode_summary(base::ByteView(whole).substr(0, size)).has_value());
+        EXPECT_FALSE(decode_summary(ByteView(whole).substr(0, size)).has_value());
     }
     EXPECT_EQ(base::hex(encode_summary({})), "01000000");
     summary.uncounted = true;

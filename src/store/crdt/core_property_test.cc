@@ -16,7 +16,7 @@ constexpr Tag kTags[] = {Tag::kFlag,      Tag::kCount,        Tag::kRegister,
                          Tag::kMapAmount, Tag::kScore,        Tag::kScoreAmount};
 
 Effects one_effect(const KeyState& state, const Writer& writer, std::uint64_t dice, Tag tag) {
-    const base::Bytes element = has_element(tag) ? std::string(1, "abc"[dice % 3]) : std::string();
+    const Bytes element = has_element(tag) ? std::string(1, "abc"[dice % 3]) : std::string();
     Effects effects;
     if (dice < 3) {
         return clear_key(state, writer);
@@ -42,7 +42,7 @@ Command any_effect(base::Rng& rng, std::size_t /*key*/, time::Hlc /*now*/) {
     const std::uint64_t dice = rng.below(100);
     const Tag tag = kTags[rng.below(std::size(kTags))];
     return {.run = [dice, tag](const KeyState& state, const Writer& writer) {
-        return base::Result<Outcome<std::string>>(
+        return Result<Outcome<std::string>>(
             Outcome<std::string>{"", one_effect(state, writer, dice, tag)});
     }};
 }

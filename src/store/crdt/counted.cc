@@ -11,11 +11,7 @@
 
 namespace distkv::crdt {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 std::optional<std::int64_t> parse_integer(ByteView text) {
     std::int64_t value = 0;

@@ -11,11 +11,7 @@
 
 namespace distkv::crdt {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 Result<void> check_value(ByteView value) {
     if (value.size() > base::limits::kValueBytesMax) {

@@ -15,26 +15,25 @@
 namespace distkv::crdt {
 
 // Fails with kInvalid, and names the limit.
-base::Result<void> check_value(base::ByteView value);
+Result<void> check_value(ByteView value);
 
 // Replaces all that the writer sees, increments included. An element that shows is written again: a
 // concurrent removal may have seen its cell, and only a new dot wins against that.
-void put_element(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
-                 base::Bytes value, Effects& effects);
+void put_element(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
+                 Bytes value, Effects& effects);
 
 // Writes nothing if the element does not show.
-void remove_element(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
+void remove_element(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                     Effects& effects);
 
 // The value of a cell that sets a score.
-base::Bytes encode_score(double score);
-double decode_score(base::ByteView bytes);
+Bytes encode_score(double score);
+double decode_score(ByteView bytes);
 
 // Returns what was set plus what was added; nullopt if the member does not show.
-std::optional<double> score_in(const KeyState& state, base::ByteView member, const Header& header);
+std::optional<double> score_in(const KeyState& state, ByteView member, const Header& header);
 
 // The new score must not be NaN. Integers are added by counted.h.
-base::Result<Effects> add_to_score(KeyState state, base::ByteView member, double by,
-                                   const Writer& writer);
+Result<Effects> add_to_score(KeyState state, ByteView member, double by, const Writer& writer);
 
 }  // namespace distkv::crdt

@@ -12,7 +12,7 @@
 
 namespace distkv::crdt {
 
-using Elements = std::map<base::Bytes, base::Bytes>;
+using Elements = std::map<Bytes, Bytes>;
 
 // Returns the elements that show, with their values. A score is written as std::to_string does.
 inline Elements elements_of(const KeyState& state, Tag tag, time::Hlc now) {
@@ -31,18 +31,17 @@ inline Elements elements_of(const KeyState& state, Tag tag, time::Hlc now) {
     return all;
 }
 
-inline auto setting(const base::Bytes& value, StringSet options = {}) {
+inline auto setting(const Bytes& value, StringSet options = {}) {
     return [=](const KeyState& state, const Writer& writer) {
         return string_set(state, value, options, writer);
     };
 }
 
 // `write` adds the effects. The reply says whether the element showed before.
-auto on_element(Tag tag, const base::Bytes& element, auto write) {
+auto on_element(Tag tag, const Bytes& element, auto write) {
     return [=](const KeyState& state, const Writer& writer) {
         return on_typed(
-            state, writer, type_of(tag),
-            [&](const KeyState& visible) -> base::Result<Outcome<bool>> {
+            state, writer, type_of(tag), [&](const KeyState& visible) -> Result<Outcome<bool>> {
                 Outcome<bool> done{.reply = shows(visible, tag, element, header_of(visible))};
                 TRY(write(visible, writer, done.effects));
                 return done;
@@ -50,37 +49,37 @@ auto on_element(Tag tag, const base::Bytes& element, auto write) {
     };
 }
 
-inline auto putting(Tag tag, const base::Bytes& element, const base::Bytes& value = {}) {
+inline auto putting(Tag tag, const Bytes& element, const Bytes& value = {}) {
     return on_element(
         tag, element,
-        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> Result<void> {
             put_element(state, tag, element, writer, value, fx);
             return {};
         });
 }
 
-inline auto removing(Tag tag, const base::Bytes& element) {
+inline auto removing(Tag tag, const Bytes& element) {
     return on_element(
         tag, element,
-        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> Result<void> {
             remove_element(state, tag, element, writer, fx);
             return {};
         });
 }
 
-inline auto adding_to_field(const base::Bytes& field, std::int64_t by) {
+inline auto adding_to_field(const Bytes& field, std::int64_t by) {
     return on_element(
         Tag::kMapField, field,
-        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> Result<void> {
             fx = TRY(add_to_counted(state, Tag::kMapField, field, by, writer)).effects;
             return {};
         });
 }
 
-inline auto adding_to_score(const base::Bytes& member, double by) {
+inline auto adding_to_score(const Bytes& member, double by) {
     return on_element(
         Tag::kScore, member,
-        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> Result<void> {
             fx = TRY(add_to_score(state, member, by, writer));
             return {};
         });

@@ -2,8 +2,6 @@
 
 namespace distkv::crdt {
 
-using base::Result;
-
 Result<Outcome<bool>> expire_at(const KeyState& state, std::uint64_t at_ms, const Writer& writer) {
     if (type_at(state, writer.now) == Type::kNone) {
         return Outcome<bool>{};

@@ -11,11 +11,10 @@ namespace distkv::crdt {
 
 // EXPIREAT, in milliseconds since 1970. A time that has passed deletes the key. Reply: whether the
 // key exists.
-base::Result<Outcome<bool>> expire_at(const KeyState& state, std::uint64_t at_ms,
-                                      const Writer& writer);
+Result<Outcome<bool>> expire_at(const KeyState& state, std::uint64_t at_ms, const Writer& writer);
 
 // PERSIST. Reply: whether there was an expiry to remove.
-base::Result<Outcome<bool>> persist(const KeyState& state, const Writer& writer);
+Result<Outcome<bool>> persist(const KeyState& state, const Writer& writer);
 
 struct Expiry {
     bool exists = false;

@@ -79,7 +79,7 @@ Tag tag_of(Type type);  // The tag that holds the type's values.
 
 struct Field {
     Tag tag = Tag::kRegister;
-    base::Bytes element;
+    Bytes element;
     model::Origin owner;  // Zero for a shared cell.
 
     auto operator<=>(const Field&) const = default;

@@ -32,19 +32,19 @@ void fields(auto& f, base::Like<Setting> auto& setting) {
     }
 }
 
-base::Bytes encode_setting(const Setting& setting) {
+Bytes encode_setting(const Setting& setting) {
     base::Encoder out(sizeof setting.set + sizeof setting.at_ms);  // Too long for a short string.
     base::write_fields(out, setting);
     return std::move(out).take();
 }
 
-base::Result<Setting> decode_setting(base::ByteView bytes) {
+Result<Setting> decode_setting(ByteView bytes) {
     return base::from_bytes<Setting>(bytes);
 }
 
 namespace {
 
-Setting checked(base::Result<Setting> setting) {
+Setting checked(Result<Setting> setting) {
     CHECK(setting.has_value(), "a header cell was not checked when it came in");
     return *std::move(setting);
 }

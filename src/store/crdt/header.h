@@ -71,8 +71,8 @@ struct OwnedSetting {
     [[nodiscard]] model::Dot dot() const { return {setting.set, by}; }
 };
 
-base::Bytes encode_setting(const ExpirySetting& setting);
-base::Result<ExpirySetting> decode_setting(base::ByteView bytes);
+Bytes encode_setting(const ExpirySetting& setting);
+Result<ExpirySetting> decode_setting(ByteView bytes);
 
 // When the first field of a hash expires, and when none is left. UINT64_MAX: never.
 struct FieldExpiry {

@@ -9,7 +9,7 @@ namespace distkv::crdt {
 
 namespace {
 
-int compare(const Effect& cell, Tag tag, base::ByteView element) {
+int compare(const Effect& cell, Tag tag, ByteView element) {
     if (cell.field.tag != tag) {
         return cell.field.tag < tag ? -1 : 1;
     }
@@ -19,7 +19,7 @@ int compare(const Effect& cell, Tag tag, base::ByteView element) {
 }  // namespace
 
 // If the element has no cells, the empty result is at the place where they would be.
-KeyState::Group KeyState::find_group(Tag tag, base::ByteView element) const {
+KeyState::Group KeyState::find_group(Tag tag, ByteView element) const {
     constexpr std::size_t kFew = 4;  // Most keys are one or two cells.
     auto first = cells_.begin();
     if (cells_.size() > kFew) {
@@ -69,7 +69,7 @@ void KeyState::put(Effect&& effect) {
     cells_.insert(at, std::move(effect));
 }
 
-Cell& KeyState::append(Tag tag, base::ByteView element, const model::Origin& owner) {
+Cell& KeyState::append(Tag tag, ByteView element, const model::Origin& owner) {
     header_.reset();
     tags_ |= bit_of(tag);
     auto& [field, cell] = cells_.emplace_back();

@@ -20,8 +20,7 @@ public:
     using Group = std::span<const Effect>;
 
     // Null when there is no such cell, or it was not loaded.
-    [[nodiscard]] const Cell* find(Tag tag, base::ByteView element,
-                                   const model::Origin& owner) const {
+    [[nodiscard]] const Cell* find(Tag tag, ByteView element, const model::Origin& owner) const {
         for (const Effect& each : group(tag, element)) {
             if (each.field.owner == owner) {
                 return &each.cell;
@@ -39,7 +38,7 @@ public:
     }
 
     // The cells of one element, owners ascending.
-    [[nodiscard]] Group group(Tag tag, base::ByteView element = {}) const {
+    [[nodiscard]] Group group(Tag tag, ByteView element = {}) const {
         return has_element(tag) && (tags_ & bit_of(tag)) != 0 ? find_group(tag, element) : all(tag);
     }
     // The cells of all elements. It walks up to their end, which is near in a core or an element.
@@ -63,7 +62,7 @@ public:
     void put(Effect&& effect);
     void put(const Effect& effect) { put(Effect(effect)); }
     // Adds an empty cell, for the caller to fill in. Its field must sort behind all others.
-    Cell& append(Tag tag, base::ByteView element, const model::Origin& owner);
+    Cell& append(Tag tag, ByteView element, const model::Origin& owner);
     void reserve(std::size_t cells) { cells_.reserve(cells); }
     void erase(const Field& field);
 
@@ -85,7 +84,7 @@ private:
     static std::uint64_t bit_of(Tag tag) {
         return std::uint64_t{1} << ((std::to_underlying(tag) + 1U) / 2 % 64);
     }
-    [[nodiscard]] Group find_group(Tag tag, base::ByteView element) const;
+    [[nodiscard]] Group find_group(Tag tag, ByteView element) const;
 
     std::vector<Effect> cells_;
     std::uint64_t tags_ = 0;  // Has the bit of each cell's tag. Most lookups are for other tags.

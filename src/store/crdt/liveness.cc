@@ -120,7 +120,7 @@ std::optional<Tag> amount_tag(Tag tag) {
     }
 }
 
-bool shows(const KeyState& state, Tag tag, base::ByteView element, const Header& header) {
+bool shows(const KeyState& state, Tag tag, ByteView element, const Header& header) {
     if (shows(state.group(value_tag(tag), element), header)) {
         return true;
     }

@@ -36,7 +36,7 @@ std::optional<Amount> unabsorbed(const Effect& cell, KeyState::Group amounts, co
 bool shows(KeyState::Group group, const Header& header);
 
 // Whether the element shows in the state: amounts included, which live under a tag of their own.
-bool shows(const KeyState& state, Tag tag, base::ByteView element, const Header& header);
+bool shows(const KeyState& state, Tag tag, ByteView element, const Header& header);
 
 bool string_shows(const KeyState& state, const Header& header);
 

@@ -20,7 +20,7 @@ using Group = KeyState::Group;
 namespace {
 
 // Checks the parts of a cell whose format depends on its type.
-base::Result<void> check_contents(const Field& field, const Cell& cell) {
+Result<void> check_contents(const Field& field, const Cell& cell) {
     if (field.tag == Tag::kListItem) {
         TRY(decode_position(field.element));
     }
@@ -47,10 +47,10 @@ base::Result<void> check_contents(const Field& field, const Cell& cell) {
 
 }  // namespace
 
-base::Result<void> check_cell(const Field& field, const Cell& cell) {
+Result<void> check_cell(const Field& field, const Cell& cell) {
     const auto bad = [&](std::string_view what) {
-        return base::fail(base::Errc::kCorrupt, fmt::format("a cell under tag {}: {}",
-                                                            static_cast<int>(field.tag), what));
+        return base::fail(Errc::kCorrupt, fmt::format("a cell under tag {}: {}",
+                                                      static_cast<int>(field.tag), what));
     };
     if (!is_known(field.tag) || field.tag == Tag::kSummary) {
         return bad("no cell has that tag");

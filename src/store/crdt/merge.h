@@ -8,7 +8,7 @@
 namespace distkv::crdt {
 
 // Fails with kCorrupt unless the cell is valid for its field. Call it once, when bytes come in.
-base::Result<void> check_cell(const Field& field, const Cell& cell);
+Result<void> check_cell(const Field& field, const Cell& cell);
 
 // Whether merging this effect needs every cell of the key: it clears, and there may be cells that
 // it does not cover. Otherwise the core and the cells of the effect's element do.

@@ -10,9 +10,7 @@
 
 namespace distkv::crdt {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 
@@ -26,7 +24,7 @@ constexpr std::uint8_t kNumberBytesMax = 8;
 // The depth that the longest key could hold; a deeper position is corrupt.
 constexpr std::size_t kStepsMax = 65536 / 13;
 
-void put_bytes(base::Bytes& out, std::uint64_t value, unsigned count) {
+void put_bytes(Bytes& out, std::uint64_t value, unsigned count) {
     const auto bytes = std::bit_cast<std::array<char, sizeof value>>(std::byteswap(value));
     out.append(bytes.data() + bytes.size() - count, count);
 }
@@ -39,7 +37,7 @@ unsigned bytes_of(std::uint64_t value) {
     return count;
 }
 
-void put_number(base::Bytes& out, std::int64_t number) {
+void put_number(Bytes& out, std::int64_t number) {
     const auto bits = static_cast<std::uint64_t>(number);
     if (number >= kShortMin && number <= kShortMax) {
         out.push_back(static_cast<char>(kZero + number));
@@ -102,9 +100,9 @@ Result<Step> take_step(base::Decoder& in, Gap gap) {
 
 }  // namespace
 
-base::Bytes encode_position(const Position& position) {
+Bytes encode_position(const Position& position) {
     CHECK(!position.steps.empty());
-    base::Bytes out;
+    Bytes out;
     for (const Step& step : position.steps) {
         if (!out.empty()) {
             out.push_back(static_cast<char>(step.gap));
@@ -119,7 +117,7 @@ base::Bytes encode_position(const Position& position) {
     return out;
 }
 
-Result<Position> decode_position(base::ByteView bytes) {
+Result<Position> decode_position(ByteView bytes) {
     base::Decoder in(bytes);
     Position position;
     Gap gap = Gap::kTop;
@@ -168,10 +166,10 @@ Position position_between(const Position* left, const Position* right, const mod
                : right != nullptr ? next_in_rank(*right, 0, -1, writer)
                                   : at_top(0, writer);
     }
-    const base::Bytes low = encode_position(*left);
-    const base::Bytes high = encode_position(*right);
+    const Bytes low = encode_position(*left);
+    const Bytes high = encode_position(*right);
     const auto fits = [&](const Position& position) {
-        const base::Bytes bytes = encode_position(position);
+        const Bytes bytes = encode_position(position);
         return low < bytes && bytes < high;
     };
     // Above the step in which the two differ there is no room between them.

@@ -57,8 +57,8 @@ struct Position {
     bool operator==(const Position&) const = default;
 };
 
-base::Bytes encode_position(const Position& position);
-base::Result<Position> decode_position(base::ByteView bytes);
+Bytes encode_position(const Position& position);
+Result<Position> decode_position(ByteView bytes);
 
 // Returns a new position for the writer of the dot, between the neighbours `left` and `right`.
 // Either is null if there is no element on that side. It begins a run, so it is never the position

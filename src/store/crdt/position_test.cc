@@ -46,8 +46,8 @@ model::Dot dot_of(std::uint64_t stamp, std::uint64_t region, std::uint64_t incar
 }
 
 TEST(Position, NumbersHaveTheOrderOfTheirBytes) {
-    base::Bytes before_rank;
-    base::Bytes before_index;
+    Bytes before_rank;
+    Bytes before_index;
     for (const std::int64_t number : kNumbers) {
         const Position ranked{{{.rank = number, .run = dot_of(7, 1)}}};
         const Position indexed{{{.run = dot_of(7, 1), .index = number}}};
@@ -70,9 +70,9 @@ TEST(Position, IsOrderedByRankThenStampThenOriginThenIndex) {
         {.rank = 0, .run = dot_of(256, 65535, UINT32_MAX), .index = 0},
         {.rank = 1, .run = dot_of(1, 1), .index = 0},
     };
-    base::Bytes before;
+    Bytes before;
     for (const Step& step : ascending) {
-        const base::Bytes bytes = encode_position({{step}});
+        const Bytes bytes = encode_position({{step}});
         EXPECT_LT(before, bytes);
         before = bytes;
     }
@@ -83,10 +83,10 @@ TEST(Position, GapsLieAroundTheirElement) {
     const auto in = [&](Gap gap, std::int64_t index) {
         return encode_position({{top, {.gap = gap, .run = dot_of(9, 2), .index = index}}});
     };
-    const base::Bytes element = encode_position({{top}});
-    const base::Bytes next = encode_position({{{.run = dot_of(5, 1), .index = 1}}});
-    const std::vector<base::Bytes> ascending = {in(Gap::kLeft, -1), in(Gap::kLeft, 0),  element,
-                                                in(Gap::kRight, 0), in(Gap::kRight, 1), next};
+    const Bytes element = encode_position({{top}});
+    const Bytes next = encode_position({{{.run = dot_of(5, 1), .index = 1}}});
+    const std::vector<Bytes> ascending = {in(Gap::kLeft, -1), in(Gap::kLeft, 0),  element,
+                                          in(Gap::kRight, 0), in(Gap::kRight, 1), next};
     EXPECT_TRUE(std::ranges::is_sorted(ascending));
 }
 
@@ -102,19 +102,19 @@ TEST(Position, GoldenBytes) {
 }
 
 TEST(Position, DamageIsRefused) {
-    const base::Bytes good = encode_position({{{.rank = 300, .run = dot_of(9, 700), .index = 5},
-                                               {.gap = Gap::kRight, .run = dot_of(1, 1)}}});
+    const Bytes good = encode_position({{{.rank = 300, .run = dot_of(9, 700), .index = 5},
+                                         {.gap = Gap::kRight, .run = dot_of(1, 1)}}});
     for (std::size_t size = 0; size < good.size(); ++size) {
         EXPECT_FALSE(decode_position(good.substr(0, size)).has_value()) << size;
     }
     EXPECT_FALSE(decode_position(good + 'x').has_value());
-    const base::Bytes run(8, '\x07');
-    const base::Bytes origin = "\x81\x81";
-    const base::Bytes behind_rank = run + origin + "\x80\x02";
+    const Bytes run(8, '\x07');
+    const Bytes origin = "\x81\x81";
+    const Bytes behind_rank = run + origin + "\x80\x02";
     EXPECT_TRUE(decode_position("\x80" + behind_rank).has_value());
     // Overlong encodings: 63 and -64 with an extra byte, and 64 with two.
-    for (const base::Bytes& rank :
-         {base::Bytes("\xc0\x3f", 2), base::Bytes("\x3f\xc0", 2), base::Bytes("\xc1\x00\x40", 3)}) {
+    for (const Bytes& rank :
+         {Bytes("\xc0\x3f", 2), Bytes("\x3f\xc0", 2), Bytes("\xc1\x00\x40", 3)}) {
         EXPECT_FALSE(decode_position(rank + behind_rank).has_value());
     }
     EXPECT_FALSE(decode_position("\x80" + run + "\x7f\x81\x80\x02").has_value());  // Region -1.
@@ -146,8 +146,8 @@ TEST(Position, BetweenAnyTwoThereIsRoom) {
             pair[1].steps.back().index += rng.between(0, 1);
             pair[1].steps.push_back(random_step(false));
         }
-        base::Bytes left = encode_position(pair[0]);
-        base::Bytes right = encode_position(pair[1]);
+        Bytes left = encode_position(pair[0]);
+        Bytes right = encode_position(pair[1]);
         if (left == right) {
             continue;
         }
@@ -168,14 +168,14 @@ TEST(Position, BetweenAnyTwoThereIsRoom) {
 std::size_t depth_of_fresh_positions(const std::function<std::size_t(std::size_t size)>& place) {
     base::Rng rng(1);
     std::vector<Position> list;
-    std::set<base::Bytes> made;
+    std::set<Bytes> made;
     std::size_t depth = 0;
     for (std::uint64_t stamp = 1; stamp <= 3000; ++stamp) {
         const auto at = list.begin() + std::ptrdiff_t(std::min(place(list.size()), list.size()));
         const Position* const left = at == list.begin() ? nullptr : &at[-1];
         const Position* const right = at == list.end() ? nullptr : &*at;
         const Position fresh = position_between(left, right, dot_of(stamp, 1 + rng.below(3)));
-        const base::Bytes bytes = encode_position(fresh);
+        const Bytes bytes = encode_position(fresh);
         EXPECT_TRUE(left == nullptr || encode_position(*left) < bytes);
         EXPECT_TRUE(right == nullptr || bytes < encode_position(*right));
         EXPECT_TRUE(made.insert(bytes).second);

@@ -24,7 +24,7 @@ namespace distkv::crdt::test {
 struct Batch {
     struct Sent {
         Field field;
-        base::Bytes bytes;
+        Bytes bytes;
     };
     model::Dot dot;
     std::size_t key = 0;
@@ -34,7 +34,7 @@ struct Batch {
 // One command with its arguments, implemented twice: by the type, and by its single-copy model. The
 // replies are compared as texts.
 struct Command {
-    std::function<base::Result<Outcome<std::string>>(const KeyState&, const Writer&)> run;
+    std::function<Result<Outcome<std::string>>(const KeyState&, const Writer&)> run;
     std::function<std::string(time::Hlc now)> model;
 };
 

@@ -52,7 +52,7 @@ public:
         }
     }
 
-    [[nodiscard]] base::Bytes digest_bytes() const {
+    [[nodiscard]] Bytes digest_bytes() const {
         base::Encoder out;
         digest(state, out);
         return std::move(out).take();

@@ -13,7 +13,6 @@
 namespace distkv::crdt::test {
 namespace {
 
-using base::Bytes;
 using base::Rng;
 
 Bytes random_text(Rng& rng) {
@@ -130,9 +129,8 @@ private:
 
 // Inserts and removes at random ranks, as commands/collections/lists.cc does.
 class ListSubject final : public TypedSubject<std::vector<Bytes>> {
-    static base::Result<Outcome<bool>> change(const KeyState& state, std::uint64_t place,
-                                              const std::optional<Bytes>& value,
-                                              const Writer& writer) {
+    static Result<Outcome<bool>> change(const KeyState& state, std::uint64_t place,
+                                        const std::optional<Bytes>& value, const Writer& writer) {
         std::vector<Position> list;
         for (const auto& [element, its] : elements_of(state, Tag::kListItem, writer.now)) {
             list.push_back(*decode_position(element));

@@ -18,7 +18,7 @@ namespace distkv::crdt::test {
 
 inline constexpr std::string_view kError = "error";
 
-inline std::string text_of(const base::Bytes& value) {
+inline std::string text_of(const Bytes& value) {
     return value;
 }
 template <std::integral T>
@@ -31,13 +31,13 @@ std::string text_of(const std::optional<T>& value) {
 }
 
 template <class Reply>
-std::string read_text(const base::Result<Reply>& reply) {
+std::string read_text(const Result<Reply>& reply) {
     return reply ? text_of(*reply) : "error";
 }
 
 // Gives a command its arguments, and makes it return its reply as text.
 auto texts_of(auto command, auto... arguments) {
-    return [=](const KeyState& state, const Writer& writer) -> base::Result<Outcome<std::string>> {
+    return [=](const KeyState& state, const Writer& writer) -> Result<Outcome<std::string>> {
         auto outcome = TRY(command(state, arguments..., writer));
         return Outcome<std::string>{text_of(outcome.reply), std::move(outcome.effects)};
     };

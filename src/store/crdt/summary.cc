@@ -15,7 +15,7 @@ constexpr std::uint8_t kHasStrays = 8;
 constexpr std::uint8_t kHasExpiring = 16;
 }  // namespace
 
-base::Bytes encode_summary(const Summary& summary) {
+Bytes encode_summary(const Summary& summary) {
     base::Encoder out;
     write_summary(summary, out);
     return std::move(out).take();
@@ -48,18 +48,18 @@ void write_summary(const Summary& summary, base::Encoder& out) {
     }
 }
 
-base::Result<Summary> decode_summary(base::ByteView bytes) {
+Result<Summary> decode_summary(ByteView bytes) {
     Summary summary;
     TRY(read_summary(bytes, summary));
     return summary;
 }
 
-base::Result<void> read_summary(base::ByteView bytes, Summary& summary) {
+Result<void> read_summary(ByteView bytes, Summary& summary) {
     base::Decoder in(bytes);
     static_cast<void>(TRY(in.version(kSummaryVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
     if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays | kHasExpiring)) {
-        return base::fail(base::Errc::kCorrupt, "a summary with an unknown flag");
+        return base::fail(Errc::kCorrupt, "a summary with an unknown flag");
     }
     summary.uncounted = (flags & kUncounted) != 0;
     summary.has_strays = (flags & kHasStrays) != 0;
@@ -69,7 +69,7 @@ base::Result<void> read_summary(base::ByteView bytes, Summary& summary) {
         const std::uint8_t type = TRY(in.fixed<std::uint8_t>());
         const std::uint64_t live = TRY(in.varint());
         if (type <= last || type >= kTypes || live == 0) {
-            return base::fail(base::Errc::kCorrupt, "a summary whose types do not ascend");
+            return base::fail(Errc::kCorrupt, "a summary whose types do not ascend");
         }
         summary.live[type] = live;
         last = type;
@@ -78,19 +78,19 @@ base::Result<void> read_summary(base::ByteView bytes, Summary& summary) {
     if ((flags & kHasBytes) != 0) {
         summary.bytes = TRY(in.varint());
         if (summary.bytes == 0) {
-            return base::fail(base::Errc::kCorrupt, "a summary that ends with 0 bytes");
+            return base::fail(Errc::kCorrupt, "a summary that ends with 0 bytes");
         }
     }
     if ((flags & kHasMerged) != 0) {
         summary.merged.word = TRY(in.varint());
         if (summary.merged.word == 0) {
-            return base::fail(base::Errc::kCorrupt, "a summary that was merged at 0");
+            return base::fail(Errc::kCorrupt, "a summary that was merged at 0");
         }
     }
     if ((flags & kHasExpiring) != 0) {
         summary.expiring = {TRY(in.varint()), TRY(in.varint()), TRY(in.varint())};
         if (summary.expiring.count == 0) {
-            return base::fail(base::Errc::kCorrupt, "a summary in which 0 fields expire");
+            return base::fail(Errc::kCorrupt, "a summary in which 0 fields expire");
         }
     }
     TRY(in.finish());

@@ -62,10 +62,10 @@ struct Summary {
     bool operator==(const Summary&) const = default;
 };
 
-base::Bytes encode_summary(const Summary& summary);
-base::Result<Summary> decode_summary(base::ByteView bytes);
+Bytes encode_summary(const Summary& summary);
+Result<Summary> decode_summary(ByteView bytes);
 // The same without a copy. `summary` must be empty before it is read.
 void write_summary(const Summary& summary, base::Encoder& out);
-base::Result<void> read_summary(base::ByteView bytes, Summary& summary);
+Result<void> read_summary(ByteView bytes, Summary& summary);
 
 }  // namespace distkv::crdt

@@ -30,7 +30,7 @@ TEST(ValuesProperty, RegionsInTurnAreThePlainModel) {
 
 // Draws a command of a type that has its own property tests. Here it only conflicts with others.
 Command next_of_others(base::Rng& rng) {
-    const base::Bytes text(1, "abcdef"[rng.below(6)]);
+    const Bytes text(1, "abcdef"[rng.below(6)]);
     Sketch sketch;
     sketch.add(text);
     if (rng.below(2) == 0) {

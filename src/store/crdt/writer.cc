@@ -9,13 +9,12 @@
 
 namespace distkv::crdt {
 
-using base::ByteView;
 using Group = KeyState::Group;
 
 namespace {
 
 Field field_of(Tag tag, ByteView element, const Writer& writer) {
-    return {tag, base::Bytes(element), is_shared(tag) ? model::Origin{} : writer.dot.origin};
+    return {tag, Bytes(element), is_shared(tag) ? model::Origin{} : writer.dot.origin};
 }
 
 // Returns what a new cell clears: the other writers' cells of the element. For a shared cell it
@@ -100,7 +99,7 @@ model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) 
 }  // namespace
 
 Effect set_value(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
-                 base::Bytes value) {
+                 Bytes value) {
     return {field_of(tag, element, writer),
             {.dot = writer.dot,
              .kind = Kind::kValue,
@@ -150,8 +149,8 @@ void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writ
     effects.push_back(std::move(own));
 }
 
-base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element,
-                                const Writer& writer, Amount by) {
+Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
+                          Amount by) {
     Effect own{field_of(tag, element, writer),
                {.dot = writer.dot, .kind = Kind::kAmount, .began = writer.dot.hlc}};
     if (const Cell* const before = state.find(own.field)) {
@@ -194,7 +193,7 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element
     }
     std::int64_t left = shown.value_or(Amount{}).whole;
     if (__builtin_add_overflow(left, by.whole, &left)) {
-        return base::fail(base::Errc::kInvalid, "increment or decrement would overflow");
+        return base::fail(Errc::kInvalid, "increment or decrement would overflow");
     }
     own.cell.amount.whole = static_cast<std::int64_t>(
         static_cast<std::uint64_t>(own.cell.amount.whole) + static_cast<std::uint64_t>(by.whole));
@@ -288,7 +287,7 @@ Effects combine(Effects first, Effects then) {
     return first;
 }
 
-base::Result<void> expect_type(const KeyState& state, Type type, time::Hlc now) {
+Result<void> expect_type(const KeyState& state, Type type, time::Hlc now) {
     const Type found = type_at(state, now);
     if (found == Type::kNone || found == type) {
         return {};
@@ -298,7 +297,7 @@ base::Result<void> expect_type(const KeyState& state, Type type, time::Hlc now) 
     text += name_of(found);
     text += ", not a ";
     text += name_of(type);
-    return base::fail(base::Errc::kInvalid, std::move(text));
+    return base::fail(Errc::kInvalid, std::move(text));
 }
 
 }  // namespace distkv::crdt

@@ -40,20 +40,20 @@ struct Outcome {
 };
 
 // These replace all that the writer sees of the element: by a value, or by a removal.
-Effect set_value(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
-                 base::Bytes value);
-Effect remove_value(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer);
+Effect set_value(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
+                 Bytes value);
+Effect remove_value(const KeyState& state, Tag tag, ByteView element, const Writer& writer);
 
 // Returns a version of the field that shows nothing, and hides nothing.
 Effect empty_cell(const Field& field, const model::Dot& dot);
 
 // Takes away all amounts of the element that the writer sees. Does nothing if none is left.
-void absorb_amounts(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
+void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
                     Effects& effects);
 
 // kInvalid when the owner's own sum would overflow.
-base::Result<Effect> add_amount(const KeyState& state, Tag tag, base::ByteView element,
-                                const Writer& writer, Amount by);
+Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
+                          Amount by);
 
 // Deletes what is seen of the key. Needs the core cells and all amounts (not the other elements).
 // If the key has expired by `writer.now`, a region that has renewed it may restore its elements.
@@ -91,6 +91,6 @@ auto on_visible(const KeyState& state, const Writer& writer, Command command) {
 }
 
 // kInvalid, in the words of Redis, unless there is no such key or it has that type.
-base::Result<void> expect_type(const KeyState& state, Type type, time::Hlc now);
+Result<void> expect_type(const KeyState& state, Type type, time::Hlc now);
 
 }  // namespace distkv::crdt

@@ -8,9 +8,6 @@
 
 namespace distkv::rocks_engine {
 
-using base::Bytes;
-using base::Result;
-
 rocksdb::ReadOptions walking(bool in_one_part) {
     rocksdb::ReadOptions how;
     how.total_order_seek = !in_one_part;

@@ -41,10 +41,10 @@ rocksdb::ReadOptions walking(bool in_one_part);
 // Keeps blocks in memory for as long as it is held.
 using Pins = std::shared_ptr<const void>;
 
-base::Result<Pins> bring_keys(const StateRef& state, const std::vector<base::Bytes>& keys);
+Result<Pins> bring_keys(const StateRef& state, const std::vector<Bytes>& keys);
 // Also reads past the end of each range, up to the next key, because first() gets that far.
-base::Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Range>& ranges,
-                                std::size_t bytes_max);
+Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Range>& ranges,
+                          std::size_t bytes_max);
 
 // Pins the last few prefetches, whatever the size of the cache. Otherwise their blocks could be
 // evicted before the reader uses them, again and again: a lookup of one key of 16 MiB needs a block

@@ -10,11 +10,11 @@ bool PartOfRow::InDomain(const rocksdb::Slice& row) const {
 }
 
 rocksdb::Slice PartOfRow::Transform(const rocksdb::Slice& row) const {
-    const base::ByteView part = storage::part_of({row.data(), row.size()});
+    const ByteView part = storage::part_of({row.data(), row.size()});
     return {row.data(), part.empty() ? row.size() : part.size()};
 }
 
-bool may_be_filtered(base::ByteView from, base::ByteView until) {
+bool may_be_filtered(ByteView from, ByteView until) {
     return storage::is_of_one_part(from, until) ||
            (MUTANT(engine_filters_too_much) && !storage::part_of(from).empty());
 }

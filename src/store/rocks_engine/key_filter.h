@@ -19,6 +19,6 @@ public:
 };
 
 // Whether an iterator over [from, until) may use the filters.
-bool may_be_filtered(base::ByteView from, base::ByteView until);
+bool may_be_filtered(ByteView from, ByteView until);
 
 }  // namespace distkv::rocks_engine

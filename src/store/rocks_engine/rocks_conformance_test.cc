@@ -26,7 +26,6 @@ namespace {
 
 using storage::conformance::Ledger;
 using storage::conformance::run_seeds;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -166,7 +165,7 @@ constexpr const char* kRole = "DISTKV_ROCKS_CRASHES";
 // RocksDB's threads do not survive a fork. So this test starts itself again, with the number of
 // seeds in the environment. The fresh process forks before it has any threads. It must not inherit
 // a shard, or it would run no test.
-base::Result<std::string> run_crashes(std::uint64_t seeds, const std::string& bug) {
+Result<std::string> run_crashes(std::uint64_t seeds, const std::string& bug) {
     return os::run_program(
         {.words = {"/usr/bin/env", "-u", "GTEST_OUTPUT", "-u", "GTEST_TOTAL_SHARDS", "-u",
                    "GTEST_SHARD_INDEX", std::string(kRole) + "=" + std::to_string(seeds),

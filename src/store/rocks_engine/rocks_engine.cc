@@ -19,17 +19,12 @@
 
 namespace distkv::rocks_engine {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 using storage::Batch;
 using storage::Lookup;
 using storage::Presence;
 using storage::Range;
 using storage::Snapshot;
-using world::Task;
 
 namespace {
 

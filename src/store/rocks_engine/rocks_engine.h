@@ -51,8 +51,7 @@ inline constexpr std::size_t kCacheBytesMin = base::limits::kBlockCacheBytesMin;
 
 // Opens the database, or creates a new one. kCorrupt: damaged; verify() says more. kInvalid: the
 // options are wrong. kRetry: another process (or an engine not yet gone) has it open.
-world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world,
-                                                                     RocksOptions options);
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world, RocksOptions options);
 
 // The functions below read a database that no engine has open. They block, and change nothing.
 
@@ -60,11 +59,10 @@ world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open(world::Worl
 std::vector<std::string> verify(const std::string& directory);
 
 // Visits every entry in key order. kCorrupt: it stopped at damage.
-base::Result<void> for_each_entry(
-    const std::string& directory,
-    const std::function<void(base::ByteView key, base::ByteView value)>& each);
+Result<void> for_each_entry(const std::string& directory,
+                            const std::function<void(ByteView key, ByteView value)>& each);
 
 // Returns a description for people: files, levels, sizes, sequence numbers.
-base::Result<std::string> describe(const std::string& directory);
+Result<std::string> describe(const std::string& directory);
 
 }  // namespace distkv::rocks_engine

@@ -17,11 +17,9 @@
 namespace distkv::rocks_engine {
 namespace {
 
-using base::Errc;
 using storage::Batch;
 using storage::Engine;
 using storage::Presence;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -29,7 +27,7 @@ std::string key(int i) {
     return "key" + std::to_string(1'000'000 + i);
 }
 
-Batch put(base::ByteView key, base::ByteView value) {
+Batch put(ByteView key, ByteView value) {
     Batch batch;
     batch.put(key, value);
     return batch;
@@ -212,7 +210,7 @@ public:
 private:
     static Task<std::string> read_all(Engine& engine) {
         for (int i = 0; i < 10'000; i += 7) {
-            std::vector<base::Bytes> keys(1, key(i));
+            std::vector<Bytes> keys(1, key(i));
             const auto fetched = co_await engine.prefetch(std::move(keys), nullptr);
             if (!fetched) {
                 co_return "read error: " + to_string(fetched.error());
@@ -316,7 +314,7 @@ TEST_F(RocksEngine, AFullDiskIsToldAndRecoversWithSpace) {
         const auto again = co_await engine.flush();
         EXPECT_TRUE(again.has_value()) << again.error().detail;
         EXPECT_TRUE(engine.apply(put("b", "2")).has_value());
-        std::vector<base::Bytes> keys(1, "a");
+        std::vector<Bytes> keys(1, "a");
         EXPECT_TRUE((co_await engine.prefetch(std::move(keys), nullptr)).has_value());
         EXPECT_EQ(engine.get("a", nullptr)->value, "1");
     });
@@ -405,7 +403,7 @@ Task<void> write_and_read(World& world, std::string directory, bool& ended) {
     // RocksDB may go on with compactions of its own, which replace the prefetched file.
     storage::Lookup found{.presence = Presence::kWouldBlock};
     while (found.presence == Presence::kWouldBlock) {
-        std::vector<base::Bytes> keys(1, key(5000));
+        std::vector<Bytes> keys(1, key(5000));
         EXPECT_TRUE((co_await (*opened)->prefetch(std::move(keys), nullptr)).has_value());
         found = (*opened)->get(key(5000), nullptr).value();
     }
@@ -436,7 +434,7 @@ TEST_F(RocksEngine, AnOldVersionBelowManyLargeOnesCanBeRead) {
         for (const auto& snapshot : held) {
             storage::Lookup found{.presence = Presence::kWouldBlock};
             for (int tries = 0; tries < 5 && found.presence == Presence::kWouldBlock; ++tries) {
-                const std::vector<base::Bytes> keys(1, "key");
+                const std::vector<Bytes> keys(1, "key");
                 EXPECT_TRUE((co_await engine.prefetch(keys, snapshot.get())).has_value());
                 found = engine.get("key", snapshot.get()).value();
             }

@@ -13,9 +13,7 @@
 
 namespace distkv::rocks_engine {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 
@@ -126,9 +124,8 @@ std::vector<std::string> verify(const std::string& directory) {
     return problems ? std::move(*problems) : std::vector{problems.error().detail};
 }
 
-Result<void> for_each_entry(
-    const std::string& directory,
-    const std::function<void(base::ByteView key, base::ByteView value)>& each) {
+Result<void> for_each_entry(const std::string& directory,
+                            const std::function<void(ByteView key, ByteView value)>& each) {
     return without_exceptions([&]() -> Result<void> {
         const auto db = TRY(open_read_only(directory));
         rocksdb::ReadOptions how;

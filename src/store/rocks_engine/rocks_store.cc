@@ -16,9 +16,7 @@
 
 namespace distkv::rocks_engine {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 base::Error to_error(const rocksdb::Status& status) {
     std::string text = status.ToString();

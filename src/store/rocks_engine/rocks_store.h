@@ -33,14 +33,14 @@ auto without_exceptions(Work work) -> decltype(work()) {
     try {
         return work();
     } catch (const std::exception& thrown) {
-        return base::fail(base::Errc::kCorrupt,
+        return base::fail(Errc::kCorrupt,
                           std::string("RocksDB could not read its files: ") + thrown.what());
     }
 }
 
 // Fails if the directory has database files but no CURRENT file, which says which of them count.
 // RocksDB would start a new database and delete them.
-base::Result<void> check_current_is_there(const std::string& directory);
+Result<void> check_current_is_there(const std::string& directory);
 
 // Receives events from RocksDB's threads.
 class Watcher : public rocksdb::EventListener {
@@ -76,8 +76,8 @@ private:
 class Store {
 public:
     // Blocks the calling thread.
-    static base::Result<std::shared_ptr<const Store>> open(const RocksOptions& options,
-                                                           rocksdb::Env* env);
+    static Result<std::shared_ptr<const Store>> open(const RocksOptions& options,
+                                                     rocksdb::Env* env);
     Store(const RocksOptions& options, const rocksdb::Env& env);  // For open().
     ~Store();
     Store(const Store&) = delete;
@@ -89,13 +89,13 @@ public:
     [[nodiscard]] TableFiles& files() const { return *files_; }
 
     // Each of these blocks the calling thread.
-    [[nodiscard]] base::Result<void> flush(std::uint64_t applied) const;
-    [[nodiscard]] base::Result<void> compact(const storage::Range& range) const;
-    [[nodiscard]] base::Result<std::uint64_t> disk_bytes(const storage::Range& range) const;
+    [[nodiscard]] Result<void> flush(std::uint64_t applied) const;
+    [[nodiscard]] Result<void> compact(const storage::Range& range) const;
+    [[nodiscard]] Result<std::uint64_t> disk_bytes(const storage::Range& range) const;
 
 private:
     [[nodiscard]] bool has_room() const;
-    [[nodiscard]] base::Result<void> wait_until_flushed(std::uint64_t applied) const;
+    [[nodiscard]] Result<void> wait_until_flushed(std::uint64_t applied) const;
 
     std::shared_ptr<TableFiles> files_;
     std::unique_ptr<rocksdb::Env> env_;
@@ -108,8 +108,7 @@ private:
 using StoreRef = std::shared_ptr<const Store>;
 
 // For tests, which bring an Env that fails.
-world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
-                                                                        RocksOptions options,
-                                                                        rocksdb::Env* env);
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
+                                                           RocksOptions options, rocksdb::Env* env);
 
 }  // namespace distkv::rocks_engine

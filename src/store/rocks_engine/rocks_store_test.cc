@@ -67,7 +67,7 @@ void expect_no_file_with_a_removed_key(Compaction style) {
                     .contains(text);
             });
     };
-    on_one_node([&](world::World& world) -> world::Task<void> {
+    on_one_node([&](world::World& world) -> Task<void> {
         RocksOptions options = small_options(root.path());
         options.compaction = style;
         const auto engine = *co_await open_on(world, options, nullptr);

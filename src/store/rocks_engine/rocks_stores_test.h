@@ -57,14 +57,14 @@ public:
     RocksStores(std::string root, std::uint64_t seed, rocksdb::Env* env = nullptr)
         : root_(std::move(root)), seed_(seed), env_(env) {}
 
-    world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
-                                                                     std::string name) override {
+    Task<Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
+                                                        std::string name) override {
         RocksOptions options = small_options(root_ + "/" + name);
         if (seed_ % 2 == 1 && ((seed_ / 2) + starts_[name]++) % 2 == 0) {
             options.compaction = Compaction::kTiered;
         }
         auto opened = co_await open_on(world, options, env_);
-        if (!opened && opened.error().code == base::Errc::kRetry) {
+        if (!opened && opened.error().code == Errc::kRetry) {
             // A write of the previous engine still holds the store.
             co_await world.sleep_for(std::chrono::milliseconds(100));
             opened = co_await open_on(world, options, env_);

@@ -19,8 +19,8 @@ public:
     enum class Kind : std::uint8_t { kPut, kRemove, kRemoveRange };
     struct Change {
         Kind kind;
-        base::ByteView key;
-        base::ByteView value;  // For kRemoveRange: the first key that stays.
+        ByteView key;
+        ByteView value;  // For kRemoveRange: the first key that stays.
     };
 
     // It stands in the batch as the removal of an empty range.
@@ -35,17 +35,15 @@ public:
     void add_folded(std::shared_ptr<const FoldedRows> rows);
     [[nodiscard]] const std::vector<Folded>& folded() const { return folded_; }
 
-    void put(base::ByteView key, base::ByteView value) { add({Kind::kPut, key, value}); }
-    void remove(base::ByteView key) { add({Kind::kRemove, key, {}}); }
+    void put(ByteView key, ByteView value) { add({Kind::kPut, key, value}); }
+    void remove(ByteView key) { add({Kind::kRemove, key, {}}); }
 
     // Removes every key k with from <= k < until, by unsigned bytes; none if until <= from.
-    void remove_range(base::ByteView from, base::ByteView until) {
-        add({Kind::kRemoveRange, from, until});
-    }
+    void remove_range(ByteView from, ByteView until) { add({Kind::kRemoveRange, from, until}); }
     void add(const Change& change);
 
     // As add(), but `write_key` appends the key to the batch's own bytes. That saves a buffer.
-    void add(Kind kind, std::invocable<base::Encoder&> auto write_key, base::ByteView value) {
+    void add(Kind kind, std::invocable<base::Encoder&> auto write_key, ByteView value) {
         const std::size_t before = bytes();
         write_key(bytes_);
         sizes_.push_back({kind, bytes() - before, value.size()});
@@ -53,8 +51,8 @@ public:
     }
 
     // Calls `take` with each change. Its views point into `copy`, which must equal all_bytes().
-    [[nodiscard]] base::ByteView all_bytes() const { return bytes_.view(); }
-    void for_each(base::ByteView copy, std::invocable<Change> auto take) const {
+    [[nodiscard]] ByteView all_bytes() const { return bytes_.view(); }
+    void for_each(ByteView copy, std::invocable<Change> auto take) const {
         const char* at = copy.data();
         for (const Sizes& sizes : sizes_) {
             take(Change{sizes.kind, {at, sizes.key}, {at + sizes.key, sizes.value}});

@@ -18,7 +18,6 @@
 
 namespace distkv::storage {
 
-using base::ByteView;
 using crdt::KeyState;
 using crdt::Tag;
 
@@ -88,7 +87,7 @@ OwnedVersion make_version(const PartName& name, ByteView cells) {
 // In a primary keyspace, the entry that removes a value or an amount also supersedes the removal. A
 // replica that has the element in its pool drops it at once. One that loads the element before the
 // next trim still gets it. So two correct versions of an element may differ in such removals.
-base::Bytes without_superseded_removals(const PartVersion& version) {
+Bytes without_superseded_removals(const PartVersion& version) {
     KeyState loaded;
     unpack(version.cells(), version.name().element, loaded);
     KeyState rest = loaded;
@@ -417,7 +416,7 @@ BufferPool::Cores BufferPool::pending_cores(base::GroupId group) const {
         if (name.tag == PartName::kCore &&
             parts_->table.find(HashedName{one.hash, name})->newest == &one) {
             auto& [key, core] = all.emplace_back();
-            key = {name.space, name.slot, base::Bytes(name.key)};
+            key = {name.space, name.slot, Bytes(name.key)};
             core.whole = false;
             unpack(one.version->cells(), {}, core);
         }

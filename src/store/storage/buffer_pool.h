@@ -32,12 +32,11 @@ struct PartName {
 
     model::SpaceId space;
     model::SlotId slot;
-    base::ByteView key;
+    ByteView key;
     crdt::Tag tag = kCore;  // The amounts of an element go under the tag of its value.
-    base::ByteView element = {};
+    ByteView element = {};
 
-    static PartName of(const model::KeyName& name, crdt::Tag tag = kCore,
-                       base::ByteView element = {}) {
+    static PartName of(const model::KeyName& name, crdt::Tag tag = kCore, ByteView element = {}) {
         return {name.space, name.slot, name.key, tag, element};
     }
     bool operator==(const PartName&) const = default;

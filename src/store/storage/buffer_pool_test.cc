@@ -34,9 +34,9 @@ protected:
         pool_.put_pending(kLed, place, part, cells(part, value, place));
     }
     void apply(const LogPlace& place, const PartName& part, const std::string& value) {
-        const KeyChange change{.name = {part.space, part.slot, base::Bytes(part.key)},
+        const KeyChange change{.name = {part.space, part.slot, Bytes(part.key)},
                                .effects = {cells(part, value, place).all()[0]}};
-        const base::Bytes set = encode_change_set({{change}});
+        const Bytes set = encode_change_set({{change}});
         std::vector<EncodedChange> changes;
         ASSERT_TRUE(split_change_set(set, changes));
         pool_.apply(kLed, place, part.space, changes);

@@ -12,9 +12,6 @@
 
 namespace distkv::storage {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 namespace limits = base::limits;
 
 namespace {
@@ -34,7 +31,7 @@ Result<void> read_checked(ByteView bytes, crdt::Summary& summary) {
     }
     TRY(crdt::read_summary(bytes, summary));
     if (summary.empty()) {
-        return base::fail(base::Errc::kCorrupt, "an empty summary must be written as a removal");
+        return base::fail(Errc::kCorrupt, "an empty summary must be written as a removal");
     }
     return {};
 }
@@ -84,7 +81,7 @@ Result<void> RowReader::next_name() {
     if (which > kNewDot || shared > field.element.size() || dot.hlc == time::Hlc{} ||
         !crdt::is_known(field.tag) || field.tag == crdt::Tag::kSummary ||
         (!crdt::has_element(field.tag) && shared + rest.size() > 0)) {
-        return base::fail(base::Errc::kCorrupt, "a change names an invalid cell");
+        return base::fail(Errc::kCorrupt, "a change names an invalid cell");
     }
     field.element.erase(shared).append(rest);
     field.owner = crdt::is_shared(field.tag) ? model::Origin() : dot.origin;

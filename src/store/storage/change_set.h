@@ -54,22 +54,22 @@ struct ChangeSet {
 };
 
 // The encoding omits the space of the keys: each replica keeps them in its own.
-inline constexpr base::ByteView kChangeSetHead = "\2";
+inline constexpr ByteView kChangeSetHead = "\2";
 void encode_change_set(const ChangeSet& changes, base::Encoder& out);
-base::Bytes encode_change_set(const ChangeSet& changes);
-base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
-                                          model::SpaceId space);  // Checks every cell.
+Bytes encode_change_set(const ChangeSet& changes);
+Result<ChangeSet> decode_change_set(ByteView bytes,
+                                    model::SpaceId space);  // Checks every cell.
 
 // A KeyChange within an encoded set. Replicas apply it from there, and build no cells.
 struct EncodedChange {
     model::SlotId slot;
-    base::ByteView key;
-    std::optional<base::ByteView> summary;
-    base::ByteView cells;
-    base::ByteView superseded;
+    ByteView key;
+    std::optional<ByteView> summary;
+    ByteView cells;
+    ByteView superseded;
 };
 // Adds the changes of an encoded set. Their summaries, cells and names are not checked yet.
-base::Result<void> split_change_set(base::ByteView bytes, std::vector<EncodedChange>& into);
+Result<void> split_change_set(ByteView bytes, std::vector<EncodedChange>& into);
 void encode_change(const EncodedChange& change, base::Encoder& out);
 
 // Encodes changes while they are made, so that no KeyChange need be built. It can be used again
@@ -77,7 +77,7 @@ void encode_change(const EncodedChange& change, base::Encoder& out);
 class ChangeEncoder {
 public:
     void add(const crdt::Effect& effect);
-    void supersede(crdt::Tag tag, base::ByteView element, const model::Dot& dot) {
+    void supersede(crdt::Tag tag, ByteView element, const model::Dot& dot) {
         superseded_.add_name(tag, element, dot);
     }
     void add(std::span<const crdt::Effect> effects, std::span<const RowName> superseded);
@@ -92,7 +92,7 @@ public:
 
 private:
     struct List {
-        void add_name(crdt::Tag tag, base::ByteView element, const model::Dot& dot);
+        void add_name(crdt::Tag tag, ByteView element, const model::Dot& dot);
 
         base::Encoder out;
         std::size_t count = 0;
@@ -109,11 +109,11 @@ private:
 // Reads `cells` or `superseded` of an EncodedChange.
 class RowReader {
 public:
-    explicit RowReader(base::ByteView list) : in_(list) {}
+    explicit RowReader(ByteView list) : in_(list) {}
 
     [[nodiscard]] bool has_more() const { return !in_.rest().empty(); }
-    base::Result<void> next_name();
-    base::Result<base::ByteView> next_cell();  // Reads its name too.
+    Result<void> next_name();
+    Result<ByteView> next_cell();  // Reads its name too.
     [[nodiscard]] const RowName& name() const { return name_; }
 
 private:
@@ -124,10 +124,10 @@ private:
 
 // Checks all of the change, and adds its rows if there is a batch. That keeps the past: superseded
 // versions stay until they are removed later.
-base::Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change);
+Result<void> add_to(Batch* batch, model::SpaceId space, const EncodedChange& change);
 
 // Adds a set folded and unchecked, if it has too many rows for the batch. Else returns false.
-bool add_folded(Batch& batch, model::SpaceId space, base::ByteView set,
+bool add_folded(Batch& batch, model::SpaceId space, ByteView set,
                 std::span<const EncodedChange> its_changes);
 
 // Encodes the names of the superseded versions (no bytes if there are none), and removes versions
@@ -135,6 +135,6 @@ bool add_folded(Batch& batch, model::SpaceId space, base::ByteView set,
 //
 //     varint slot, bytes key, bytes names
 void encode_superseded(const EncodedChange& change, base::Encoder& out);
-base::Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch& batch);
+Result<void> remove_superseded(ByteView names, model::SpaceId space, Batch& batch);
 
 }  // namespace distkv::storage

@@ -10,7 +10,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     if (const auto changes = storage::decode_change_set(bytes, {1})) {
         const auto again = storage::decode_change_set(storage::encode_change_set(*changes), {1});
         CHECK(again.has_value() && *again == *changes);

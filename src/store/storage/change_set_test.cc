@@ -10,7 +10,6 @@
 namespace distkv::storage {
 namespace {
 
-using base::Bytes;
 using crdt::Tag;
 
 constexpr model::Origin kAuthor{{1}, 0};

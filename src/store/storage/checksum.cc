@@ -10,8 +10,6 @@
 
 namespace distkv::storage {
 
-using base::Bytes;
-using base::Result;
 using Place = VersionWalk::Place;
 
 void Checksum::add(const Checksum& other) {
@@ -24,7 +22,7 @@ namespace {
 
 constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (version_key.h).
 
-Checksum hash_of(base::Encoder digest, base::ByteView key, std::uint64_t keys) {
+Checksum hash_of(base::Encoder digest, ByteView key, std::uint64_t keys) {
     digest.bytes(key.substr(kSpaceBytes));
     const XXH128_hash_t hash = XXH3_128bits(digest.view().data(), digest.view().size());
     return {hash.high64, hash.low64, keys};
@@ -32,7 +30,7 @@ Checksum hash_of(base::Encoder digest, base::ByteView key, std::uint64_t keys) {
 
 }  // namespace
 
-void Summer::add(base::ByteView key, crdt::Effect cell) {
+void Summer::add(ByteView key, crdt::Effect cell) {
     if (key != key_) {
         end_key();
         key_ = key;

@@ -31,7 +31,7 @@ struct Checksum {
 class Summer {
 public:
     // `key` is the key's prefix in the store.
-    void add(base::ByteView key, crdt::Effect cell);
+    void add(ByteView key, crdt::Effect cell);
     Checksum finish();
 
 private:
@@ -39,21 +39,20 @@ private:
     void end_key();
 
     Checksum sum_;
-    base::Bytes key_;
+    Bytes key_;
     crdt::KeyState core_;
     crdt::Effects element_;
     bool has_element_ = false;  // The key has a live element.
 };
 
 struct ChecksumStep {
-    std::optional<base::Bytes> next;  // Where to resume; nullopt if the range is done.
-    Range missing;                    // Not empty: bring this into memory first.
+    std::optional<Bytes> next;  // Where to resume; nullopt if the range is done.
+    Range missing;              // Not empty: bring this into memory first.
 };
 
 // Adds up to `cells_max` cells, at least one. `as_of` must be readable (threshold.h), or null for
 // the newest versions. Use one snapshot for all steps of a sum: collection may run meanwhile.
-base::Result<ChecksumStep> checksum(Engine& engine, const Range& range,
-                                    const model::VersionVector* as_of, const Snapshot& at,
-                                    std::size_t cells_max, Summer& into);
+Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector* as_of,
+                              const Snapshot& at, std::size_t cells_max, Summer& into);
 
 }  // namespace distkv::storage

@@ -42,7 +42,7 @@ enum class Presence : std::uint8_t { kFound, kAbsent, kWouldBlock };
 
 struct Lookup {
     Presence presence = Presence::kAbsent;
-    base::Bytes value;
+    Bytes value;
 };
 
 // The state at one moment, for as long as it lives.
@@ -56,8 +56,8 @@ public:
 
 // The keys in [from, until). An empty `until` means the end of all keys.
 struct Range {
-    base::Bytes from;
-    base::Bytes until;
+    Bytes from;
+    Bytes until;
 };
 
 // Walks a range of one unchanging state in ascending order. After kWouldBlock or an error its
@@ -72,19 +72,19 @@ public:
     Cursor& operator=(const Cursor&) = delete;
 
     // Moves to the first key that is not below `key`.
-    virtual base::Result<Place> seek(base::ByteView key) = 0;
-    virtual base::Result<Place> next() = 0;
+    virtual Result<Place> seek(ByteView key) = 0;
+    virtual Result<Place> next() = 0;
 
     // Valid until the cursor moves.
-    [[nodiscard]] virtual base::ByteView key() const = 0;
-    [[nodiscard]] virtual base::ByteView value() const = 0;
+    [[nodiscard]] virtual ByteView key() const = 0;
+    [[nodiscard]] virtual ByteView value() const = 0;
 };
 
 // What first() found. The views are valid until the engine is called again.
 struct First {
     Presence presence = Presence::kAbsent;
-    base::ByteView key;
-    base::ByteView value;
+    ByteView key;
+    ByteView value;
 };
 
 struct EngineStats {
@@ -105,12 +105,12 @@ public:
     Engine& operator=(const Engine&) = delete;
 
     // A null `at` means the newest state.
-    virtual base::Result<Lookup> get(base::ByteView key, const Snapshot* at) = 0;
+    virtual Result<Lookup> get(ByteView key, const Snapshot* at) = 0;
 
     // The first entry of the range in the newest state: cheaper than a cursor that is asked once.
     // An empty `until` is not allowed.
-    virtual base::Result<First> first(base::ByteView from, base::ByteView until) = 0;
-    virtual base::Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) = 0;
+    virtual Result<First> first(ByteView from, ByteView until) = 0;
+    virtual Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) = 0;
     virtual std::unique_ptr<Snapshot> snapshot() = 0;
 
     // These bring rows of the state `at` into memory, as far as there is room: the rows that get()
@@ -122,29 +122,27 @@ public:
     //
     // Ranges are taken in order, as many as fit into kPrefetchBytesMax. So a caller that asks in a
     // loop makes progress with each turn.
-    virtual world::Task<base::Result<void>> prefetch(std::vector<base::Bytes> keys,
-                                                     const Snapshot* at) = 0;
-    virtual world::Task<base::Result<void>> prefetch_ranges(std::vector<Range> ranges,
-                                                            std::size_t bytes_max,
-                                                            const Snapshot* at) = 0;
+    virtual Task<Result<void>> prefetch(std::vector<Bytes> keys, const Snapshot* at) = 0;
+    virtual Task<Result<void>> prefetch_ranges(std::vector<Range> ranges, std::size_t bytes_max,
+                                               const Snapshot* at) = 0;
 
-    virtual base::Result<Sequence> apply(const Batch& batch) = 0;
+    virtual Result<Sequence> apply(const Batch& batch) = 0;
     // A batch may bring more rows than this folded (folded_rows.h).
     [[nodiscard]] virtual std::size_t rows_at_once() const { return SIZE_MAX; }
 
     // Makes durable what was applied before the call.
-    virtual world::Task<base::Result<void>> flush() = 0;
+    virtual Task<Result<void>> flush() = 0;
 
     // All batches up to this one are durable. It also grows without flush(). Cheap to poll.
     [[nodiscard]] virtual Sequence durable() const = 0;
 
     // Rewrites the range to free the space of removed rows.
-    virtual world::Task<base::Result<void>> compact(Range range) = 0;
+    virtual Task<Result<void>> compact(Range range) = 0;
 
     [[nodiscard]] virtual EngineStats stats() const = 0;
 
     // Roughly what the range takes on the disk. What is not flushed yet may count for nothing.
-    virtual world::Task<base::Result<std::uint64_t>> disk_bytes(Range range) = 0;
+    virtual Task<Result<std::uint64_t>> disk_bytes(Range range) = 0;
 };
 
 // An engine that can stand behind the one that writes late.
@@ -154,7 +152,7 @@ public:
     // reactor, and owns the bytes that it names. The changes take effect at some moment before the
     // answer. Nothing else may be applied meanwhile.
     using MakeChanges = std::function<std::vector<Batch::Change>()>;
-    virtual world::Task<base::Result<Sequence>> apply_off_reactor(MakeChanges make) = 0;
+    virtual Task<Result<Sequence>> apply_off_reactor(MakeChanges make) = 0;
 };
 
 }  // namespace distkv::storage

@@ -8,12 +8,7 @@
 
 namespace distkv::storage::conformance {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using base::Rng;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -34,17 +34,16 @@ public:
     Stores& operator=(const Stores&) = delete;
 
     // Opens the store with that name, or creates it.
-    virtual world::Task<base::Result<std::unique_ptr<Engine>>> open(world::World& world,
-                                                                    std::string name) = 0;
+    virtual Task<Result<std::unique_ptr<Engine>>> open(world::World& world, std::string name) = 0;
 };
 
-using Entries = std::map<base::Bytes, base::Bytes>;
+using Entries = std::map<Bytes, Bytes>;
 using Counts = std::map<std::string, std::uint64_t>;
 
 // The mark's key lies amid the others, so that range deletes hit it too.
-inline const base::Bytes kMark = "m";
+inline const Bytes kMark = "m";
 
-base::Bytes random_key(base::Rng& rng);
+Bytes random_key(base::Rng& rng);
 Range random_range_of_key(base::Rng& rng);  // Within the rows of one key or element.
 
 void apply_to(Entries& entries, const Batch& batch);
@@ -74,7 +73,7 @@ struct Ledger {
 };
 
 // Runs one life of `steps` operations.
-world::Task<void> live(world::World& world, Stores& stores, Ledger& ledger, std::size_t steps);
+Task<void> live(world::World& world, Stores& stores, Ledger& ledger, std::size_t steps);
 
 // Calls `run`, which returns a ledger, with each seed until one has a problem. Returns how often
 // each operation happened in all of them.

@@ -7,7 +7,6 @@
 
 namespace distkv::storage::conformance {
 
-using base::Bytes;
 using base::Rng;
 
 namespace {

@@ -13,13 +13,13 @@
 
 namespace distkv::storage {
 
-FoldedRows::FoldedRows(model::SpaceId space, std::span<const EncodedChange> changes,
-                       base::Bytes bytes, Unfold unfold)
+FoldedRows::FoldedRows(model::SpaceId space, std::span<const EncodedChange> changes, Bytes bytes,
+                       Unfold unfold)
     : bytes_(std::move(bytes)), unfold_(std::move(unfold)) {
     keys_.reserve(changes.size());
-    base::Bytes last;
+    Bytes last;
     for (const EncodedChange& change : changes) {
-        const base::Bytes prefix = key_prefix({space, change.slot, base::Bytes(change.key)});
+        const Bytes prefix = key_prefix({space, change.slot, Bytes(change.key)});
         span_.from = keys_.empty() ? prefix : std::min(span_.from, prefix);
         last = std::max(last, prefix);
         keys_.push_back(XXH3_64bits(prefix.data(), prefix.size()));
@@ -28,8 +28,8 @@ FoldedRows::FoldedRows(model::SpaceId space, std::span<const EncodedChange> chan
     boost::sort::pdqsort_branchless(keys_.begin(), keys_.end());
 }
 
-bool FoldedRows::touches(base::ByteView from, base::ByteView until) const {
-    const base::ByteView key = from.substr(0, key_extent(from).value_or(0));
+bool FoldedRows::touches(ByteView from, ByteView until) const {
+    const ByteView key = from.substr(0, key_extent(from).value_or(0));
     if (!key.empty() && ends_with_prefix(key, until)) {
         return !MUTANT(engine_reads_past_folded_rows) &&
                std::ranges::binary_search(keys_, XXH3_64bits(key.data(), key.size()));

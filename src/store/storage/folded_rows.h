@@ -14,21 +14,21 @@ namespace distkv::storage {
 class FoldedRows {
 public:
     // Adds the rows that the bytes stand for. Any thread may call it, more than once.
-    using Unfold = std::function<base::Result<void>(base::ByteView bytes, Batch& into)>;
+    using Unfold = std::function<Result<void>(ByteView bytes, Batch& into)>;
 
     // All rows belong to the keys of these changes.
-    FoldedRows(model::SpaceId space, std::span<const EncodedChange> changes, base::Bytes bytes,
+    FoldedRows(model::SpaceId space, std::span<const EncodedChange> changes, Bytes bytes,
                Unfold unfold);
 
     // Whether some row may lie in the range, which is as storage::Range.
-    [[nodiscard]] bool touches(base::ByteView from, base::ByteView until) const;
+    [[nodiscard]] bool touches(ByteView from, ByteView until) const;
     [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
-    base::Result<void> add_to(Batch& batch) const { return unfold_(bytes_, batch); }
+    Result<void> add_to(Batch& batch) const { return unfold_(bytes_, batch); }
 
 private:
     Range span_;                       // From the first key to behind the last.
     std::vector<std::uint64_t> keys_;  // The hashes of their prefixes, in order.
-    base::Bytes bytes_;
+    Bytes bytes_;
     Unfold unfold_;
 };
 

@@ -10,10 +10,7 @@
 
 namespace distkv::storage {
 
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 

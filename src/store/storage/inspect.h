@@ -28,7 +28,7 @@ class Inspection {
 public:
     static constexpr std::size_t kProblemsMax = 100;
 
-    void row(base::ByteView key, base::ByteView value);
+    void row(ByteView key, ByteView value);
 
     [[nodiscard]] const std::map<std::uint64_t, SpaceCensus>& spaces() const { return spaces_; }
     [[nodiscard]] const std::map<std::uint64_t, model::VersionVector>& collected() const {
@@ -40,9 +40,9 @@ public:
     [[nodiscard]] std::uint64_t problems_found() const { return problems_found_; }
 
 private:
-    base::Result<void> look(base::ByteView key, base::ByteView value);
-    base::Result<void> own_record(base::ByteView key, base::ByteView value);
-    base::Result<void> version(VersionKey key, base::ByteView value, SpaceCensus& census);
+    Result<void> look(ByteView key, ByteView value);
+    Result<void> own_record(ByteView key, ByteView value);
+    Result<void> version(VersionKey key, ByteView value, SpaceCensus& census);
 
     std::map<std::uint64_t, SpaceCensus> spaces_;
     std::map<std::uint64_t, model::VersionVector> collected_;

@@ -11,10 +11,10 @@ namespace distkv::storage {
 namespace {
 
 // Returns the rows of a plan, and the store's own records.
-std::map<base::Bytes, base::Bytes> rows(std::uint64_t seed) {
+std::map<Bytes, Bytes> rows(std::uint64_t seed) {
     const versions::Plan plan = versions::make_plan(seed, 200);
     std::map<model::KeyName, crdt::KeyState> states;
-    std::map<base::Bytes, base::Bytes> entries;
+    std::map<Bytes, Bytes> entries;
     for (const versions::Arrival& arrival : plan.arrivals) {
         Batch batch;
         add_to(batch, merge_into(states[arrival.name], arrival.name, arrival.effects));
@@ -57,8 +57,8 @@ TEST(Inspection, NamesWhatNoRowMayBe) {
     inspection.row(key.substr(0, key.size() - 1), value);
     inspection.row(key, value.substr(0, 1));
     inspection.row(key, "");
-    inspection.row(base::Bytes("\0\0\0\0\x09\0\0\0\0\0\0\0\0", 13), "");
-    inspection.row(base::Bytes(3, '\0'), "");
+    inspection.row(Bytes("\0\0\0\0\x09\0\0\0\0\0\0\0\0", 13), "");
+    inspection.row(Bytes(3, '\0'), "");
     ASSERT_EQ(inspection.problems().size(), 5U);
     EXPECT_TRUE(inspection.problems().front().starts_with("row 0000000"));
     for (int i = 0; i < 1000; ++i) {

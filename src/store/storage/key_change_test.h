@@ -45,7 +45,7 @@ inline Batch to_batch(const ChangeSet& changes) {
 
 // Returns the checksum of one key. `state` must have all its cells.
 inline Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state) {
-    const base::Bytes key = key_prefix(name);
+    const Bytes key = key_prefix(name);
     Summer summer;
     for (const crdt::Effect& cell : state.all()) {
         summer.add(key, cell);

@@ -9,9 +9,6 @@
 
 namespace distkv::storage {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using crdt::KeyState;
 using crdt::Tag;
 using model::KeyName;

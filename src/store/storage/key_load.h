@@ -19,18 +19,18 @@ struct Load {
 };
 
 // Loads the newest *core* of the key: its summary, and every cell that belongs to no element.
-base::Result<Load> load_core(Engine& engine, const model::KeyName& name);
+Result<Load> load_core(Engine& engine, const model::KeyName& name);
 
 // Loads the newest cells of one element, including its amounts, and nothing of the core.
-base::Result<Load> load_element(Engine& engine, const model::KeyName& name, crdt::Tag tag,
-                                base::ByteView element);
+Result<Load> load_element(Engine& engine, const model::KeyName& name, crdt::Tag tag,
+                          ByteView element);
 
 // Loads the key as it was when exactly `as_of` had been seen. The stored summary describes only the
 // present, so all cells are loaded and counted. If they are more than `cells_max`, only the core
 // is: the state is not `whole` then, and its summary counts no elements.
-base::Result<Load> load_key_as_of(Engine& engine, const model::KeyName& name,
-                                  const model::VersionVector& as_of, std::size_t cells_max);
-base::Result<Load> load_element_as_of(Engine& engine, const model::KeyName& name, crdt::Tag tag,
-                                      base::ByteView element, const model::VersionVector& as_of);
+Result<Load> load_key_as_of(Engine& engine, const model::KeyName& name,
+                            const model::VersionVector& as_of, std::size_t cells_max);
+Result<Load> load_element_as_of(Engine& engine, const model::KeyName& name, crdt::Tag tag,
+                                ByteView element, const model::VersionVector& as_of);
 
 }  // namespace distkv::storage

@@ -9,8 +9,6 @@
 //     of each cell, in the order of the fields: byte tag, dot, bytes cell
 namespace distkv::storage {
 
-using base::ByteView;
-using base::Result;
 using base::limits::kFrameBytesMax;
 
 namespace {

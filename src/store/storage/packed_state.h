@@ -13,21 +13,20 @@
 
 namespace distkv::storage {
 
-inline constexpr base::ByteView kNoCells{"\0", 1};
+inline constexpr ByteView kNoCells{"\0", 1};
 
 // These two take the summary along, but not `whole`. `into` must be new.
 void pack(const crdt::KeyState& state, base::Encoder& out);
-void unpack(base::ByteView packed, base::ByteView element, crdt::KeyState& into);
+void unpack(ByteView packed, ByteView element, crdt::KeyState& into);
 
 // These three write the cells as they are after a change. The first two return false, and write
 // nothing, if the change leaves them as they are.
-bool put_if_newer(base::ByteView packed, const RowName& row, base::ByteView cell,
-                  base::Encoder& out);
-bool drop(base::ByteView packed, const RowName& row, base::Encoder& out);
-void put_summary(base::ByteView packed, base::ByteView summary, base::Encoder& out);
+bool put_if_newer(ByteView packed, const RowName& row, ByteView cell, base::Encoder& out);
+bool drop(ByteView packed, const RowName& row, base::Encoder& out);
+void put_summary(ByteView packed, ByteView summary, base::Encoder& out);
 
 // Returns the value if its cell is the only one, as in most strings and elements; else nullopt.
 // Such a string is visible at any time.
-std::optional<model::ValueView> lone_value(base::ByteView packed);
+std::optional<model::ValueView> lone_value(ByteView packed);
 
 }  // namespace distkv::storage

@@ -4,8 +4,6 @@
 
 namespace distkv::storage {
 
-using base::ByteView;
-
 namespace {
 
 bool has_element_at(ByteView row, std::size_t tag) {

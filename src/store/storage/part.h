@@ -10,14 +10,14 @@ namespace distkv::storage {
 
 // Returns the prefix that all rows of the row's part share: that of its element, or else of its
 // key. Returns an empty view if the row belongs to no part.
-base::ByteView part_of(base::ByteView row);
+ByteView part_of(ByteView row);
 // The same, if the length of the prefix of its key is known.
-base::ByteView part_of(base::ByteView row, std::size_t key);
+ByteView part_of(ByteView row, std::size_t key);
 
 // Whether every row in [from, until) belongs to the same part as `from`.
-bool is_of_one_part(base::ByteView from, base::ByteView until);
+bool is_of_one_part(ByteView from, ByteView until);
 
 // Whether every row in [prefix, until) begins with `prefix`. The prefix ends with a zero.
-bool ends_with_prefix(base::ByteView prefix, base::ByteView until);
+bool ends_with_prefix(ByteView prefix, ByteView until);
 
 }  // namespace distkv::storage

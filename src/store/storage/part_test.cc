@@ -7,7 +7,6 @@
 namespace distkv::storage {
 namespace {
 
-using base::Bytes;
 using crdt::Tag;
 
 const model::KeyName kName{{1}, {0}, Bytes("k\0", 2)};

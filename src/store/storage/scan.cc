@@ -8,9 +8,6 @@
 
 namespace distkv::storage {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using Place = VersionWalk::Place;
 
 namespace {

@@ -20,8 +20,8 @@ namespace distkv::storage {
 template <class Item>
 struct Page {
     std::vector<Item> items;
-    std::optional<base::Bytes> next;  // nullopt if this is the last page.
-    Range missing;                    // Empty if nothing was missing.
+    std::optional<Bytes> next;  // nullopt if this is the last page.
+    Range missing;              // Empty if nothing was missing.
 };
 
 struct ScannedKey {
@@ -42,13 +42,12 @@ struct PageLimit {
 
 // Returns the keys visible at `now`, and those that have expired. `range` lies inside one space.
 // A key for which `skips` returns true is left out, and its value is not decoded.
-base::Result<Page<ScannedKey>> scan_keys(
-    Engine& engine, const Range& range, time::Hlc now, const PageLimit& limit, const Snapshot* at,
-    const std::function<bool(const model::KeyName&)>& skips = {});
+Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
+                                   const PageLimit& limit, const Snapshot* at,
+                                   const std::function<bool(const model::KeyName&)>& skips = {});
 
 // Every version of every cell of the key that is still there, cell by cell, newest first.
-base::Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name,
-                                         base::ByteView from, const PageLimit& limit,
-                                         const Snapshot* at);
+Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name, ByteView from,
+                                   const PageLimit& limit, const Snapshot* at);
 
 }  // namespace distkv::storage

@@ -12,14 +12,14 @@ namespace {
 constexpr std::uint8_t kVersion = 1;
 }
 
-base::Bytes encode_threshold(const VersionVector& collected) {
+Bytes encode_threshold(const VersionVector& collected) {
     base::Encoder out;
     out.fixed(kVersion);
     collected.encode(out);
     return std::move(out).take();
 }
 
-base::Result<VersionVector> decode_threshold(base::ByteView bytes) {
+Result<VersionVector> decode_threshold(ByteView bytes) {
     base::Decoder in(bytes);
     static_cast<void>(TRY(in.version(kVersion)));  // There is only one so far.
     VersionVector collected = TRY(VersionVector::decode(in));

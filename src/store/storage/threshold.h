@@ -10,7 +10,7 @@
 
 namespace distkv::storage {
 
-base::Bytes encode_threshold(const model::VersionVector& collected);
-base::Result<model::VersionVector> decode_threshold(base::ByteView bytes);
+Bytes encode_threshold(const model::VersionVector& collected);
+Result<model::VersionVector> decode_threshold(ByteView bytes);
 
 }  // namespace distkv::storage

@@ -17,11 +17,11 @@ VersionVector at(std::uint64_t virginia, std::uint64_t ireland) {
 }
 
 TEST(Threshold, SurvivesEncoding) {
-    const base::Bytes bytes = encode_threshold(at(5, 6));
+    const Bytes bytes = encode_threshold(at(5, 6));
     EXPECT_EQ(decode_threshold(bytes).value(), at(5, 6));
-    EXPECT_EQ(bytes.substr(0, 2), base::Bytes("\x01\x02", 2));
+    EXPECT_EQ(bytes.substr(0, 2), Bytes("\x01\x02", 2));
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_FALSE(decode_threshold(base::ByteView(bytes).substr(0, size)).has_value());
+        EXPECT_FALSE(decode_threshold(ByteView(bytes).substr(0, size)).has_value());
     }
 }
 

@@ -18,7 +18,6 @@
 namespace distkv::storage {
 namespace {
 
-using base::Bytes;
 using crdt::Effects;
 using crdt::KeyState;
 using crdt::Writer;

@@ -9,12 +9,8 @@
 
 namespace distkv::storage {
 
-using base::Bytes;
-using base::ByteView;
 using base::Encoder;
-using base::Errc;
 using base::fail;
-using base::Result;
 using crdt::Field;
 using crdt::Tag;
 using model::KeyName;

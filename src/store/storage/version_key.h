@@ -46,66 +46,64 @@ struct VersionKey {
     bool operator==(const VersionKey&) const = default;
 };
 
-base::Bytes version_key(const model::KeyName& name, const crdt::Field& field,
-                        const model::Dot& dot);
+Bytes version_key(const model::KeyName& name, const crdt::Field& field, const model::Dot& dot);
 // Appends what follows the key's prefix.
 void put_version_suffix(const crdt::Field& field, const model::Dot& dot, base::Encoder& into);
-base::Bytes summary_key(const model::KeyName& name);
+Bytes summary_key(const model::KeyName& name);
 
 // Returns kCorrupt if the bytes are not a valid name.
-base::Result<VersionKey> decode_version_key(base::ByteView bytes);
+Result<VersionKey> decode_version_key(ByteView bytes);
 
 // Decodes what follows the tag in the name of a register's row.
-base::Result<model::Dot> decode_register_suffix(base::ByteView suffix);
+Result<model::Dot> decode_register_suffix(ByteView suffix);
 
 // The common prefix of all names in a space, slot, key, tag, element or field.
-base::Bytes space_prefix(model::SpaceId space);
-base::Bytes slot_prefix(model::SpaceId space, model::SlotId slot);
-base::Bytes key_prefix(const model::KeyName& name);
-void put_key_prefix(model::SpaceId space, model::SlotId slot, base::ByteView key,
-                    base::Encoder& into);
-base::Bytes tag_prefix(const model::KeyName& name, crdt::Tag tag);
-base::Bytes element_prefix(const model::KeyName& name, crdt::Tag tag, base::ByteView element);
-base::Bytes field_prefix(const model::KeyName& name, const crdt::Field& field);
+Bytes space_prefix(model::SpaceId space);
+Bytes slot_prefix(model::SpaceId space, model::SlotId slot);
+Bytes key_prefix(const model::KeyName& name);
+void put_key_prefix(model::SpaceId space, model::SlotId slot, ByteView key, base::Encoder& into);
+Bytes tag_prefix(const model::KeyName& name, crdt::Tag tag);
+Bytes element_prefix(const model::KeyName& name, crdt::Tag tag, ByteView element);
+Bytes field_prefix(const model::KeyName& name, const crdt::Field& field);
 
 // The lengths of two prefixes of a name: that of its key, and that of its field.
 struct Extents {
     std::size_t key = 0;
     std::size_t field = 0;
 };
-base::Result<Extents> extents_of(base::ByteView bytes);
+Result<Extents> extents_of(ByteView bytes);
 
 // Returns Extents::key of any bytes, or nullopt if they name no key. It is fast: the engine calls
 // it on all it is given. All names that begin with that prefix have the same extent.
-std::optional<std::size_t> key_extent(base::ByteView bytes);
+std::optional<std::size_t> key_extent(ByteView bytes);
 
 // Returns the slot of any bytes that begin with the prefix of a slot.
-model::SlotId slot_of(base::ByteView bytes);
+model::SlotId slot_of(ByteView bytes);
 
 // Extends a field's prefix to the name at which its versions up to that stamp begin.
-base::Bytes versions_from(base::ByteView field_prefix, time::Hlc stamp);
+Bytes versions_from(ByteView field_prefix, time::Hlc stamp);
 
 // Returns the first name after all that begin with `prefix`. `prefix` must not be all ff.
-base::Bytes behind(base::Bytes prefix);
-Range everything_below(base::Bytes prefix);
+Bytes behind(Bytes prefix);
+Range everything_below(Bytes prefix);
 Range slots(model::SpaceId space, model::SlotRange range);
 
 // The names of the store's own records.
 using GroupId = base::GroupId;
-base::Bytes threshold_key(GroupId group);
-base::Bytes partition_key(GroupId group);
-base::Bytes past_key(GroupId group, time::Hlc last, time::Hlc first);
+Bytes threshold_key(GroupId group);
+Bytes partition_key(GroupId group);
+Bytes past_key(GroupId group, time::Hlc last, time::Hlc first);
 Range past_rows(GroupId group);
 // Returns kCorrupt if past_key() did not make the name.
-base::Result<time::Hlc> last_of_past_key(base::ByteView key);
+Result<time::Hlc> last_of_past_key(ByteView key);
 
 struct JournalPlace {
     time::Hlc at;
     time::Hlc finished_at = {};  // If not 0, the entry has this stamp, and `at` is its decision's.
 };
-base::Bytes journal_key(GroupId group, JournalPlace place);
+Bytes journal_key(GroupId group, JournalPlace place);
 Range journal_rows(GroupId group);
 // Returns kCorrupt if journal_key() did not make the name.
-base::Result<JournalPlace> place_of_journal_key(base::ByteView key);
+Result<JournalPlace> place_of_journal_key(ByteView key);
 
 }  // namespace distkv::storage

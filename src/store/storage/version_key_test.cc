@@ -7,7 +7,6 @@
 namespace distkv::storage {
 namespace {
 
-using base::Bytes;
 using crdt::Field;
 using crdt::Tag;
 using model::KeyName;

@@ -7,9 +7,6 @@
 
 namespace distkv::storage {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using Place = VersionWalk::Place;
 
 VersionWalk::VersionWalk(std::unique_ptr<Cursor> cursor, Range range,

@@ -18,37 +18,37 @@ public:
     enum class Place : std::uint8_t { kAtCell, kAtSummary, kEnd, kWouldBlock };
 
     // A null `as_of` means the newest. It must outlive the walk, as the engine must.
-    static base::Result<VersionWalk> over(Engine& engine, Range range, const Snapshot* at,
-                                          const model::VersionVector* as_of);
+    static Result<VersionWalk> over(Engine& engine, Range range, const Snapshot* at,
+                                    const model::VersionVector* as_of);
 
     // Moves to the first cell whose name is not below `from`.
-    base::Result<Place> seek(base::ByteView from);
-    base::Result<Place> next();      // Moves to the next cell.
-    base::Result<Place> next_key();  // Moves to the next cell of another key.
+    Result<Place> seek(ByteView from);
+    Result<Place> next();      // Moves to the next cell.
+    Result<Place> next_key();  // Moves to the next cell of another key.
 
     // After kWouldBlock: bring missing() into memory, then call resume().
     [[nodiscard]] Range missing() const { return {wanted_, range_.until}; }
-    base::Result<Place> resume() { return seek(wanted_); }
+    Result<Place> resume() { return seek(wanted_); }
 
     // The current row. The views are valid until the walk moves.
-    [[nodiscard]] base::ByteView raw_key() const { return cursor_->key(); }
-    [[nodiscard]] base::ByteView raw_value() const { return cursor_->value(); }
-    [[nodiscard]] base::Result<VersionKey> key() const { return decode_version_key(raw_key()); }
-    [[nodiscard]] base::Result<crdt::Effect> cell() const;
+    [[nodiscard]] ByteView raw_key() const { return cursor_->key(); }
+    [[nodiscard]] ByteView raw_value() const { return cursor_->value(); }
+    [[nodiscard]] Result<VersionKey> key() const { return decode_version_key(raw_key()); }
+    [[nodiscard]] Result<crdt::Effect> cell() const;
 
 private:
     VersionWalk(std::unique_ptr<Cursor> cursor, Range range, const model::VersionVector* as_of);
 
-    base::Result<Place> settle();
+    Result<Place> settle();
 
     std::unique_ptr<Cursor> cursor_;
     Range range_;
     const model::VersionVector* as_of_;
     time::Hlc newest_wanted_ = time::kHlcMax;
-    base::Bytes wanted_;  // The target of the last seek.
+    Bytes wanted_;  // The target of the last seek.
 };
 
 // Like cell(), for a version whose name is decoded already. Checks the cell.
-base::Result<crdt::Effect> decode_effect(VersionKey key, base::ByteView value);
+Result<crdt::Effect> decode_effect(VersionKey key, ByteView value);
 
 }  // namespace distkv::storage

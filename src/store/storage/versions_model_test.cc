@@ -16,15 +16,11 @@
 
 namespace distkv::storage::versions {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using base::Rng;
 using crdt::KeyState;
 using crdt::Tag;
 using model::KeyName;
 using model::VersionVector;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -269,7 +265,7 @@ private:
         if (!co_await write(to_batch(changes))) {
             co_return;
         }
-        const base::Bytes encoded = encode_change_set(changes);
+        const Bytes encoded = encode_change_set(changes);
         std::vector<EncodedChange> split;
         EXPECT_TRUE(split_change_set(encoded, split));
         pool_->apply({}, {}, changes.keys.front().name.space, split);

@@ -36,7 +36,7 @@ struct Plan {
 Plan make_plan(std::uint64_t seed, std::size_t arrivals);
 
 // Returns the visible content of a key. It is empty if the key does not exist.
-base::Bytes content_of(const crdt::KeyState& state);
+Bytes content_of(const crdt::KeyState& state);
 // Returns the visible amounts of a key's elements. Deleting the key removes them.
 std::vector<std::pair<crdt::Field, crdt::Amount>> amounts_of(const crdt::KeyState& state);
 
@@ -53,7 +53,7 @@ struct Ledger {
 };
 
 // Runs one life of `steps` operations.
-world::Task<void> live(world::World& world, conformance::Stores& stores, Ledger& ledger,
-                       std::size_t steps);
+Task<void> live(world::World& world, conformance::Stores& stores, Ledger& ledger,
+                std::size_t steps);
 
 }  // namespace distkv::storage::versions

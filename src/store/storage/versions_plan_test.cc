@@ -12,7 +12,6 @@
 
 namespace distkv::storage::versions {
 
-using base::Bytes;
 using base::Rng;
 using crdt::Effects;
 using crdt::KeyState;

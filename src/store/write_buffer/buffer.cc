@@ -16,7 +16,6 @@
 
 namespace distkv::write_buffer {
 
-using base::ByteView;
 using Kind = storage::Batch::Kind;
 
 namespace {
@@ -216,7 +215,7 @@ bool Buffer::is_folded(ByteView from, ByteView until, Count count) const {
 
 // ---- writing
 
-base::Result<std::shared_ptr<Buffer>> Buffer::unfolded(Count count) const {
+Result<std::shared_ptr<Buffer>> Buffer::unfolded(Count count) const {
     storage::Batch batch;
     auto folded = folded_.begin();
     for (Count row = 0; row < count; ++row) {

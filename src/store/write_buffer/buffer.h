@@ -25,7 +25,7 @@ class Buffer {
 public:
     using Change = storage::Batch::Change;
     using Count = std::uint32_t;
-    using Names = std::pmr::map<base::ByteView, Count>;  // To the newest row of each name.
+    using Names = std::pmr::map<ByteView, Count>;  // To the newest row of each name.
 
     explicit Buffer(std::size_t bytes_expected);
 
@@ -37,7 +37,7 @@ public:
 
     // Whether some change concerns the range, which is as storage::Range. Afterwards names() has
     // all names in the range, and keeps them.
-    bool touches(base::ByteView from, base::ByteView until);
+    bool touches(ByteView from, ByteView until);
     [[nodiscard]] const Names& names() const { return names_; }
 
     [[nodiscard]] bool has_folded_rows() const { return !folded_.empty(); }
@@ -45,16 +45,15 @@ public:
     // The rest looks at the first `count` changes only.
 
     // Whether folded rows may lie in the range. No other lookup sees them.
-    [[nodiscard]] bool is_folded(base::ByteView from, base::ByteView until, Count count) const;
+    [[nodiscard]] bool is_folded(ByteView from, ByteView until, Count count) const;
     // Returns a buffer with the same effect, and nothing folded.
-    [[nodiscard]] base::Result<std::shared_ptr<Buffer>> unfolded(Count count) const;
+    [[nodiscard]] Result<std::shared_ptr<Buffer>> unfolded(Count count) const;
 
     // The newest put or removal of one of names(). Null: it has none, or a range has removed it.
     [[nodiscard]] const Change* newest(Names::const_iterator name, Count count) const;
 
     // The end of a removed range that holds the name.
-    [[nodiscard]] std::optional<base::ByteView> removed_until(base::ByteView name,
-                                                              Count count) const;
+    [[nodiscard]] std::optional<ByteView> removed_until(ByteView name, Count count) const;
 
     // Changes with the same effect: removed ranges, then one change a name, in order. Nothing
     // must be folded.
@@ -81,12 +80,12 @@ private:
         Count before;  // The note before it with the same hash, kNone or kInOrder.
     };
 
-    base::ByteView keep(base::ByteView bytes);
-    LastNotes& last_notes(base::ByteView prefix);
+    ByteView keep(ByteView bytes);
+    LastNotes& last_notes(ByteView prefix);
     void note(Count& last);
     void put_in_order(Count row);
     bool put_noted_in_order(Count& last);
-    [[nodiscard]] const Change* range_over(base::ByteView name, Count from, Count until) const;
+    [[nodiscard]] const Change* range_over(ByteView name, Count from, Count until) const;
 
     std::pmr::monotonic_buffer_resource memory_;
     std::vector<Row> rows_;

@@ -16,10 +16,6 @@
 
 namespace distkv::write_buffer {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
 using storage::Cursor;
 using storage::Engine;
 using storage::First;
@@ -28,7 +24,6 @@ using storage::Presence;
 using storage::Range;
 using storage::Sequence;
 using storage::Snapshot;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

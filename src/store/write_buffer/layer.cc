@@ -7,9 +7,6 @@
 
 namespace distkv::write_buffer {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using storage::Cursor;
 using storage::Lookup;
 using storage::Presence;

@@ -16,7 +16,7 @@ struct Layer {
     Buffer::Count count = 0;
 
     // Nothing: the layer does not say.
-    [[nodiscard]] std::optional<storage::Lookup> get(base::ByteView key) const;
+    [[nodiscard]] std::optional<storage::Lookup> get(ByteView key) const;
 
     // `below` walks that range, which the buffer was asked about: Buffer::touches().
     [[nodiscard]] std::unique_ptr<storage::Cursor> over(std::unique_ptr<storage::Cursor> below,

@@ -11,12 +11,9 @@
 
 namespace distkv::control {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using partition::Sum;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -49,13 +46,12 @@ Auditor::Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
       partitions_(partitions),
       client_(client),
       every_(every) {
-    calls_.serve(peer::Service::kAudits,
-                 [this](world::Address, base::Bytes question, time::Budget) {
-                     return serve(std::move(question));
-                 });
+    calls_.serve(peer::Service::kAudits, [this](world::Address, Bytes question, time::Budget) {
+        return serve(std::move(question));
+    });
 }
 
-Task<Result<base::Bytes>> Auditor::serve(base::Bytes question) const {
+Task<Result<Bytes>> Auditor::serve(Bytes question) const {
     base::Decoder in(question);
     static_cast<void>(CO_TRY(in.version(kVersion)));
     const GroupId group{CO_TRY(in.varint())};
@@ -63,7 +59,7 @@ Task<Result<base::Bytes>> Auditor::serve(base::Bytes question) const {
     CO_TRY(in.finish());
     const Result<Sum> sum = partitions_.upkeep.sum_at(group, index);
     if (!sum && sum.error().code == Errc::kRetry) {
-        co_return base::Bytes();
+        co_return Bytes();
     }
     co_return encode(CO_TRY(sum));
 }

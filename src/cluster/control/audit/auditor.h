@@ -30,19 +30,18 @@ public:
             partition::Partitions& partitions, DirectoryClient& client, time::Duration every);
 
     // Runs until it is cancelled.
-    world::Task<void> run();
+    Task<void> run();
 
     [[nodiscard]] const AuditCounts& counts() const { return counts_; }
 
 private:
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes question) const;
+    Task<Result<Bytes>> serve(Bytes question) const;
     [[nodiscard]] std::optional<base::GroupId> next_led(base::GroupId after) const;
-    world::Task<base::Result<void>> compare(base::GroupId group);
-    world::Task<Sums> gather(base::GroupId group, std::uint64_t index);
+    Task<Result<void>> compare(base::GroupId group);
+    Task<Sums> gather(base::GroupId group, std::uint64_t index);
     // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
-    world::Task<base::Result<partition::Sum>> ask(base::NodeId node, base::GroupId group,
-                                                  std::uint64_t index);
-    world::Task<base::Result<void>> judge(base::GroupId group, const Sums& sums);
+    Task<Result<partition::Sum>> ask(base::NodeId node, base::GroupId group, std::uint64_t index);
+    Task<Result<void>> judge(base::GroupId group, const Sums& sums);
 
     world::World& world_;
     multiraft::Host& host_;

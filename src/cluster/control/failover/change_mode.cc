@@ -15,8 +15,6 @@
 namespace distkv::control {
 
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -10,9 +10,7 @@ namespace distkv::control {
 
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using directory::Deposed;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -26,11 +24,10 @@ constexpr time::Duration kAbsentFor = 3s;
 }  // namespace
 
 Failovers::Failovers(const Parts& parts) : parts_(parts) {
-    parts_.calls.serve(
-        peer::Service::kSurvivors,
-        [this](world::Address, base::Bytes, time::Budget) -> Task<Result<base::Bytes>> {
-            co_return encode(co_await led_by_node());
-        });
+    parts_.calls.serve(peer::Service::kSurvivors,
+                       [this](world::Address, Bytes, time::Budget) -> Task<Result<Bytes>> {
+                           co_return encode(co_await led_by_node());
+                       });
 }
 
 Survivors Failovers::led_here() const {

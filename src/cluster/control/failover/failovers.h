@@ -32,21 +32,21 @@ public:
     explicit Failovers(const Parts& parts);
 
     // Runs until it is cancelled.
-    world::Task<void> run();
+    Task<void> run();
 
     // Asks all nodes that are not silent about the branches that they lead.
-    world::Task<Survivors> ask_survivors();
+    Task<Survivors> ask_survivors();
 
     // How long a majority of the partition's voters has not been heard.
     [[nodiscard]] time::Duration silence_of(const directory::Branch& branch) const;
 
 private:
     [[nodiscard]] Survivors led_here() const;
-    world::Task<Survivors> led_by_node();
+    Task<Survivors> led_by_node();
     [[nodiscard]] std::vector<base::GroupId> homes_in_doubt();
-    world::Task<void> decide(Survivors survivors);
+    Task<void> decide(Survivors survivors);
     [[nodiscard]] bool awaits_absent(const directory::MoveHome& move, const Survivors& survivors);
-    world::Task<void> submit(directory::Command command);
+    Task<void> submit(directory::Command command);
 
     Parts parts_;
     // When this node first knew of each deposed home, by its group and epoch.

@@ -21,9 +21,7 @@
 namespace distkv::control {
 
 using base::GroupId;
-using base::Result;
 using partition::GroupState;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -373,7 +371,7 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
     static_cast<void>(CO_TRY(co_await submit(moves)));
     world_.log().info(stays ? "home_stays" : "home_moved",
                       {{"group", group}, {"to", to}, {"epoch", epoch}});
-    co_return stays ? base::fail(base::Errc::kRetry, "the home could not move") : Result<void>();
+    co_return stays ? base::fail(Errc::kRetry, "the home could not move") : Result<void>();
 }
 
 }  // namespace distkv::control

@@ -86,11 +86,11 @@ constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
 
 }  // namespace
 
-base::Bytes encode(const Survivors& survivors) {
+Bytes encode(const Survivors& survivors) {
     return base::to_bytes(survivors, kSurvivorFields);
 }
 
-base::Result<Survivors> decode_survivors(base::ByteView bytes) {
+Result<Survivors> decode_survivors(ByteView bytes) {
     return base::from_bytes<Survivors>(bytes, {}, kSurvivorFields);
 }
 

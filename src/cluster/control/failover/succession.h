@@ -22,8 +22,8 @@ inline constexpr time::Duration kFailoverSilence = std::chrono::seconds(2);
 //             closed and firm stamp; silence, permitted and unheard in nanoseconds;
 //             byte 1 if it was told the closed stamp, + 2 if it is verified
 using Survivors = std::map<base::GroupId, partition::Survivor>;
-base::Bytes encode(const Survivors& survivors);
-base::Result<Survivors> decode_survivors(base::ByteView bytes);
+Bytes encode(const Survivors& survivors);
+Result<Survivors> decode_survivors(ByteView bytes);
 
 // Whether a branch's disks take writes (Probes::can_write).
 using CanWrite = std::function<bool(base::GroupId)>;

@@ -8,7 +8,6 @@
 namespace distkv::control {
 namespace {
 
-using world::Task;
 using world::World;
 
 directory::MemberInfo at(const std::string& peer) {

@@ -7,8 +7,6 @@
 namespace distkv::control {
 
 using base::NodeId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -26,10 +24,9 @@ AddressGossip::AddressGossip(world::World& world, peer::Calls& calls, AddressBoo
       addresses_(addresses),
       hears_(std::move(hears)),
       under_way_(world.scheduler()) {
-    calls_.serve(peer::Service::kNews,
-                 [this](world::Address from, base::Bytes question, time::Budget) {
-                     return serve(from.node, std::move(question));
-                 });
+    calls_.serve(peer::Service::kNews, [this](world::Address from, Bytes question, time::Budget) {
+        return serve(from.node, std::move(question));
+    });
 }
 
 Task<void> AddressGossip::run() {
@@ -80,7 +77,7 @@ Task<void> AddressGossip::exchange(NodeId node) {
     asked_.erase(node);
 }
 
-Task<Result<base::Bytes>> AddressGossip::serve(NodeId from, base::Bytes question) {
+Task<Result<Bytes>> AddressGossip::serve(NodeId from, Bytes question) {
     // Learn the news first: the answer may need the asker's new address.
     take(from, CO_TRY(decode_news(question)));
     co_return encode(own());

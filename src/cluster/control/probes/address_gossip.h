@@ -22,7 +22,7 @@ public:
                   std::function<std::vector<base::NodeId>()> hears);
 
     // Runs until it is cancelled.
-    world::Task<void> run();
+    Task<void> run();
 
     void set_disk(const DiskUse& disk) { disk_ = disk; }
     void set_lacks_clock_bound(bool lacks) { lacks_clock_bound_ = lacks; }
@@ -42,8 +42,8 @@ private:
         time::MonoTime at{};
     };
 
-    world::Task<base::Result<base::Bytes>> serve(base::NodeId from, base::Bytes question);
-    world::Task<void> exchange(base::NodeId node);
+    Task<Result<Bytes>> serve(base::NodeId from, Bytes question);
+    Task<void> exchange(base::NodeId node);
     [[nodiscard]] bool is_due(base::NodeId node) const;
     void take(base::NodeId from, News news);
     [[nodiscard]] News own() const;

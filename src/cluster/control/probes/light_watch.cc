@@ -65,12 +65,12 @@ void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
     }
 }
 
-base::Result<void> LightWatch::admit_write(NodeId from) {
+Result<void> LightWatch::admit_write(NodeId from) {
     if (!refused_.contains(from)) {
         return {};
     }
     ++refusals_;
-    return base::fail(base::Errc::kRetry,
+    return base::fail(Errc::kRetry,
                       "messages of node " + to_string(from) +
                           " come faster than light, and clock.refuse_faster_than_light refuses "
                           "its writes; repair its clock, or use another node");

@@ -44,7 +44,7 @@ public:
     [[nodiscard]] const std::set<base::NodeId>& refused() const { return refused_; }
     void set_refused(std::set<base::NodeId> nodes) { refused_ = std::move(nodes); }
     // Fails with kRetry for such a node, and counts that.
-    base::Result<void> admit_write(base::NodeId from);
+    Result<void> admit_write(base::NodeId from);
     [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
     // Ends the refusal of a node that is gone.
     void forget(base::NodeId node) { refused_.erase(node); }

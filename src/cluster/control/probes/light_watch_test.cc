@@ -24,7 +24,7 @@ LightWatch::Answer answer(world::World& world, time::Duration ahead,
 }
 
 void with_watch(const std::function<void(world::World&, LightWatch&)>& story) {
-    EXPECT_TRUE(sim::run_on_one_node([&](world::World& world) -> world::Task<void> {
+    EXPECT_TRUE(sim::run_on_one_node([&](world::World& world) -> Task<void> {
         LightWatch watch(world);
         story(world, watch);
         co_return;

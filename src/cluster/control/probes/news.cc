@@ -20,11 +20,11 @@ void fields(auto& f, base::Like<News> auto& news) {
     });
 }
 
-base::Bytes encode(const News& news) {
+Bytes encode(const News& news) {
     return base::to_bytes(news);
 }
 
-base::Result<News> decode_news(base::ByteView bytes) {
+Result<News> decode_news(ByteView bytes) {
     return base::from_bytes<News>(bytes);
 }
 

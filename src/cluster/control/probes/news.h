@@ -32,7 +32,7 @@ struct News {
     bool operator==(const News&) const = default;
 };
 
-base::Bytes encode(const News& news);
-base::Result<News> decode_news(base::ByteView bytes);
+Bytes encode(const News& news);
+Result<News> decode_news(ByteView bytes);
 
 }  // namespace distkv::control

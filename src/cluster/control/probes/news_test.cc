@@ -6,8 +6,6 @@
 namespace distkv::control {
 namespace {
 
-using base::Bytes;
-
 const News kNews{.disk = {.used_bytes = 300, .free_bytes = 5, .is_short = true},
                  .hears = {{2}, {7}},
                  .seats = {{.node = {1}, .replica = {4}, .endpoint = "a:1", .said = {3}}},

@@ -11,7 +11,6 @@ namespace distkv::control {
 namespace {
 
 using base::NodeId;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -12,7 +12,6 @@ namespace distkv::control {
 
 using base::GroupId;
 using base::NodeId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -84,9 +83,9 @@ Task<void> Probes::run(DirectoryClient& client) {
     }
 }
 
-Task<base::Result<void>> Probes::await_news() {
+Task<Result<void>> Probes::await_news() {
     co_await news_.wait();
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
 // Others should know at once whom to ask.
@@ -219,7 +218,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
             judge_clocks(client);
             publish();
         }
-    } else if (answered.error().code == base::Errc::kInvalid) {
+    } else if (answered.error().code == Errc::kInvalid) {
         world_.log().debug("probe_refused", {{"by", node}, {"why", answered.error().detail}});
         if (answered.error().detail.contains(removal_of(world_.node())) &&
             !std::exchange(is_removed_, true)) {

@@ -37,7 +37,7 @@ public:
           under_way_(world.scheduler()) {}
 
     // Probes all other nodes, until it is cancelled.
-    world::Task<void> run(DirectoryClient& client);
+    Task<void> run(DirectoryClient& client);
 
     void take(base::NodeId from, const Probe& probe);
     // Sends a bulletin now, if this is the first reactor.
@@ -131,15 +131,15 @@ private:
     };
     struct Bulletin;
 
-    world::Task<void> report_to_first(DirectoryClient& client);
+    Task<void> report_to_first(DirectoryClient& client);
     void take(base::ReactorId from, Report report);
     void take(const Bulletin& bulletin);
     void join_conditions();
     [[nodiscard]] bool any_reports(bool Report::* what) const;
     [[nodiscard]] bool has_group_that_settles_the_time() const;
-    world::Task<base::Result<void>> await_news();
-    world::Task<void> probe(DirectoryClient& client, base::NodeId node);
-    world::Task<void> watch_elections();
+    Task<Result<void>> await_news();
+    Task<void> probe(DirectoryClient& client, base::NodeId node);
+    Task<void> watch_elections();
     void judge_clocks(DirectoryClient& client);
     void count(bool is_due);
     void look_at_guards();

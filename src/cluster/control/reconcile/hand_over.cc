@@ -9,7 +9,6 @@
 namespace distkv::control {
 
 using base::GroupId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -13,7 +13,7 @@ using Successor = std::function<std::optional<time::Duration>(base::GroupId, raf
 
 // Transfers each group to the nearest voter, until this node leads nothing that another voter could
 // lead, or until `due`. Returns how many groups it still leads.
-world::Task<std::size_t> hand_over(world::World& world, multiraft::Host& host, Successor how_far,
-                                   time::MonoTime due);
+Task<std::size_t> hand_over(world::World& world, multiraft::Host& host, Successor how_far,
+                            time::MonoTime due);
 
 }  // namespace distkv::control

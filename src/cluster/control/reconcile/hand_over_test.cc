@@ -12,8 +12,6 @@ namespace distkv::control {
 namespace {
 
 using base::GroupId;
-using base::Result;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -27,8 +25,8 @@ public:
 protected:
     void clear() override {}
     void apply(const raft::Entry&) override {}
-    [[nodiscard]] base::Bytes encode() const override { return "nothing"; }
-    Result<void> decode(base::ByteView) override { return {}; }
+    [[nodiscard]] Bytes encode() const override { return "nothing"; }
+    Result<void> decode(ByteView) override { return {}; }
 };
 
 // Returns a group of all nodes, and a group of this node alone.

@@ -12,9 +12,7 @@ namespace distkv::control {
 
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using raft::ReplicaId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -158,7 +156,7 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     CHECK(led_groups_[group].read_in_life != 0, "the directory was read in this term");
     if (const multiraft::GroupView* const leader = led(group, term);
         leader != nullptr && has_forgotten_voters(client_.state(), *leader)) {
-        co_return base::fail(base::Errc::kRetry, "the group has voters that this replica forgot");
+        co_return base::fail(Errc::kRetry, "the group has voters that this replica forgot");
     }
     if (lacks_inheritance(group)) {
         CO_TRY(co_await resign(group, term));

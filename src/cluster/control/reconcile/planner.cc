@@ -18,8 +18,6 @@
 namespace distkv::control {
 
 using base::NodeId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -133,7 +131,7 @@ Task<Result<void>> Planner::submit(directory::Command command) {
 Task<Result<void>> Planner::propose(directory::Command command) {
     const std::string name(directory::name_of(command));
     Result<void> done = co_await submit(std::move(command));
-    if (!done && (done.error().code == base::Errc::kInvalid)) {
+    if (!done && (done.error().code == Errc::kInvalid)) {
         world_.log().warn("plan_refused", {{"what", name}, {"why", done.error().detail}});
         co_return Result<void>();
     }

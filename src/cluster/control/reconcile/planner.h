@@ -20,21 +20,21 @@ public:
         : world_(world), host_(host), client_(client), probes_(probes) {}
 
     // Runs until it is cancelled. Acts only while this node leads the directory's group.
-    world::Task<void> run();
+    Task<void> run();
 
 private:
-    world::Task<base::Result<void>> step();
-    world::Task<base::Result<void>> raise_feature_level();
-    world::Task<base::Result<void>> activate_members();
-    world::Task<base::Result<void>> choose_voters();
-    world::Task<base::Result<void>> spread_keyspaces();
-    world::Task<base::Result<void>> open_branches();
-    world::Task<base::Result<void>> place_replicas(directory::RegionId region);
-    world::Task<base::Result<void>> balance_leaders(directory::RegionId region);
+    Task<Result<void>> step();
+    Task<Result<void>> raise_feature_level();
+    Task<Result<void>> activate_members();
+    Task<Result<void>> choose_voters();
+    Task<Result<void>> spread_keyspaces();
+    Task<Result<void>> open_branches();
+    Task<Result<void>> place_replicas(directory::RegionId region);
+    Task<Result<void>> balance_leaders(directory::RegionId region);
     [[nodiscard]] bool lacks_branches(directory::KeyspaceId id, directory::RegionId region) const;
     [[nodiscard]] std::vector<directory::PreferLeader> settle(const ClusterView& view) const;
-    world::Task<base::Result<void>> submit(directory::Command command);
-    world::Task<base::Result<void>> propose(directory::Command command);
+    Task<Result<void>> submit(directory::Command command);
+    Task<Result<void>> propose(directory::Command command);
 
     world::World& world_;
     multiraft::Host& host_;

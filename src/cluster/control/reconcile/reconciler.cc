@@ -11,9 +11,7 @@
 namespace distkv::control {
 
 using base::GroupId;
-using base::Result;
 using directory::Duty;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -216,7 +214,7 @@ Task<Result<void>> Reconciler::destroy(Duty duty) {
     // successor is not created before it has gone.
     if (here == nullptr || here->replica == duty.replica) {
         const Result<void> destroyed = co_await host_.destroy(group);
-        if (!destroyed && destroyed.error().code != base::Errc::kNotFound) {
+        if (!destroyed && destroyed.error().code != Errc::kNotFound) {
             co_return destroyed;
         }
         world_.log().info("replica_destroyed", {{"group", group}, {"replica", duty.replica}});

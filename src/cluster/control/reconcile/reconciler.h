@@ -45,7 +45,7 @@ public:
                clock::DurableClock& clock, FollowerPlaces place_of, ReconcilerWatch watch);
 
     // Runs until it is cancelled. Acts whenever the directory changes, and periodically.
-    world::Task<void> run();
+    Task<void> run();
 
 private:
     // The state kept for a group while this node leads it.
@@ -65,45 +65,44 @@ private:
     };
 
     // reconciler.cc: what is on this node
-    world::Task<void> do_duties();
-    world::Task<base::Result<void>> fulfil(directory::Duty duty);
-    world::Task<base::Result<void>> create(directory::Duty duty);
-    world::Task<base::Result<void>> destroy(directory::Duty duty);
-    world::Task<base::Result<void>> report_lost(base::GroupId group);
-    world::Task<void> sweep();
+    Task<void> do_duties();
+    Task<Result<void>> fulfil(directory::Duty duty);
+    Task<Result<void>> create(directory::Duty duty);
+    Task<Result<void>> destroy(directory::Duty duty);
+    Task<Result<void>> report_lost(base::GroupId group);
+    Task<void> sweep();
     [[nodiscard]] bool is_lost(base::GroupId group) const;
-    world::Task<base::Result<directory::Answer>> submit(directory::Command command);
+    Task<Result<directory::Answer>> submit(directory::Command command);
 
     // lead.cc: what this node leads
     void reconcile_led_groups();
-    world::Task<void> reconcile(base::GroupId group);
-    world::Task<base::Result<void>> lead(base::GroupId group, std::uint64_t term);
-    world::Task<base::Result<void>> lead_partition(base::GroupId group, std::uint64_t term);
-    world::Task<base::Result<void>> lead_directory(std::uint64_t term);
-    world::Task<base::Result<void>> configure(base::GroupId group);
+    Task<void> reconcile(base::GroupId group);
+    Task<Result<void>> lead(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> lead_partition(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> lead_directory(std::uint64_t term);
+    Task<Result<void>> configure(base::GroupId group);
     // move_home.cc
-    world::Task<base::Result<void>> reconcile_home(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> reconcile_home(base::GroupId group, std::uint64_t term);
     [[nodiscard]] bool lacks_inheritance(base::GroupId group) const;
-    world::Task<base::Result<void>> report_lost_inheritance(base::GroupId group);
-    world::Task<base::Result<void>> resign(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> report_lost_inheritance(base::GroupId group);
+    Task<Result<void>> resign(base::GroupId group, std::uint64_t term);
     [[nodiscard]] std::optional<base::GroupId> next_home(base::GroupId group) const;
-    world::Task<base::Result<void>> move_home(base::GroupId group, std::uint64_t term);
-    world::Task<base::Result<void>> hand_home_over(base::GroupId group, base::GroupId to,
-                                                   std::uint64_t term);
-    world::Task<base::Result<void>> reconcile_standbys(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> move_home(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> hand_home_over(base::GroupId group, base::GroupId to, std::uint64_t term);
+    Task<Result<void>> reconcile_standbys(base::GroupId group, std::uint64_t term);
     [[nodiscard]] const partition::GroupState* home_state(base::GroupId group,
                                                           std::uint64_t term) const;
 
     // change_mode.cc
-    world::Task<base::Result<void>> seal_for_new_mode(base::GroupId group, std::uint64_t term);
-    world::Task<base::Result<void>> change_mode(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> seal_for_new_mode(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> change_mode(base::GroupId group, std::uint64_t term);
     [[nodiscard]] bool is_nearly_level(base::GroupId group);
     [[nodiscard]] std::optional<directory::ChangeMode> new_mode_of(base::GroupId group);
 
-    world::Task<base::Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
-    world::Task<base::Result<void>> report(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
+    Task<Result<void>> report(base::GroupId group, std::uint64_t term);
     [[nodiscard]] const multiraft::GroupView* led(base::GroupId group, std::uint64_t term) const;
-    world::Task<base::Result<bool>> hand_to_better(base::GroupId group);
+    Task<Result<bool>> hand_to_better(base::GroupId group);
     [[nodiscard]] Leadership leadership(const multiraft::GroupView& group) const;
     [[nodiscard]] bool may_take_over(const multiraft::GroupView& group, raft::ReplicaId id) const;
     // Whether the node is active, and reports no Condition.

@@ -11,7 +11,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 model::Prefixes State::prefixes_of(const Keyspace& keyspace) const {
@@ -22,7 +21,7 @@ model::Prefixes State::prefixes_of(const Keyspace& keyspace) const {
     return prefixes;
 }
 
-KeyspaceId State::holder_of(KeyspaceId keyspace, base::ByteView key) const {
+KeyspaceId State::holder_of(KeyspaceId keyspace, ByteView key) const {
     if (const Keyspace* const parent = find(keyspace)) {
         for (const auto& [number, child] : parent->children) {
             if (model::placing_name(key).starts_with(find(child)->prefix)) {
@@ -33,10 +32,10 @@ KeyspaceId State::holder_of(KeyspaceId keyspace, base::ByteView key) const {
     return keyspace;
 }
 
-base::Result<void> State::check_new_child(const Policy& policy) const {
+Result<void> State::check_new_child(const Policy& policy) const {
     if (policy.parent == KeyspaceId{} || policy.prefix.empty()) {
         return policy.parent == KeyspaceId{} && policy.prefix.empty()
-                   ? base::Result<void>()
+                   ? Result<void>()
                    : fail(Errc::kInvalid, "give 'parent' and 'prefix' together");
     }
     const Keyspace* const parent = find(policy.parent);
@@ -71,7 +70,7 @@ base::Result<void> State::check_new_child(const Policy& policy) const {
     return {};
 }
 
-base::Result<void> State::check_family(const Keyspace& keyspace, const Policy& policy) const {
+Result<void> State::check_family(const Keyspace& keyspace, const Policy& policy) const {
     if (policy.parent != keyspace.parent || policy.prefix != keyspace.prefix ||
         policy.source != keyspace.source) {
         return fail(Errc::kInvalid, "the parent, the prefix and the source never change");
@@ -102,7 +101,7 @@ void State::remove_child(KeyspaceId id) {
     ++parent.policy_version;
 }
 
-base::Result<Answer> State::run(const OpenChild& command) {
+Result<Answer> State::run(const OpenChild& command) {
     const Keyspace* const child = find(command.keyspace);
     if (child == nullptr || child->state != KeyspaceState::kActive || !child->is_opening) {
         return Answer{};

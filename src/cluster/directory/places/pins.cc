@@ -6,7 +6,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -54,7 +53,7 @@ Pin State::pin_for(const Policy& policy) const {
     return source == nullptr ? policy.pin : source->pin;
 }
 
-base::Result<void> State::check_pin(const Pin& pin, const std::vector<RegionId>& places) const {
+Result<void> State::check_pin(const Pin& pin, const std::vector<RegionId>& places) const {
     if (!pin.is_set()) {
         return {};
     }
@@ -75,7 +74,7 @@ base::Result<void> State::check_pin(const Pin& pin, const std::vector<RegionId>&
     return {};
 }
 
-base::Result<void> State::check_new_pin(KeyspaceId id, const Pin& pin) const {
+Result<void> State::check_new_pin(KeyspaceId id, const Pin& pin) const {
     if (const Keyspace* const source = source_of(*this, *find(id))) {
         return fail(Errc::kInvalid,
                     fmt::format("it has the pin of '{}'; set 'allow' there", source->name));
@@ -125,7 +124,7 @@ void State::note_pin(KeyspaceId id, const Pin& before) {
     }
 }
 
-base::Result<Answer> State::run(const ConfirmPin& command) {
+Result<Answer> State::run(const ConfirmPin& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     if (keyspace.pins.empty() || keyspace.pins.back().policy_version != command.policy_version ||
         std::erase(keyspace.unconfirmed, command.node) == 0) {

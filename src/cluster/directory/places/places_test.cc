@@ -39,7 +39,7 @@ TEST(DirectoryPins, AConfirmationCountsOnlyForItsOwnPin) {
     const std::uint64_t first = keyspace.policy_version;
     done_once(state, ConfirmPin{kPlaced, first, NodeId{2}, at(2)});
     EXPECT_FALSE(may_hold(state, keyspace, NodeId{3}));
-    refused(state, SetRegions{kPlaced, first, {kFirstPlace, RegionId{3}}}, base::Errc::kInvalid,
+    refused(state, SetRegions{kPlaced, first, {kFirstPlace, RegionId{3}}}, Errc::kInvalid,
             "a copy in far, outside allow=home,away");
 
     done(state, SetRegions{kPlaced, first, {kFirstPlace}});
@@ -58,14 +58,14 @@ TEST(DirectoryChildren, OnlyTheFirstSearchCounts) {
     State state = two_of_three_regions();
     CreateKeyspace create{"eu", {.parent = kPlaced, .prefix = "eu:"}, at(1), {{NodeId{1}}}};
     const KeyspaceId child = done(state, create).keyspace;
-    EXPECT_EQ(state.prefixes_of(*state.find(kPlaced)).ceded, std::vector<base::Bytes>{"eu:"});
+    EXPECT_EQ(state.prefixes_of(*state.find(kPlaced)).ceded, std::vector<Bytes>{"eu:"});
     EXPECT_EQ(State::decode(state.encode())->contents(), state.contents());
     create.name = "de";
     create.policy.prefix = "eu:de:";
-    refused(state, create, base::Errc::kInvalid, "overlaps that of 'eu'");
+    refused(state, create, Errc::kInvalid, "overlaps that of 'eu'");
     done_once(state, OpenChild{child, false});
     unchanged(state, OpenChild{child, true});
-    refused(state, DropKeyspace{kPlaced}, base::Errc::kInvalid, "drop that first");
+    refused(state, DropKeyspace{kPlaced}, Errc::kInvalid, "drop that first");
     done_once(state, DropKeyspace{child});
     done_once(state, OpenChild{done(state, create).keyspace, true});
     EXPECT_TRUE(state.find(kPlaced)->children.empty());
@@ -100,17 +100,17 @@ TEST(DirectorySun, AFormerLeaderMovesNothing) {
     done(state, with_setting(state, &Policy::sun, {.follows_load = true}));
     done_once(state, FollowSun{kPlaced, keyspace.policy_version, {}, kSecondPlace, at(1)});
     refused(state, FollowSun{kPlaced, keyspace.policy_version, {}, kFirstPlace, at(2)},
-            base::Errc::kInvalid, "plan again");
+            Errc::kInvalid, "plan again");
     done_once(state,
               SetRegions{.keyspace = kPlaced, .regions = keyspace.regions, .pauses_sun = true});
     refused(state, FollowSun{kPlaced, keyspace.policy_version, at(1), kFirstPlace, at(2)},
-            base::Errc::kInvalid, "plan again");
+            Errc::kInvalid, "plan again");
 }
 
 TEST(DirectoryTags, OfOnePartitionHaveOneHome) {
     State state = two_of_three_regions();
     refused(state, with_setting(state, &Policy::tags, {{"a", kFirstPlace}, {"d", kSecondPlace}}),
-            base::Errc::kInvalid, "'a' and 'd' are in one partition");
+            Errc::kInvalid, "'a' and 'd' are in one partition");
     done_once(state, with_setting(state, &Policy::tags, {{"a", kSecondPlace}}));
     EXPECT_FALSE(state.home_wanted(state.branches_in(kPlaced).front()));
     EXPECT_TRUE(state.home_wanted(state.branches_in(kPlaced).back()));

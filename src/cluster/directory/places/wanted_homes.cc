@@ -10,7 +10,6 @@
 
 namespace distkv::directory {
 
-using base::Errc;
 using base::fail;
 
 namespace {
@@ -20,7 +19,7 @@ bool has_tag(const Branch& branch, const std::string& tag) {
     return branch.slots.from <= slot && slot < branch.slots.until;
 }
 
-base::Result<void> check_tags(const Policy& policy, std::uint64_t partitions) {
+Result<void> check_tags(const Policy& policy, std::uint64_t partitions) {
     if (!rules_of(policy.wanted_mode()).has_standbys ||
         policy.protection.acknowledge == Acknowledge::kAsync ||
         policy.protection.failover == FailoverRule::kAlways) {
@@ -82,9 +81,9 @@ void State::want_home(const Branch& home, RegionId region) {
     }
 }
 
-base::Result<void> State::check_homes(const Policy& policy, const std::vector<RegionId>& places,
-                                      std::uint64_t partitions) const {
-    const auto check_has = [&](const char* setting, const auto& table) -> base::Result<void> {
+Result<void> State::check_homes(const Policy& policy, const std::vector<RegionId>& places,
+                                std::uint64_t partitions) const {
+    const auto check_has = [&](const char* setting, const auto& table) -> Result<void> {
         for (const auto& [key, region] : table) {
             if (std::ranges::count(places, region) == 0) {
                 return fail(Errc::kInvalid,
@@ -109,7 +108,7 @@ base::Result<void> State::check_homes(const Policy& policy, const std::vector<Re
 
 // The policy version stays, because no partition's state depends on the order of the regions. A new
 // one would stop every write until its partition had logged it.
-base::Result<Answer> State::run(const FollowSun& command) {
+Result<Answer> State::run(const FollowSun& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     if (keyspace.sun_moved == command.at) {
         return Answer{};

@@ -6,7 +6,7 @@
 
 namespace distkv::directory {
 
-base::Result<Answer> State::run(const ChangeSettings& command) {
+Result<Answer> State::run(const ChangeSettings& command) {
     std::vector<std::uint64_t>& done = contents_.settings_changed_by;
     if (std::ranges::find(done, command.id) != done.end()) {
         return Answer{};

@@ -8,12 +8,8 @@
 
 namespace distkv::orphans {
 
-using base::ByteView;
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::VersionVector;
-using world::Task;
 
 namespace {
 

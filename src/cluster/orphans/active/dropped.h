@@ -15,6 +15,6 @@ namespace distkv::orphans {
 [[nodiscard]] bool must_list_and_destroy(const Parts& parts, base::GroupId group);
 
 // After an error, call it again.
-world::Task<base::Result<void>> list_and_destroy(const Parts& parts, base::GroupId group);
+Task<Result<void>> list_and_destroy(const Parts& parts, base::GroupId group);
 
 }  // namespace distkv::orphans

@@ -13,12 +13,9 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using commands::Workspace;
 using model::VersionVector;
-using world::Task;
 
 namespace {
 
@@ -77,7 +74,7 @@ Result<void> check_piece(const BacklogPiece& piece, const GroupState& state) {
     return {};
 }
 
-base::Bytes key_of_piece(Workspace& keys, std::uint64_t number) {
+Bytes key_of_piece(Workspace& keys, std::uint64_t number) {
     return model::hidden_key(model::Hidden::kBacklog,
                              commands::tag_in(keys.branch().slots) + std::to_string(number));
 }
@@ -86,14 +83,14 @@ base::Bytes key_of_piece(Workspace& keys, std::uint64_t number) {
 struct DrainStep {
     const Leading& leading;
     std::size_t cells_max;
-    std::vector<base::Bytes> unswept = {};  // Must be swept before the next step.
+    std::vector<Bytes> unswept = {};  // Must be swept before the next step.
 
     // Returns whether the piece is done. A deletion is done only when its sweep is.
     Result<bool> merge_cells(Workspace& keys, Peering::Backlog& backlog) {
         const crdt::Cell* const stored =
             TRY(keys.open(key_of_piece(keys, backlog.first)))->core.find(crdt::Field());
-        const auto piece = TRY(
-            storage::decode_change_set(stored != nullptr ? base::ByteView(stored->value) : "", {}));
+        const auto piece =
+            TRY(storage::decode_change_set(stored != nullptr ? ByteView(stored->value) : "", {}));
         auto cells = std::span(piece.keys).subspan(backlog.cells_done);
         cells = cells.first(std::min(cells.size(), cells_max));
         for (const storage::KeyChange& change : cells) {
@@ -148,7 +145,7 @@ Task<Result<void>> Merger::send_difference(GroupId id, VersionVector since, Send
                    .until = until,
                    .causes = store_.find(id)->now().causes},
                   std::move(send));
-    const auto each = [&](const storage::VersionKey& key, base::ByteView bytes) -> Result<void> {
+    const auto each = [&](const storage::VersionKey& key, ByteView bytes) -> Result<void> {
         if (key.is_summary() || crdt::is_derived(key.field.tag) || since.covers(key.dot)) {
             return {};
         }

@@ -6,7 +6,6 @@
 
 namespace distkv::partition {
 
-using base::Result;
 using WalkPlace = storage::VersionWalk::Place;
 
 namespace {
@@ -22,7 +21,7 @@ Result<WalkPlace> walk_one_step(storage::Engine& engine, CellRange& range, const
     for (std::size_t cells = 0, bytes = 0; place != WalkPlace::kEnd; ++cells) {
         if (place == WalkPlace::kWouldBlock || cells == kCellsOfStep || bytes > kBytesOfStep) {
             rows.from =
-                place == WalkPlace::kWouldBlock ? walk.missing().from : base::Bytes(walk.raw_key());
+                place == WalkPlace::kWouldBlock ? walk.missing().from : Bytes(walk.raw_key());
             break;
         }
         storage::VersionKey key = TRY(walk.key());
@@ -47,8 +46,8 @@ CellRange CellRange::all_of(Store& store, base::GroupId id) {
     return {store.engine().snapshot(), storage::slots(state.space(), state.slots)};
 }
 
-world::Task<Result<void>> walk_cells(Store& store, CellRange cells, EachCell each,
-                                     std::function<world::Task<Result<void>>()> between) {
+Task<Result<void>> walk_cells(Store& store, CellRange cells, EachCell each,
+                              std::function<Task<Result<void>>()> between) {
     for (;;) {
         const WalkPlace place = CO_TRY(walk_one_step(store.engine(), cells, each));
         CO_TRY(co_await between());

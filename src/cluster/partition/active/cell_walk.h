@@ -20,9 +20,8 @@ struct CellRange {
 
 // `each` gets the name and the bytes of every cell and summary, in their order, except those of
 // indexes, and of keys that do not travel. `between` runs after each step.
-using EachCell = std::function<base::Result<void>(storage::VersionKey, base::ByteView)>;
-world::Task<base::Result<void>> walk_cells(
-    Store& store, CellRange cells, EachCell each,
-    std::function<world::Task<base::Result<void>>()> between);
+using EachCell = std::function<Result<void>(storage::VersionKey, ByteView)>;
+Task<Result<void>> walk_cells(Store& store, CellRange cells, EachCell each,
+                              std::function<Task<Result<void>>()> between);
 
 }  // namespace distkv::partition

@@ -16,9 +16,7 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
 using model::VersionVector;
-using world::Task;
 
 namespace {
 
@@ -32,7 +30,7 @@ constexpr std::size_t kTendedAtOnce = 16;
 
 // Gives a walk its cells, but no void ones, and tells it where a group or a key ends.
 EachCell feeding(auto& walk) {
-    return [&walk](storage::VersionKey row, base::ByteView bytes) -> Result<void> {
+    return [&walk](storage::VersionKey row, ByteView bytes) -> Result<void> {
         if (row.name.key != walk.key) {
             walk.end_key();
             walk.key = row.name.key;
@@ -91,7 +89,7 @@ struct StrayWalk {
         core = {};
     }
 
-    base::Bytes key;
+    Bytes key;
     crdt::KeyState core;
     crdt::Effects group;
     std::vector<model::Op> elements;
@@ -110,7 +108,7 @@ bool has_needless_pieces(const ActiveLead& lead, const GroupState& state, time::
 // Takes cells in their order, and notes where there is something to drop.
 struct Collector::Walk {
     struct Found {
-        base::Bytes key;
+        Bytes key;
         std::variant<crdt::Field, commands::Remains> what;  // A group of cells, or the core.
     };
 
@@ -179,7 +177,7 @@ struct Collector::Walk {
     VersionVector settled;
     time::Hlc closed;  // The branch has all writes of its peers up to here.
     VersionVector littered = {};
-    base::Bytes key = {};
+    Bytes key = {};
     crdt::KeyState core = {};
     crdt::Effects group = {};
     commands::Remains remains = {};
@@ -187,7 +185,7 @@ struct Collector::Walk {
     std::vector<model::Op> reaped = {};  // These are writes of the region, and travel.
     std::uint64_t held_bytes = 0;
     std::uint64_t crowded_keys = 0;
-    std::vector<base::Bytes> counters = {};
+    std::vector<Bytes> counters = {};
     std::optional<time::MonoTime> rested_at = {};
     bool is_clean = true;  // Another walk would find nothing, unless something is written.
 };
@@ -248,7 +246,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
     lead.held_bytes = walk.held_bytes;
     lead.crowded_keys = walk.crowded_keys;
     if (std::exchange(lead.counters_found, members) != members) {
-        for (base::Bytes& name : walk.counters) {
+        for (Bytes& name : walk.counters) {
             lead.treasury.open.try_emplace(std::move(name));
         }
     }
@@ -280,7 +278,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
         if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||
             replicas_.store().find(id)->now().state.sealed) {
-            return base::fail(base::Errc::kRetry, "the branch must stay as it is for now");
+            return base::fail(Errc::kRetry, "the branch must stay as it is for now");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
         keys.branch().marks_lives = replicas_.options().feature_level() >= model::kFeatureLevel2;
@@ -344,7 +342,7 @@ Task<void> Collector::tend_some(GroupId id) {
         leading && !(*leading)->active.has_stand_in()) {
         ActiveLead& lead = (*leading)->active;
         const auto& open = lead.treasury.open;
-        std::vector<base::Bytes> names;
+        std::vector<Bytes> names;
         auto next = open.upper_bound(lead.tended_last);
         for (; next != open.end() && names.size() < kTendedAtOnce; ++next) {
             names.push_back(next->first);

@@ -19,16 +19,16 @@ public:
         : replicas_(replicas), writes_(writes), upkeep_(upkeep) {}
 
     // Runs until it is cancelled.
-    world::Task<void> run();
+    Task<void> run();
     // Likewise. Moves the rights of the escrow counters that writes and walks have come upon.
-    world::Task<void> tend_counters();
+    Task<void> tend_counters();
 
 private:
     struct Walk;
-    world::Task<base::Result<void>> collect(base::GroupId id);
-    world::Task<base::Result<void>> drop_found(base::GroupId id, Walk& walk);
-    world::Task<base::Result<void>> remove_strays(base::GroupId id);
-    world::Task<void> tend_some(base::GroupId id);
+    Task<Result<void>> collect(base::GroupId id);
+    Task<Result<void>> drop_found(base::GroupId id, Walk& walk);
+    Task<Result<void>> remove_strays(base::GroupId id);
+    Task<void> tend_some(base::GroupId id);
 
     LocalReplicas& replicas_;
     Writes& writes_;

@@ -9,11 +9,8 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Origin;
-using world::Task;
 
 namespace {
 
@@ -131,7 +128,7 @@ void Merger::declare_outdated(GroupId id) {
 }
 
 // Keeps the cells of the write's own origin. The others belong to the branch that has sent it.
-Result<Merger::Write> Merger::decode_write(base::ByteView bytes, const GroupState& state) {
+Result<Merger::Write> Merger::decode_write(ByteView bytes, const GroupState& state) {
     Entry entry = TRY(decode_entry(bytes, state.space()));
     Write write{TRY(write_in(bytes)), shared_part(std::move(entry.header.dependencies)),
                 std::move(entry.header.causes)};
@@ -185,8 +182,7 @@ Result<bool> Merger::is_next(Leading& leading, const Origin& peer, const Write& 
 
 // kInvalid: it takes more than one entry. A sweep must end before the next merge, or it would no
 // longer know which amounts its deletion has seen.
-Result<Attempt> Merger::try_merge(GroupId id, const Write& write,
-                                  std::vector<base::Bytes>& unswept) {
+Result<Attempt> Merger::try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept) {
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         for (const storage::KeyChange& change : write.cells.keys) {
             if (const auto key = commands::open_to_merge(keys, change.name.key, change.effects);
@@ -225,7 +221,7 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
             }
             continue;
         }
-        std::vector<base::Bytes> unswept;
+        std::vector<Bytes> unswept;
         Result<Attempt> attempt = try_merge(id, write, unswept);
         if (attempt && std::holds_alternative<PendingWrite>(attempt->result)) {
             ++counts_.writes;
@@ -244,8 +240,8 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
     }
 }
 
-Task<Result<void>> Merger::merge(GroupId id, Origin peer, std::vector<base::Bytes> entries) {
-    for (std::size_t merged = 0; const base::Bytes& entry : entries) {
+Task<Result<void>> Merger::merge(GroupId id, Origin peer, std::vector<Bytes> entries) {
+    for (std::size_t merged = 0; const Bytes& entry : entries) {
         Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         const GroupState& state = store_.find(id)->now().state;
         if (!leading.active.proposed.is_whole(state)) {

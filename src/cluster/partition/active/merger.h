@@ -22,7 +22,7 @@ struct BacklogPiece {
     std::uint64_t number = 0;
     model::VersionVector since;
     model::VersionVector until;
-    base::Bytes cells = {};  // A storage::ChangeSet.
+    Bytes cells = {};  // A storage::ChangeSet.
     bool is_last = false;
     model::RegionStamps causes = {};
 
@@ -35,9 +35,9 @@ public:
         : replicas_(replicas), recency_(recency), writes_(writes), upkeep_(upkeep) {}
 
     // Fails while the branch is busy: its `seen` does not say what it has agreed to take.
-    base::Result<PeerStatus> status(base::GroupId id);
-    base::Result<void> hear(base::GroupId id, const model::Origin& peer, const PeerStatus& status,
-                            std::optional<time::MonoTime> asked_at);
+    Result<PeerStatus> status(base::GroupId id);
+    Result<void> hear(base::GroupId id, const model::Origin& peer, const PeerStatus& status,
+                      std::optional<time::MonoTime> asked_at);
     // Whether the branch is paused, and dropping it would lose no writes and no rights.
     bool is_drained(base::GroupId id);
     // Stops the branch for good. A deposed leader may err, but cannot commit that.
@@ -45,18 +45,16 @@ public:
 
     // Merges entries of a peer's log, and waits until that is committed. kOrphaned: the peer is
     // outdated.
-    world::Task<base::Result<void>> merge(base::GroupId id, model::Origin peer,
-                                          std::vector<base::Bytes> entries);
+    Task<Result<void>> merge(base::GroupId id, model::Origin peer, std::vector<Bytes> entries);
 
     // backlog.cc
-    using SendPiece = std::function<world::Task<base::Result<void>>(BacklogPiece)>;
+    using SendPiece = std::function<Task<Result<void>>(BacklogPiece)>;
     // Sends what the applied state has beyond `since`.
-    world::Task<base::Result<void>> send_difference(base::GroupId id, model::VersionVector since,
-                                                    SendPiece send);
-    world::Task<base::Result<void>> lay_aside(base::GroupId id, model::Origin peer,
-                                              BacklogPiece piece);
+    Task<Result<void>> send_difference(base::GroupId id, model::VersionVector since,
+                                       SendPiece send);
+    Task<Result<void>> lay_aside(base::GroupId id, model::Origin peer, BacklogPiece piece);
     // Merges the backlog if it is complete, and removes the pieces that were given up.
-    world::Task<base::Result<void>> drain(base::GroupId id);
+    Task<Result<void>> drain(base::GroupId id);
 
     struct Counts {
         std::uint64_t writes = 0;
@@ -73,17 +71,16 @@ private:
         storage::ChangeSet cells = {};
         std::vector<model::Event> messages = {};
     };
-    static base::Result<Write> decode_write(base::ByteView bytes, const GroupState& state);
+    static Result<Write> decode_write(ByteView bytes, const GroupState& state);
 
-    base::Result<Leading*> lead_for(base::GroupId id, const model::Origin& peer);
-    base::Result<Leading*> lead_to_merge(base::GroupId id, const model::Origin& peer);
-    base::Result<void> check_stamp(Leading& leading, time::Hlc stamp);
-    base::Result<bool> is_next(Leading& leading, const model::Origin& peer, const Write& write);
-    base::Result<Attempt> try_merge(base::GroupId id, const Write& write,
-                                    std::vector<base::Bytes>& unswept);
-    world::Task<base::Result<void>> merge_one(base::GroupId id, model::Origin peer, Write write);
-    world::Task<base::Result<void>> lay_aside(base::GroupId id, model::Origin peer, Write write);
-    world::Task<base::Result<void>> await_commit(base::GroupId id);
+    Result<Leading*> lead_for(base::GroupId id, const model::Origin& peer);
+    Result<Leading*> lead_to_merge(base::GroupId id, const model::Origin& peer);
+    Result<void> check_stamp(Leading& leading, time::Hlc stamp);
+    Result<bool> is_next(Leading& leading, const model::Origin& peer, const Write& write);
+    Result<Attempt> try_merge(base::GroupId id, const Write& write, std::vector<Bytes>& unswept);
+    Task<Result<void>> merge_one(base::GroupId id, model::Origin peer, Write write);
+    Task<Result<void>> lay_aside(base::GroupId id, model::Origin peer, Write write);
+    Task<Result<void>> await_commit(base::GroupId id);
 
     LocalReplicas& replicas_;
     Recency& recency_;

@@ -11,8 +11,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
 using model::Origin;
 using model::VersionVector;
 

@@ -54,7 +54,7 @@ struct Peering {
     }
 
     void encode(base::Encoder& out) const;
-    static base::Result<Peering> decode(base::Decoder& in);
+    static Result<Peering> decode(base::Decoder& in);
     bool operator==(const Peering&) const = default;
 };
 
@@ -73,7 +73,7 @@ struct PeerStatus {
     time::Hlc promised = {};
 
     void encode(base::Encoder& out) const;
-    static base::Result<PeerStatus> decode(base::Decoder& in);
+    static Result<PeerStatus> decode(base::Decoder& in);
     bool operator==(const PeerStatus&) const = default;
 };
 
@@ -136,7 +136,7 @@ struct ActiveLead {
     std::uint64_t crowded_keys = 0;  // They have many siblings.
     // The policy version and pause for which all counters were put into the treasury.
     std::optional<std::pair<std::uint64_t, bool>> counters_found = {};
-    base::Bytes tended_last = {};
+    Bytes tended_last = {};
 
     [[nodiscard]] bool has_stand_in() const { return writer.incarnation >= kFirstStandIn; }
     // Notes the upkeep that a change to the key may need. `seen` includes that change.
@@ -145,7 +145,7 @@ struct ActiveLead {
 
 struct Record;
 // Checks that the branch may answer that client. `lead` is null at a follower.
-base::Result<void> check_serves(const Record& record, const ActiveLead* lead,
-                                const model::Context& context, time::MonoTime now);
+Result<void> check_serves(const Record& record, const ActiveLead* lead,
+                          const model::Context& context, time::MonoTime now);
 
 }  // namespace distkv::partition

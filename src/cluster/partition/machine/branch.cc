@@ -9,9 +9,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
-
 // Checks the state again: the proposer could not know what would be decided in the meantime.
 Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index,
                                  Staged& staged) const {
@@ -112,7 +109,7 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         !continues) {
         return {};
     }
-    for (Skimmed one; const base::ByteView bytes : TRY(followed.unbundled())) {
+    for (Skimmed one; const ByteView bytes : TRY(followed.unbundled())) {
         TRY(read_and_keep(bytes, one, staged));
         TRY(stage_followed(one, staged));
     }
@@ -223,11 +220,11 @@ storage::Range StoreMachine::rows_of(const GroupState& state, Copied::Row::Of ki
                            : storage::journal_rows(rows_id(state));
 }
 
-Result<base::Bytes> StoreMachine::name_of(const Copied::Row& row, const GroupState& state) const {
+Result<Bytes> StoreMachine::name_of(const Copied::Row& row, const GroupState& state) const {
     const storage::Range rows = rows_of(state, row.of);
     constexpr std::size_t kSpaceBytes = 4;
     const std::size_t shared = row.of == Copied::Row::Of::kKeys ? kSpaceBytes : rows.from.size();
-    base::Bytes name = rows.from.substr(0, shared) + row.name;
+    Bytes name = rows.from.substr(0, shared) + row.name;
     if (name < rows.from || name >= rows.until) {
         return base::fail(Errc::kCorrupt, "a copy has rows of another partition");
     }

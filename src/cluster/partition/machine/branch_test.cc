@@ -8,8 +8,6 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-using base::Result;
-using world::Task;
 using world::World;
 
 constexpr storage::GroupId kHome{7};
@@ -226,7 +224,7 @@ TEST(Branch, KeepsWhatItHasUntilTheWholeCopyIsThere) {
         log.play(*two.home, 15);
         co_await two.copy(2);
         EXPECT_FALSE(two.branch->now().is_whole());
-        EXPECT_EQ((co_await two.branch->copy({})).error().code, base::Errc::kRetry);
+        EXPECT_EQ((co_await two.branch->copy({})).error().code, Errc::kRetry);
         co_await two.copy();
         expect_same(two);
         const storage::Checksum before = checksum_in(two.branch);

@@ -10,12 +10,11 @@
 
 namespace distkv::partition {
 
-using base::Result;
 using time::Hlc;
 
 namespace {
 
-base::Bytes journal_row(Hlc previous, base::ByteView entry) {
+Bytes journal_row(Hlc previous, ByteView entry) {
     base::Encoder out;
     previous.encode(out);
     out.raw(entry);
@@ -31,7 +30,7 @@ Hlc decision_of(const Entry& entry) {
 }
 
 std::unexpected<base::Error> journal_lacks(Hlc until) {
-    return base::fail(base::Errc::kNotFound,
+    return base::fail(Errc::kNotFound,
                       fmt::format("the journal lacks changes up to {}: they are too old, or it was "
                                   "off; begin at a later moment, or now",
                                   to_string(until)));
@@ -39,7 +38,7 @@ std::unexpected<base::Error> journal_lacks(Hlc until) {
 
 }  // namespace
 
-void add_to_journal(storage::GroupId group, Hlc previous, const Entry& entry, base::ByteView bytes,
+void add_to_journal(storage::GroupId group, Hlc previous, const Entry& entry, ByteView bytes,
                     storage::Batch& batch) {
     const Hlc at = entry.header.hlc;
     if (at == Hlc{}) {
@@ -75,7 +74,7 @@ JournalWalk::JournalWalk(const model::JournalQuery& query, model::SlotRange slot
 }
 
 // A page ends only before a row of the chain, which proves that nothing is missing up to there.
-Result<bool> JournalWalk::take(base::ByteView name, base::ByteView value) {
+Result<bool> JournalWalk::take(ByteView name, ByteView value) {
     const storage::JournalPlace place = TRY(storage::place_of_journal_key(name));
     lacks_until_ = place.at;
     base::Decoder in(value);
@@ -107,7 +106,7 @@ Result<void> JournalWalk::take_end() {
     return page_.newest > linked_ ? journal_lacks(page_.newest) : Result<void>();
 }
 
-Result<void> JournalWalk::add(const storage::JournalPlace& place, base::ByteView bytes) {
+Result<void> JournalWalk::add(const storage::JournalPlace& place, ByteView bytes) {
     const Entry entry = TRY(decode_entry(bytes, {}));
     if (std::holds_alternative<Clear>(entry.what)) {
         page_.changes.push_back({.at = place.at,

@@ -17,8 +17,8 @@
 namespace distkv::partition {
 
 // `bytes` is the encoded entry. Entries without a stamp are left out.
-void add_to_journal(storage::GroupId group, time::Hlc previous, const Entry& entry,
-                    base::ByteView bytes, storage::Batch& batch);
+void add_to_journal(storage::GroupId group, time::Hlc previous, const Entry& entry, ByteView bytes,
+                    storage::Batch& batch);
 void remove_from_journal(storage::GroupId group, const Entry& entry, storage::Batch& batch);
 // Removes the rows up to that stamp.
 void fence_journal(storage::GroupId group, time::Hlc until, storage::Batch& batch);
@@ -31,8 +31,8 @@ public:
     JournalWalk(const model::JournalQuery& query, model::SlotRange slots, model::JournalPage page);
 
     // Returns whether it wants another row. Both fail with kNotFound if changes are missing.
-    base::Result<bool> take(base::ByteView name, base::ByteView value);
-    [[nodiscard]] base::Result<void> take_end();
+    Result<bool> take(ByteView name, ByteView value);
+    [[nodiscard]] Result<void> take_end();
 
     // After a failure: a later walk may begin at this stamp.
     [[nodiscard]] time::Hlc lacks_until() const { return std::min(lacks_until_, safe_); }
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] model::JournalPage page() &&;
 
 private:
-    base::Result<void> add(const storage::JournalPlace& place, base::ByteView bytes);
+    Result<void> add(const storage::JournalPlace& place, ByteView bytes);
 
     const model::JournalQuery& query_;
     model::SlotRange slots_;

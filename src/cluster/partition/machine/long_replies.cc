@@ -12,9 +12,9 @@ namespace distkv::partition {
 
 namespace {
 
-constexpr base::ByteView kDigestHead = "\xff";  // In place of a reply's version byte.
+constexpr ByteView kDigestHead = "\xff";  // In place of a reply's version byte.
 
-base::Bytes digest_of_reply(base::ByteView answer) {
+Bytes digest_of_reply(ByteView answer) {
     base::Encoder out;
     out.raw(kDigestHead);
     out.fixed(base::crc32c(answer));
@@ -24,7 +24,7 @@ base::Bytes digest_of_reply(base::ByteView answer) {
 }  // namespace
 
 void LongReplies::keep(base::GroupId group, const Tenure& tenure, const model::ProposalId& request,
-                       base::Bytes answer) {
+                       Bytes answer) {
     const time::Hlc stamp{request.sequence};
     Kept& kept = kept_[group][{stamp, request}];
     bytes_ = bytes_ - kept.answer.size() + answer.size();
@@ -34,9 +34,9 @@ void LongReplies::keep(base::GroupId group, const Tenure& tenure, const model::P
     }
 }
 
-base::Bytes LongReplies::keep_logged(base::GroupId group, const model::ProposalId& request,
-                                     base::Bytes answer) {
-    base::Bytes digest = digest_of_reply(answer);
+Bytes LongReplies::keep_logged(base::GroupId group, const model::ProposalId& request,
+                               Bytes answer) {
+    Bytes digest = digest_of_reply(answer);
     keep(group, {}, request, std::move(answer));
     return digest;
 }
@@ -57,9 +57,9 @@ void LongReplies::drop_one(time::Hlc now) {
 
 // The entry of a kept reply may be lost, and another leader may have run the request with another
 // result. The digest rules that out, or else the tenure.
-std::optional<base::ByteView> LongReplies::find(base::GroupId group, const Tenure& tenure,
-                                                const model::ProposalId& request,
-                                                base::ByteView remembered) const {
+std::optional<ByteView> LongReplies::find(base::GroupId group, const Tenure& tenure,
+                                          const model::ProposalId& request,
+                                          ByteView remembered) const {
     if (!remembered.empty() && !remembered.starts_with(kDigestHead)) {
         return remembered;
     }
@@ -71,7 +71,7 @@ std::optional<base::ByteView> LongReplies::find(base::GroupId group, const Tenur
     const Kept& kept = all->second.at(name);
     const bool is_it =
         remembered.empty() ? kept.tenure == tenure : digest_of_reply(kept.answer) == remembered;
-    return is_it ? std::optional<base::ByteView>(kept.answer) : std::nullopt;
+    return is_it ? std::optional<ByteView>(kept.answer) : std::nullopt;
 }
 
 }  // namespace distkv::partition

@@ -16,19 +16,18 @@ namespace distkv::partition {
 
 class LongReplies {
 public:
-    static bool is_long(base::ByteView answer) { return answer.size() > kShortBytesMax; }
+    static bool is_long(ByteView answer) { return answer.size() > kShortBytesMax; }
 
     // Keeps a reply that this leader has made.
     void keep(base::GroupId group, const Tenure& tenure, const model::ProposalId& request,
-              base::Bytes answer);
+              Bytes answer);
     // Keeps the reply in an entry that is being applied, and returns its digest.
-    base::Bytes keep_logged(base::GroupId group, const model::ProposalId& request,
-                            base::Bytes answer);
+    Bytes keep_logged(base::GroupId group, const model::ProposalId& request, Bytes answer);
 
     // Returns the answer that `remembered` stands for; nullopt if it is long, and not here.
-    [[nodiscard]] std::optional<base::ByteView> find(base::GroupId group, const Tenure& tenure,
-                                                     const model::ProposalId& request,
-                                                     base::ByteView remembered) const;
+    [[nodiscard]] std::optional<ByteView> find(base::GroupId group, const Tenure& tenure,
+                                               const model::ProposalId& request,
+                                               ByteView remembered) const;
 
 private:
     static constexpr std::size_t kShortBytesMax = 4096;
@@ -36,7 +35,7 @@ private:
 
     struct Kept {
         Tenure tenure;
-        base::Bytes answer;
+        Bytes answer;
     };
     // The stamp of the request comes first, so that the oldest does.
     using OfGroup = std::map<std::pair<time::Hlc, model::ProposalId>, Kept>;

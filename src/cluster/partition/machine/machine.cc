@@ -12,10 +12,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
 using multiraft::Mark;
-using world::Task;
 
 namespace {
 
@@ -36,13 +33,13 @@ StoreMachine::~StoreMachine() {
 }
 
 // Reads one of the rows that the store keeps for itself. Returns empty bytes if there is none.
-Task<Result<base::Bytes>> StoreMachine::own_row(base::Bytes key) {
+Task<Result<Bytes>> StoreMachine::own_row(Bytes key) {
     for (int attempt = 0; attempt < kLookupsMax; ++attempt) {
         storage::Lookup found = CO_TRY(store_.engine().get(key, nullptr));
         if (found.presence != storage::Presence::kWouldBlock) {
             co_return std::move(found.value);
         }
-        std::vector<base::Bytes> keys;
+        std::vector<Bytes> keys;
         keys.push_back(key);
         CO_TRY(co_await store_.engine().prefetch(std::move(keys), nullptr));
     }
@@ -50,7 +47,7 @@ Task<Result<base::Bytes>> StoreMachine::own_row(base::Bytes key) {
 }
 
 Task<Result<Mark>> StoreMachine::open() {
-    const base::Bytes record = CO_TRY(co_await own_row(storage::partition_key(group_)));
+    const Bytes record = CO_TRY(co_await own_row(storage::partition_key(group_)));
     if (!record.empty()) {
         now_ = CO_TRY(decode_record(record));
         recorded_ = now_.mark;
@@ -64,8 +61,7 @@ Task<Result<Mark>> StoreMachine::open() {
 }
 
 // Reads an entry that is to take effect, and adds it to the journal.
-Result<void> StoreMachine::read_and_keep(base::ByteView bytes, Skimmed& into,
-                                         Staged& staged) const {
+Result<void> StoreMachine::read_and_keep(ByteView bytes, Skimmed& into, Staged& staged) const {
     TRY(skim_entry(bytes, into));
     if (const GroupState& state = staged.state ? *staged.state : now_.state; state.journal_ms > 0) {
         add_to_journal(rows_id(state), staged.seen.newest(), into.entry, bytes, staged.batch);
@@ -77,10 +73,10 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     if (entry.kind != raft::EntryKind::kNormal) {
         return {};
     }
-    const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
+    const std::vector<ByteView> bundled = TRY(unbundle(entry.body.view()));
     staged.position = entry.position();
     staged.changes.reserve(bundled.size());
-    for (Skimmed one; const base::ByteView bytes : bundled) {
+    for (Skimmed one; const ByteView bytes : bundled) {
         TRY(read_and_keep(bytes, one, staged));
         TRY(stage(one, entry.index, staged));
     }
@@ -165,7 +161,7 @@ Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one
         if (!staged.counts.is_possible()) {
             return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
         }
-        base::Bytes answer(view.answer);
+        Bytes answer(view.answer);
         if (LongReplies::is_long(answer) && !is_failure(answer)) {
             answer = store_.long_replies().keep_logged(group_, view.request, std::move(answer));
         }
@@ -423,7 +419,7 @@ std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
     if (!of.is_decided()) {
         return {};
     }
-    const base::Bytes past_from = storage::threshold_key(rows_id(of));
+    const Bytes past_from = storage::threshold_key(rows_id(of));
     std::vector<storage::Range> rows{storage::slots(of.space(), of.slots),
                                      {past_from, past_from + '\0'},
                                      storage::past_rows(rows_id(of))};

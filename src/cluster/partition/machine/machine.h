@@ -26,29 +26,27 @@ public:
     StoreMachine(Store& store, storage::GroupId group);
     ~StoreMachine() override;
 
-    world::Task<base::Result<multiraft::Mark>> open() override;
-    base::Result<void> apply(std::span<const raft::Entry> entries,
-                             const multiraft::Mark& after) override;
-    world::Task<base::Result<multiraft::Mark>> flush() override;
+    Task<Result<multiraft::Mark>> open() override;
+    Result<void> apply(std::span<const raft::Entry> entries, const multiraft::Mark& after) override;
+    Task<Result<multiraft::Mark>> flush() override;
     [[nodiscard]] std::uint64_t durable() const override {
         return recorded_ ? recorded_->at.index : 0;
     }
-    world::Task<base::Result<multiraft::Mark>> save(multiraft::Sink& sink) override;
-    world::Task<base::Result<bool>> would_lose_by(multiraft::Source& snapshot) override;
-    world::Task<base::Result<void>> load(multiraft::Source& source,
-                                         const multiraft::Mark& mark) override;
-    world::Task<base::Result<void>> destroy() override;
+    Task<Result<multiraft::Mark>> save(multiraft::Sink& sink) override;
+    Task<Result<bool>> would_lose_by(multiraft::Source& snapshot) override;
+    Task<Result<void>> load(multiraft::Source& source, const multiraft::Mark& mark) override;
+    Task<Result<void>> destroy() override;
 
     // copy() passes all rows as they are now to `take`, for a branch in another region. It returns
     // the record and the beginning of the past that go with those rows.
-    using TakeRow = std::function<world::Task<base::Result<void>>(Copied::Row)>;
+    using TakeRow = std::function<Task<Result<void>>(Copied::Row)>;
     struct Copy {
         Record record;
         time::Hlc past_from;
     };
-    world::Task<base::Result<Copy>> copy(const TakeRow& take);
+    Task<Result<Copy>> copy(const TakeRow& take);
     // Checks that every replica of this group could apply the piece.
-    [[nodiscard]] base::Result<void> check(const Copied& copied) const;
+    [[nodiscard]] Result<void> check(const Copied& copied) const;
 
     [[nodiscard]] bool ends_batch(const raft::Entry& entry) const override;
     void may_have_seen(raft::Position most) override { rows_until_ = most; }
@@ -63,13 +61,11 @@ public:
     [[nodiscard]] const Record& now() const { return now_; }
 
     // Returns a stamp between the last write to that key and the last write to any key.
-    [[nodiscard]] time::Hlc last_written(base::ByteView key) const {
-        return written_.last_written(key);
-    }
+    [[nodiscard]] time::Hlc last_written(ByteView key) const { return written_.last_written(key); }
     [[nodiscard]] const LastWrites& written() const { return written_; }
 
     // Returns a stamp no earlier than the entry of the last transaction that wrote that key.
-    [[nodiscard]] time::Hlc last_transacted(base::ByteView key) const {
+    [[nodiscard]] time::Hlc last_transacted(ByteView key) const {
         return now_.transactions.last_commit() == time::Hlc{}
                    ? time::Hlc{}
                    : std::min(transacted_.last_written(key), now_.seen.newest());
@@ -78,7 +74,7 @@ public:
     // The past can be read from this stamp on; 0 means not at all.
     [[nodiscard]] time::Hlc past_kept_from() const { return past_kept_from_; }
     // Checks that the state as of that moment is still kept. kInvalid says from when on it is.
-    [[nodiscard]] base::Result<void> check_past(time::Hlc as_of) const;
+    [[nodiscard]] Result<void> check_past(time::Hlc as_of) const;
 
     // trim() removes versions that were superseded by `until`, one bounded step per call. It
     // returns kRetry if the engine takes no writes.
@@ -86,14 +82,14 @@ public:
         bool all = false;        // There is nothing more to remove.
         storage::Range missing;  // Not empty: bring this into memory first.
     };
-    base::Result<Trimmed> trim(time::Hlc until);
+    Result<Trimmed> trim(time::Hlc until);
     // Bytes of names that await removal in memory. write_past_down() moves them to the engine.
     [[nodiscard]] std::size_t past_waiting() const { return past_.bytes(); }
-    base::Result<void> write_past_down();
+    Result<void> write_past_down();
     void past_was_written();
 
     // Removes the journal up to about that stamp. Returns what must come into memory first, if any.
-    base::Result<std::optional<storage::Range>> trim_journal(time::Hlc until);
+    Result<std::optional<storage::Range>> trim_journal(time::Hlc until);
     // The id under which the store has the rows without a slot.
     [[nodiscard]] storage::GroupId rows_id(const GroupState& state) const;
 
@@ -117,25 +113,24 @@ public:
 private:
     struct Staged;
 
-    base::Result<void> stage(const raft::Entry& entry, Staged& staged) const;
-    base::Result<void> stage(Skimmed& one, std::uint64_t index, Staged& staged) const;
-    base::Result<void> read_and_keep(base::ByteView bytes, Skimmed& into, Staged& staged) const;
-    base::Result<void> stage_followed(Skimmed& one, Staged& staged) const;
-    base::Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
+    Result<void> stage(const raft::Entry& entry, Staged& staged) const;
+    Result<void> stage(Skimmed& one, std::uint64_t index, Staged& staged) const;
+    Result<void> read_and_keep(ByteView bytes, Skimmed& into, Staged& staged) const;
+    Result<void> stage_followed(Skimmed& one, Staged& staged) const;
+    Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
     void stage_new_mode(const GroupState& before, Staged& staged) const;
-    base::Result<void> stage(const Joined& joined, Staged& staged) const;
-    base::Result<void> stage(const Followed& followed, Staged& staged) const;
-    base::Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;
-    base::Result<void> stage(Copied copied, Staged& staged) const;
-    base::Result<void> stage_last(const Copied& copied, Staged& staged) const;
+    Result<void> stage(const Joined& joined, Staged& staged) const;
+    Result<void> stage(const Followed& followed, Staged& staged) const;
+    Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;
+    Result<void> stage(Copied copied, Staged& staged) const;
+    Result<void> stage_last(const Copied& copied, Staged& staged) const;
     [[nodiscard]] GroupState with_spare_space(GroupState state) const;
-    [[nodiscard]] base::Result<base::Bytes> name_of(const Copied::Row& row,
-                                                    const GroupState& state) const;
-    base::Result<void> stage(std::span<Outcome> outcomes, const Skimmed& one, Staged& staged) const;
-    base::Result<void> stage(Clear clear, const Entry& entry, Staged& staged) const;
+    [[nodiscard]] Result<Bytes> name_of(const Copied::Row& row, const GroupState& state) const;
+    Result<void> stage(std::span<Outcome> outcomes, const Skimmed& one, Staged& staged) const;
+    Result<void> stage(Clear clear, const Entry& entry, Staged& staged) const;
     void begin_past_at(time::Hlc stamp, Staged& staged) const;
-    world::Task<base::Result<base::Bytes>> own_row(base::Bytes key);
-    world::Task<base::Result<void>> open_past();
+    Task<Result<Bytes>> own_row(Bytes key);
+    Task<Result<void>> open_past();
     void reset();
     void note_keys(const Staged& staged);
     void note_steps(const Staged& staged);
@@ -150,13 +145,12 @@ private:
     void put_past_from(time::Hlc stamp, const GroupState& state, storage::Batch& batch) const;
     struct Whole;
     bool is_stuck();
-    world::Task<base::Result<Whole>> begin_save(bool may_be_mixed, world::Share share);
-    using TakeNamed =
-        std::function<world::Task<base::Result<void>>(base::ByteView name, base::Bytes value)>;
-    static world::Task<base::Result<void>> save_rows(Store& store, storage::Range rows,
-                                                     const Whole& whole, const TakeNamed& take);
-    world::Task<base::Result<void>> begin_load(const Record& saved);
-    world::Task<base::Result<void>> load_rows(PieceReader& in, const Record& saved);
+    Task<Result<Whole>> begin_save(bool may_be_mixed, world::Share share);
+    using TakeNamed = std::function<Task<Result<void>>(ByteView name, Bytes value)>;
+    static Task<Result<void>> save_rows(Store& store, storage::Range rows, const Whole& whole,
+                                        const TakeNamed& take);
+    Task<Result<void>> begin_load(const Record& saved);
+    Task<Result<void>> load_rows(PieceReader& in, const Record& saved);
 
     Store& store_;
     storage::GroupId group_;
@@ -170,9 +164,9 @@ private:
     LastWrites written_;  // Tells keys apart only with standbys or commit-wait.
     LastWrites transacted_;
     Past past_;
-    time::Hlc past_kept_from_;       // 0: none is kept.
-    base::Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.
-    time::Hlc journal_trimmed_;      // Until then, since this process has the replica.
+    time::Hlc past_kept_from_;   // 0: none is kept.
+    Bytes past_written_from_;    // No row of past_rows() is before it; empty: there are none.
+    time::Hlc journal_trimmed_;  // Until then, since this process has the replica.
     Audited audited_;
     std::optional<multiraft::Mark> recorded_;  // The mark of the last durable record.
 };

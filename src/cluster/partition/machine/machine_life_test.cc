@@ -7,9 +7,7 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-using base::Errc;
 using multiraft::Mark;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -217,8 +215,8 @@ TEST(StoreMachine, AFlushUnderWayDoesNotBringBackWhatWasDestroyed) {
     on_a_machine([](TestMachine& machine) -> Task<void> {
         twenty_keys().play(*machine);
         world::Scope scope(machine.world.scheduler());
-        base::Result<Mark> flushed = Mark();
-        scope.spawn("flush", [](StoreMachine& its, base::Result<Mark>& outcome) -> Task<void> {
+        Result<Mark> flushed = Mark();
+        scope.spawn("flush", [](StoreMachine& its, Result<Mark>& outcome) -> Task<void> {
             outcome = co_await its.flush();
         }(*machine, flushed));
         co_await machine.world.yield();

@@ -34,13 +34,13 @@ class Log {
 public:
     void configure(const GroupState& state) { add({.what = Configure{state}}); }
 
-    void set(std::uint64_t slot, const base::Bytes& key, const base::Bytes& value) {
+    void set(std::uint64_t slot, const Bytes& key, const Bytes& value) {
         write({{1}, {slot}, key}, value, [&value](const auto& state, const crdt::Writer& writer) {
             return crdt::Effects{crdt::set_value(state, crdt::Tag::kRegister, {}, writer, value)};
         });
     }
 
-    void remove(std::uint64_t slot, const base::Bytes& key) {
+    void remove(std::uint64_t slot, const Bytes& key) {
         write({{1}, {slot}, key}, "", [](const auto& state, const crdt::Writer& writer) {
             return crdt::clear_key(state, writer);
         });
@@ -77,7 +77,7 @@ public:
 
 private:
     template <class Command>
-    void write(const model::KeyName& name, const base::Bytes& answer, const Command& command) {
+    void write(const model::KeyName& name, const Bytes& answer, const Command& command) {
         const std::uint64_t sequence = entries_.size() + 1;
         const model::Dot dot{{now_.word + sequence}, kOrigin};
         crdt::KeyState& state = states_[name];
@@ -103,9 +103,9 @@ private:
 };
 
 // Opens a store. Destroying it acts as a crash: what the engine has not flushed is lost.
-inline world::Task<std::unique_ptr<Store>> open_store(
-    world::World& world, memory_engine::MemoryEngineOptions options = {},
-    std::size_t pool_bytes = std::size_t{64} << 10) {
+inline Task<std::unique_ptr<Store>> open_store(world::World& world,
+                                               memory_engine::MemoryEngineOptions options = {},
+                                               std::size_t pool_bytes = std::size_t{64} << 10) {
     auto engine = co_await memory_engine::MemoryEngine::open(world, std::move(options));
     EXPECT_TRUE(engine.has_value());
     co_return std::make_unique<Store>(world, *std::move(engine), pool_bytes);
@@ -119,7 +119,7 @@ public:
         : world(its_world), options_(std::move(options)), group_(group) {}
 
     // Opens both, and returns the mark that was found. If they are open, they crash first.
-    world::Task<multiraft::Mark> start_anew() {
+    Task<multiraft::Mark> start_anew() {
         machine_.reset();
         store_.reset();
         store_ = co_await open_store(world, options_);
@@ -140,9 +140,9 @@ private:
     std::optional<StoreMachine> machine_;
 };
 
-inline void on_a_machine(const std::function<world::Task<void>(TestMachine&)>& story,
+inline void on_a_machine(const std::function<Task<void>(TestMachine&)>& story,
                          const memory_engine::MemoryEngineOptions& options = {}) {
-    on_one_node([&](world::World& world) -> world::Task<void> {
+    on_one_node([&](world::World& world) -> Task<void> {
         TestMachine machine(world, options);
         EXPECT_EQ(co_await machine.start_anew(), multiraft::Mark());
         co_await story(machine);
@@ -162,8 +162,7 @@ inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
 }
 
 // Counts rows of the engine. By default these are all: the store's own records, and those of keys.
-inline std::size_t rows_of(Store& store,
-                           const storage::Range& range = {"", base::Bytes(8, '\xff')}) {
+inline std::size_t rows_of(Store& store, const storage::Range& range = {"", Bytes(8, '\xff')}) {
     const auto cursor = store.engine().cursor(range, nullptr);
     EXPECT_TRUE(cursor.has_value());
     std::size_t rows = 0;

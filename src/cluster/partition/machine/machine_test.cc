@@ -12,10 +12,7 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-using base::Bytes;
-using base::Result;
 using multiraft::Mark;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -110,7 +107,7 @@ TEST(StoreMachine, RefusesWhatNeedsAHigherFeatureLevel) {
                           .what = Configure{state_of(0, 100)}};
         const raft::Entry item{1, 1, raft::EntryKind::kNormal, raft::Body(encode(entry))};
         const auto refused = machine->apply({&item, 1}, {.at = {1, 1}, .membership = {}});
-        EXPECT_EQ(refused.error().code, base::Errc::kInvalid);
+        EXPECT_EQ(refused.error().code, Errc::kInvalid);
         EXPECT_TRUE(refused.error().detail.contains("too old for this cluster"));
         EXPECT_FALSE(machine->now().state.is_decided());
         co_return;

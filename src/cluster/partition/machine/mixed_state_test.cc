@@ -7,9 +7,7 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-using base::Errc;
 using multiraft::Mark;
-using world::Task;
 
 // The engine flushes rows by itself when there are many, but not the record. After a crash, later
 // rows are then mixed into the replayed state. Returns whether an audit sees that state.

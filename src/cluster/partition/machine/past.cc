@@ -31,7 +31,7 @@ void Past::note(time::Hlc at, std::span<const storage::EncodedChange> changes,
 
 // The chunks of one entry need names that ascend, so `first` counts their pieces.
 void Past::take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
-    const base::ByteView names = noted_.view();
+    const ByteView names = noted_.view();
     if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
         at >= chunks_.back().first.ahead_by(kChunkSpan) ||
         chunks_.back().has_epochs != epoch.has_value()) {
@@ -53,8 +53,8 @@ void Past::take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uin
     noted_.clear();
 }
 
-base::Result<void> Past::remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
-                                storage::Batch& batch) {
+Result<void> Past::remove(ByteView names, model::SpaceId space, const Cuts& cuts,
+                          storage::Batch& batch) {
     base::Decoder in(names);
     if (TRY(in.varint()) != model::kSlots) {
         return storage::remove_superseded(names, space, batch);
@@ -62,7 +62,7 @@ base::Result<void> Past::remove(base::ByteView names, model::SpaceId space, cons
     while (!in.rest().empty()) {
         const std::uint64_t epoch = TRY(in.varint());
         const time::Hlc at{TRY(in.fixed<std::uint64_t>())};
-        const base::ByteView its = TRY(in.bytes(names.size()));
+        const ByteView its = TRY(in.bytes(names.size()));
         if (!cuts.took_back(epoch, at) || MUTANT(partition_trims_what_shows_again)) {
             TRY(storage::remove_superseded(its, space, batch));
         }

@@ -32,7 +32,7 @@ public:
     struct Chunk {
         time::Hlc first;  // The stamps of the entries that named them. See take_noted().
         time::Hlc last;
-        base::Bytes names;
+        Bytes names;
         bool has_epochs = false;
     };
 
@@ -41,8 +41,8 @@ public:
               std::optional<std::uint64_t> epoch, bool is_transacted);
 
     // Adds the removal of the versions that a chunk names to the batch.
-    static base::Result<void> remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
-                                     storage::Batch& batch);
+    static Result<void> remove(ByteView names, model::SpaceId space, const Cuts& cuts,
+                               storage::Batch& batch);
 
     // Adds all chunks in memory to the batch. Call forget() once the batch is applied.
     void write_down(storage::GroupId group, storage::Batch& batch) const;

@@ -15,19 +15,19 @@ namespace distkv::partition::test {
 // Stores the pieces that are written, and returns them when read.
 class Pieces : public multiraft::Sink, public multiraft::Source {
 public:
-    world::Task<base::Result<void>> write(base::Bytes piece) override {
+    Task<Result<void>> write(Bytes piece) override {
         pieces.push_back(std::move(piece));
-        co_return base::Result<void>();
+        co_return Result<void>();
     }
 
-    world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) override {
+    Task<Result<Bytes>> read(std::size_t bytes_max) override {
         if (breaks_off_after && bytes_read >= *breaks_off_after) {
-            co_return base::fail(base::Errc::kRetry, "the source has gone");
+            co_return base::fail(Errc::kRetry, "the source has gone");
         }
         if (pieces.empty() && endless) {
             pieces.emplace_back(bytes_max, 'x');
         }
-        base::Bytes piece;
+        Bytes piece;
         if (!pieces.empty()) {
             piece = pieces.front().substr(0, bytes_max);
             pieces.front().erase(0, bytes_max);
@@ -39,22 +39,22 @@ public:
         co_return piece;
     }
 
-    [[nodiscard]] base::Bytes whole() const {
-        base::Bytes all;
-        for (const base::Bytes& piece : pieces) {
+    [[nodiscard]] Bytes whole() const {
+        Bytes all;
+        for (const Bytes& piece : pieces) {
             all += piece;
         }
         return all;
     }
 
-    void cut(const base::Bytes& bytes, std::size_t size) {
+    void cut(const Bytes& bytes, std::size_t size) {
         pieces.clear();
         for (std::size_t from = 0; from < bytes.size(); from += size) {
             pieces.push_back(bytes.substr(from, size));
         }
     }
 
-    std::deque<base::Bytes> pieces;
+    std::deque<Bytes> pieces;
     bool endless = false;
     std::optional<std::size_t> breaks_off_after;  // In bytes.
     std::size_t bytes_read = 0;

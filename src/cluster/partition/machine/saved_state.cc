@@ -5,10 +5,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
@@ -16,7 +12,7 @@ constexpr std::size_t kLengthBytesMax = 10;  // The longest varint.
 
 }  // namespace
 
-Task<Result<void>> PieceWriter::add(base::ByteView bytes) {
+Task<Result<void>> PieceWriter::add(ByteView bytes) {
     piece_.bytes(bytes);
     if (piece_.view().size() >= kPieceBytes) {
         CO_TRY(co_await finish());
@@ -25,7 +21,7 @@ Task<Result<void>> PieceWriter::add(base::ByteView bytes) {
 }
 
 Task<Result<void>> PieceWriter::finish() {
-    base::Bytes piece = std::move(piece_).take();
+    Bytes piece = std::move(piece_).take();
     piece_ = {};
     if (!piece.empty()) {
         CO_TRY(co_await sink_.write(std::move(piece)));
@@ -33,13 +29,13 @@ Task<Result<void>> PieceWriter::finish() {
     co_return Result<void>();
 }
 
-Task<Result<std::optional<base::Bytes>>> PieceReader::next() {
+Task<Result<std::optional<Bytes>>> PieceReader::next() {
     for (;;) {
         CHECK(used_ <= held_.size());
-        base::Decoder in(base::ByteView(held_).substr(used_));
+        base::Decoder in(ByteView(held_).substr(used_));
         const auto bytes = in.bytes(base::limits::kFrameBytesMax);
         if (bytes) {
-            base::Bytes found(*bytes);
+            Bytes found(*bytes);
             used_ = held_.size() - in.rest().size();
             co_return found;
         }
@@ -50,7 +46,7 @@ Task<Result<std::optional<base::Bytes>>> PieceReader::next() {
         }
         held_.erase(0, used_);
         used_ = 0;
-        const base::Bytes more = CO_TRY(co_await source_.read(kPieceBytes));
+        const Bytes more = CO_TRY(co_await source_.read(kPieceBytes));
         if (more.empty() && held == 0) {
             co_return std::nullopt;
         }

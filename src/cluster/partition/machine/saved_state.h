@@ -18,8 +18,8 @@ public:
     explicit PieceWriter(multiraft::Sink& sink) : sink_(sink) {}
 
     // Sends a piece to the sink whenever enough bytes have gathered.
-    world::Task<base::Result<void>> add(base::ByteView bytes);
-    world::Task<base::Result<void>> finish();
+    Task<Result<void>> add(ByteView bytes);
+    Task<Result<void>> finish();
 
 private:
     multiraft::Sink& sink_;
@@ -31,11 +31,11 @@ public:
     explicit PieceReader(multiraft::Source& source) : source_(source) {}
 
     // Returns nullopt at the end, and kCorrupt if the bytes end in the middle of an item.
-    world::Task<base::Result<std::optional<base::Bytes>>> next();
+    Task<Result<std::optional<Bytes>>> next();
 
 private:
     multiraft::Source& source_;
-    base::Bytes held_;
+    Bytes held_;
     std::size_t used_ = 0;
 };
 

@@ -17,36 +17,36 @@ using namespace distkv;
 
 class Cut : public multiraft::Source {
 public:
-    Cut(base::ByteView bytes, std::size_t piece_bytes) : left_(bytes), piece_bytes_(piece_bytes) {}
+    Cut(ByteView bytes, std::size_t piece_bytes) : left_(bytes), piece_bytes_(piece_bytes) {}
 
-    world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) override {
+    Task<Result<Bytes>> read(std::size_t bytes_max) override {
         const std::size_t size = std::min({left_.size(), piece_bytes_, bytes_max});
-        base::Bytes piece(left_.substr(0, size));
+        Bytes piece(left_.substr(0, size));
         left_.remove_prefix(size);
         co_return piece;
     }
 
 private:
-    base::ByteView left_;
+    ByteView left_;
     std::size_t piece_bytes_;
 };
 
 class Whole : public multiraft::Sink {
 public:
-    world::Task<base::Result<void>> write(base::Bytes piece) override {
+    Task<Result<void>> write(Bytes piece) override {
         bytes += piece;
-        co_return base::Result<void>();
+        co_return Result<void>();
     }
-    base::Bytes bytes;
+    Bytes bytes;
 };
 
 struct Read {
-    std::vector<base::Bytes> rows;
+    std::vector<Bytes> rows;
     bool refused = false;
     bool operator==(const Read&) const = default;
 };
 
-world::Task<void> read(Cut& source, Read& came) {
+Task<void> read(Cut& source, Read& came) {
     partition::PieceReader in(source);
     for (;;) {
         auto row = co_await in.next();
@@ -58,9 +58,9 @@ world::Task<void> read(Cut& source, Read& came) {
     }
 }
 
-world::Task<void> write(const std::vector<base::Bytes>& rows, Whole& whole) {
+Task<void> write(const std::vector<Bytes>& rows, Whole& whole) {
     partition::PieceWriter out(whole);
-    for (const base::Bytes& row : rows) {
+    for (const Bytes& row : rows) {
         CHECK((co_await out.add(row)).has_value());
     }
     CHECK((co_await out.finish()).has_value());
@@ -72,7 +72,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (size == 0) {
         return 0;
     }
-    const base::ByteView bytes(reinterpret_cast<const char*>(data + 1), size - 1);
+    const ByteView bytes(reinterpret_cast<const char*>(data + 1), size - 1);
     Read at_once;
     Read in_pieces;
     world::Scheduler scheduler;

@@ -8,11 +8,7 @@
 namespace distkv::partition {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using test::Pieces;
-using world::Task;
 using world::World;
 
 // Reads all rows from these pieces. `outcome` gets the error that ends the reading, if any.

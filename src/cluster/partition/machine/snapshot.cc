@@ -11,10 +11,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
 using multiraft::Mark;
-using world::Task;
 
 namespace {
 
@@ -77,7 +74,7 @@ Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
     const Whole whole = CO_TRY(co_await begin_save(is_stuck(), share));
     PieceWriter out(sink);
     CO_TRY(co_await out.add(encode(whole.record)));
-    const TakeNamed take = [&out](base::ByteView name, base::Bytes value) -> Task<Result<void>> {
+    const TakeNamed take = [&out](ByteView name, Bytes value) -> Task<Result<void>> {
         CO_TRY(co_await out.add(name));
         co_return co_await out.add(value);
     };
@@ -106,9 +103,8 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     }
     for (const auto& [kind, rows] : ranges) {
         const std::size_t shared = kind == kKeys ? kSpaceBytes : rows.from.size();
-        const TakeNamed pass_on = [&](base::ByteView name,
-                                      base::Bytes value) -> Task<Result<void>> {
-            return take({kind, base::Bytes(name.substr(shared)), std::move(value)});
+        const TakeNamed pass_on = [&](ByteView name, Bytes value) -> Task<Result<void>> {
+            return take({kind, Bytes(name.substr(shared)), std::move(value)});
         };
         CO_TRY(co_await save_rows(store, rows, whole, pass_on));
     }
@@ -126,9 +122,9 @@ Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows, co
             place = CO_TRY(cursor->seek(rows.from));
             continue;
         }
-        rows.from = base::Bytes(cursor->key()) + '\0';  // Where to resume.
-        CO_TRY(co_await take(base::ByteView(rows.from).substr(0, rows.from.size() - 1),
-                             base::Bytes(cursor->value())));
+        rows.from = Bytes(cursor->key()) + '\0';  // Where to resume.
+        CO_TRY(co_await take(ByteView(rows.from).substr(0, rows.from.size() - 1),
+                             Bytes(cursor->value())));
         if (n % kRowsAtOnce == 0) {
             co_await store.world().pace(whole.share);
         }
@@ -155,17 +151,17 @@ Task<Result<void>> StoreMachine::begin_load(const Record& saved) {
 
 Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved) {
     const std::vector<storage::Range> rows = rows_of(saved);
-    const auto belongs_here = [&](const base::Bytes& name) {
+    const auto belongs_here = [&](const Bytes& name) {
         return std::ranges::any_of(
             rows, [&](const auto& range) { return range.from <= name && name < range.until; });
     };
     storage::Batch batch;
     for (;;) {
-        std::optional<base::Bytes> name = CO_TRY(co_await in.next());
+        std::optional<Bytes> name = CO_TRY(co_await in.next());
         if (!name) {
             break;
         }
-        std::optional<base::Bytes> value = CO_TRY(co_await in.next());
+        std::optional<Bytes> value = CO_TRY(co_await in.next());
         if (!value || !belongs_here(*name)) {
             co_return base::fail(Errc::kCorrupt,
                                  value ? "a snapshot has rows of another partition"
@@ -182,8 +178,8 @@ Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved)
 
 Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mark) {
     PieceReader in(source);
-    const std::optional<base::Bytes> saved = CO_TRY(co_await in.next());
-    Record record = CO_TRY(decode_record(saved ? *saved : base::Bytes()));
+    const std::optional<Bytes> saved = CO_TRY(co_await in.next());
+    Record record = CO_TRY(decode_record(saved ? *saved : Bytes()));
     if (record.mark != mark) {
         co_return base::fail(Errc::kCorrupt, "a snapshot is not the one that was announced");
     }
@@ -200,8 +196,8 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
 
 Task<Result<bool>> StoreMachine::would_lose_by(multiraft::Source& snapshot) {
     PieceReader in(snapshot);
-    const std::optional<base::Bytes> saved = CO_TRY(co_await in.next());
-    const Record theirs = CO_TRY(decode_record(saved ? *saved : base::Bytes()));
+    const std::optional<Bytes> saved = CO_TRY(co_await in.next());
+    const Record theirs = CO_TRY(decode_record(saved ? *saved : Bytes()));
     // In another reign the group may have given writes up by its own log.
     const bool is_comparable = theirs.mark.at.index > now_.mark.at.index &&
                                theirs.state.is_global && theirs.reigns == now_.reigns;

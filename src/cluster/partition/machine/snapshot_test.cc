@@ -6,9 +6,7 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-using base::Bytes;
 using multiraft::Mark;
-using world::Task;
 using world::World;
 
 Log keys_of(std::uint64_t from, std::uint64_t until, int keys) {

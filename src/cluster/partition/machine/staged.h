@@ -25,7 +25,7 @@ struct StoreMachine::Staged {
         std::size_t first_change = 0;  // In `changes`.
         std::size_t end_change = 0;
         std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
-        base::ByteView writer = {};
+        ByteView writer = {};
         bool is_transacted = false;
         bool is_large = false;  // Its cells may be unchecked. The pool forgets its keys.
     };
@@ -38,7 +38,7 @@ struct StoreMachine::Staged {
         model::ProposalId id;
         std::uint64_t needs_from = 0;
         time::Hlc at;
-        base::Bytes answer;
+        Bytes answer;
         bool is_taken_back = false;
     };
     ForEachRequest<Done> done;

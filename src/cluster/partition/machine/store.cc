@@ -9,10 +9,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -47,14 +47,14 @@ public:
     [[nodiscard]] commands::Workspace::Spare& spare_buffers() { return spare_buffers_; }
 
     // Returns a key's applied core from the pool or the engine, or what must be brought in first.
-    base::Result<storage::Load> load(const model::KeyName& name);
-    world::Task<base::Result<void>> load_rows(std::vector<storage::Range> missing);
+    Result<storage::Load> load(const model::KeyName& name);
+    Task<Result<void>> load_rows(std::vector<storage::Range> missing);
 
     // Applies a batch that must not be dropped: waits out a write stall or a full disk.
-    world::Task<base::Result<void>> apply(storage::Batch batch);
+    Task<Result<void>> apply(storage::Batch batch);
 
     // Makes all partitions durable as they are, or were when a flush that is under way began.
-    world::Task<base::Result<void>> flush();
+    Task<Result<void>> flush();
 
     // An empty batch that has memory already. A machine takes it to apply entries, and returns it.
     storage::Batch spare_batch;
@@ -83,9 +83,8 @@ public:
 private:
     struct Recorded;
 
-    world::Task<base::Result<void>> put_record(storage::GroupId group,
-                                               std::vector<Recorded>& recorded);
-    world::Task<base::Result<void>> flush_alone();
+    Task<Result<void>> put_record(storage::GroupId group, std::vector<Recorded>& recorded);
+    Task<Result<void>> flush_alone();
 
     world::World& world_;
     std::unique_ptr<storage::Engine> engine_;

@@ -8,13 +8,10 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using consistency::Answerer;
 using consistency::Need;
 using consistency::Verdict;
-using world::Task;
 
 namespace {
 

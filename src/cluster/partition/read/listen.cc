@@ -8,10 +8,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -72,12 +69,11 @@ void StoreMachine::note_events(Staged& staged) {
         return;
     }
     for (const Staged::Set& set : staged.sets) {
-        std::optional<base::ByteView> last;
+        std::optional<ByteView> last;
         for (const storage::EncodedChange& change : staged.changes_of(set)) {
             if (std::exchange(last, change.key) != change.key && !model::is_hidden(change.key)) {
-                events_.changes.add(
-                    set.at, now,
-                    {.name = base::Bytes(change.key), .text = base::Bytes(set.writer)});
+                events_.changes.add(set.at, now,
+                                    {.name = Bytes(change.key), .text = Bytes(set.writer)});
             }
         }
     }

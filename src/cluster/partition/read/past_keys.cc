@@ -8,7 +8,6 @@
 
 namespace distkv::partition {
 
-using base::Result;
 using crdt::KeyState;
 
 namespace {
@@ -24,9 +23,8 @@ PastKeys::PastKeys(Store& store, const StoreMachine& machine, const LastWrites& 
       removed_(removed),
       as_of_(as_of),
       present_(store, machine.now().state),
-      whole_([this](base::ByteView key) -> Result<const KeyState*> {
-          return &*changed_.find(key)->second;
-      }),
+      whole_(
+          [this](ByteView key) -> Result<const KeyState*> { return &*changed_.find(key)->second; }),
       cells_left_(base::limits::kPastElementsMax) {
     for (const auto& [origin, stamp] : machine.now().seen.entries()) {
         seen_.raise({as_of, origin});
@@ -42,7 +40,7 @@ Result<void> PastKeys::take(storage::Load load, KeyState& into) {
         if (missing_.size() < kLoadAtOnce) {
             missing_.push_back(std::move(load.missing));
         }
-        return base::fail(base::Errc::kRetry, "not in memory");
+        return base::fail(Errc::kRetry, "not in memory");
     }
     into = *std::move(load.state);
     return {};
@@ -80,7 +78,7 @@ Result<void> PastKeys::changed_core(model::KeyName& name, KeyState& into) {
     return commands::count_by_index(*this, name, into);
 }
 
-Result<void> PastKeys::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+Result<void> PastKeys::element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                                KeyState& into) {
     const auto changed = changed_.find(name.key);
     if (changed == changed_.end()) {

@@ -29,14 +29,14 @@ public:
     }
     [[nodiscard]] Attempt needs();
 
-    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
-    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
-                               crdt::KeyState& into) override;
+    Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                         crdt::KeyState& into) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
 
 private:
-    base::Result<void> changed_core(model::KeyName& name, crdt::KeyState& into);
-    base::Result<void> take(storage::Load load, crdt::KeyState& into);
+    Result<void> changed_core(model::KeyName& name, crdt::KeyState& into);
+    Result<void> take(storage::Load load, crdt::KeyState& into);
 
     Store& store_;
     const StoreMachine& machine_;
@@ -46,7 +46,7 @@ private:
     model::VersionVector seen_;
     Evaluation present_;
     // The keys that have changed, with all their cells; nullopt if they are read by parts.
-    std::map<base::Bytes, std::optional<crdt::KeyState>, std::less<>> changed_;
+    std::map<Bytes, std::optional<crdt::KeyState>, std::less<>> changed_;
     commands::WholeKeys whole_;
     std::size_t cells_left_;  // For the keys that are loaded whole.
     std::vector<storage::Range> missing_;

@@ -12,12 +12,9 @@
 #include "world/deadline.h"
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Reply;
 using model::Request;
-using world::Task;
 
 namespace {
 
@@ -65,7 +62,7 @@ void Reads::count(const Basis& basis) {
 // The long way waits for the standbys or for a transaction, and tells the session of a transaction
 // that it has not seen.
 bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc seen,
-                         base::ByteView key) {
+                         ByteView key) {
     const Record& record = here.machine.now();
     const bool is_held_back = StandbyGate::holds_reads_back(record.state, basis.need) &&
                               here.machine.last_written(key) > basis.fresh.acknowledged;
@@ -79,13 +76,13 @@ bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc
 // For a missing key, a counter, a string with a lifetime, and one that is not in the pool. An
 // expired key needs a ceiling, and takes the long way.
 std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, const Basis& basis,
-                                                   model::SlotId slot, base::ByteView key) {
+                                                   model::SlotId slot, ByteView key) {
     const GroupState& state = here.machine.now().state;
     if (basis.need.is_snapshot || state.rules().merges || state.prefixes.is_set() ||
         key.size() > base::limits::kKeyBytesMax) {
         return std::nullopt;
     }
-    const auto load = store_.load({state.space(), slot, base::Bytes(key)});
+    const auto load = store_.load({state.space(), slot, Bytes(key)});
     if (!load || !load->state) {
         return std::nullopt;
     }
@@ -107,7 +104,7 @@ std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, con
 // Returns the string if it can be shown without a wait. It is valid until the next call.
 std::optional<model::ValueView> Reads::string_now(const LocalReplica& here, const Basis& basis,
                                                   time::Hlc seen, model::SlotId slot,
-                                                  base::ByteView key) {
+                                                  ByteView key) {
     const Record& record = here.machine.now();
     auto value = store_.pool().find_lone_value({record.state.space(), slot, key},
                                                storage::BufferPool::Which::kApplied);
@@ -125,7 +122,7 @@ std::optional<model::ValueView> Reads::string_now(const LocalReplica& here, cons
 
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
                                                std::uint64_t epoch, const model::Context& context,
-                                               model::SlotId slot, base::ByteView key) {
+                                               model::SlotId slot, ByteView key) {
     const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || context.as_of) {
         return std::nullopt;

@@ -12,12 +12,9 @@
 #include "partition/write/ticks.h"
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Reply;
 using model::Request;
-using world::Task;
 
 // Stamps may be ahead of the clock, and their writes exist all the same. So "now" is never before
 // the newest stamp. BEGIN takes the end of the tick of its node's last stamp.
@@ -80,7 +77,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
 }
 
 // A transaction may yet put rows into the closed past, if it locked their key before it was closed.
-std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, base::ByteView key,
+std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, ByteView key,
                                               time::Hlc as_of) {
     const Intent* const intent = record.transactions.intent_on(key);
     const Result<Leading*> leading = replicas_.lead_now(id);
@@ -89,7 +86,7 @@ std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, 
                                             : nullptr;
     const bool waits =
         holder != nullptr ? holder->floor < as_of : intent != nullptr && intent->first <= as_of;
-    return waits ? std::optional(Attempt{AwaitLock{base::Bytes(key)}}) : std::nullopt;
+    return waits ? std::optional(Attempt{AwaitLock{Bytes(key)}}) : std::nullopt;
 }
 
 Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::Hlc as_of) {

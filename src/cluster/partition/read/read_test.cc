@@ -18,8 +18,8 @@ TEST(Gets, AnswerAsInAWorkspace) {
         co_await serve_op(leader, {"deleted", model::Remove{}});
         co_await serve_op(leader, op_of("HSET hash f v"));
         co_await leader.world.sleep_for(1s);
-        for (const base::Bytes& key : std::vector<base::Bytes>{"plain", "count", "lives", "expired",
-                                                               "deleted", "hash", "missing"}) {
+        for (const Bytes& key : std::vector<Bytes>{"plain", "count", "lives", "expired", "deleted",
+                                                   "hash", "missing"}) {
             const model::Op get{key, model::Get{}};
             Reply evaluated = co_await served(leader, request_of({get, {key, model::Look{}}}));
             evaluated.answers.pop_back();
@@ -30,7 +30,7 @@ TEST(Gets, AnswerAsInAWorkspace) {
 
 TEST(Gets, PassNoLockAndShowNoHiddenKey) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        const auto is_answered = [&leader](base::Bytes key) {
+        const auto is_answered = [&leader](Bytes key) {
             const auto reply = leader.partitions.reads.read_now(
                 kGroup, request_of({{"other", model::Get{}}, {std::move(key), model::Get{}}}));
             return reply && *reply;

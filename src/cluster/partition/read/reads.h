@@ -24,31 +24,29 @@ public:
         : replicas_(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
 
     // The request must not write. It must stay alive and in place until it is answered.
-    world::Task<base::Result<model::Reply>> read(base::GroupId id, const model::Request& request);
+    Task<Result<model::Reply>> read(base::GroupId id, const model::Request& request);
 
     // Like read(), but returns nullopt if it would have to wait.
-    std::optional<base::Result<model::Reply>> read_now(base::GroupId id,
-                                                       const model::Request& request);
+    std::optional<Result<model::Reply>> read_now(base::GroupId id, const model::Request& request);
 
     // The fast path of most GETs: a string or a missing key. Returns nullopt for anything else, and
     // if the read would have to wait or be refused. The value is valid until the next call.
     std::optional<model::ValueView> get_now(base::GroupId id, std::uint64_t policy_version,
                                             std::uint64_t epoch, const model::Context& context,
-                                            model::SlotId slot, base::ByteView key);
+                                            model::SlotId slot, ByteView key);
 
     // A page of the keys of a partition, as recent as the level asks.
-    world::Task<base::Result<model::ScanPage>> scan(base::GroupId id, model::Scan scan);
+    Task<Result<model::ScanPage>> scan(base::GroupId id, model::Scan scan);
 
     // The versions that a key has had, as its leader knows them.
-    world::Task<base::Result<model::PastPage>> versions(base::GroupId id, model::PastQuery query);
+    Task<Result<model::PastPage>> versions(base::GroupId id, model::PastQuery query);
 
     // Returns events of a partition, as its leader knows them. Waits a while if there are none.
-    world::Task<base::Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
+    Task<Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
     void forget_old_events();
 
     // A page of the journal. kInvalid: it lacks some of the changes that are asked for.
-    world::Task<base::Result<model::JournalPage>> read_journal(base::GroupId id,
-                                                               model::JournalQuery query);
+    Task<Result<model::JournalPage>> read_journal(base::GroupId id, model::JournalQuery query);
 
     // Reads of keys that were answered here.
     struct Counts {
@@ -60,10 +58,10 @@ public:
 
     // Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps
     // at or below it, and all writes up to it are applied here, but for those of transactions.
-    world::Task<base::Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
+    Task<Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
     // Returns what to wait for, if a transaction may yet write the key as of that moment.
     [[nodiscard]] std::optional<Attempt> find_lock_as_of(base::GroupId id, const Record& record,
-                                                         base::ByteView key, time::Hlc as_of);
+                                                         ByteView key, time::Hlc as_of);
 
 private:
     // What the attempts of one read share.
@@ -96,72 +94,64 @@ private:
     [[nodiscard]] Way way_for(base::GroupId id, const LocalReplica& here,
                               const consistency::Need& need);
     // Waits for the lease, for the majority, or briefly for the branch to catch up.
-    world::Task<base::Result<void>> prepare(base::GroupId id, const model::Context& context,
-                                            Way way);
+    Task<Result<void>> prepare(base::GroupId id, const model::Context& context, Way way);
     [[nodiscard]] time::Duration patience(base::GroupId id, const consistency::Need& need);
     // For Way::kLease, the caller checks lease and permission.
-    base::Result<void> admit(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
-                             Basis& basis);
+    Result<void> admit(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                       Basis& basis);
     // Adds what a branch with peers must check. Any other passes.
-    base::Result<void> admit_as_peer(const Record& record, const Basis& basis,
-                                     const model::Context& context);
-    base::Result<void> admit_fresh(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
-                                   Basis& basis);
+    Result<void> admit_as_peer(const Record& record, const Basis& basis,
+                               const model::Context& context);
+    Result<void> admit_fresh(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                             Basis& basis);
     [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const LocalReplica& here,
                                                          const Basis& basis);
 
     // read.cc
-    base::Result<Attempt> try_read(base::GroupId id, const LocalReplica& here,
-                                   const model::Request& request, Way way, Progress& progress);
-    base::Result<Attempt> try_present(base::GroupId id, const LocalReplica& here,
-                                      const model::Request& request, const Basis& basis,
-                                      Progress& progress);
-    base::Result<std::optional<Attempt>> evaluate_present(base::GroupId id,
-                                                          const LocalReplica& here,
-                                                          const model::Request& request,
-                                                          const Basis& basis, Progress& progress,
-                                                          model::Reply& reply);
+    Result<Attempt> try_read(base::GroupId id, const LocalReplica& here,
+                             const model::Request& request, Way way, Progress& progress);
+    Result<Attempt> try_present(base::GroupId id, const LocalReplica& here,
+                                const model::Request& request, const Basis& basis,
+                                Progress& progress);
+    Result<std::optional<Attempt>> evaluate_present(base::GroupId id, const LocalReplica& here,
+                                                    const model::Request& request,
+                                                    const Basis& basis, Progress& progress,
+                                                    model::Reply& reply);
     bool get_all_now(const LocalReplica& here, const model::Request& request, const Basis& basis,
                      model::Reply& reply);
     std::optional<model::ValueView> string_now(const LocalReplica& here, const Basis& basis,
-                                               time::Hlc seen, model::SlotId slot,
-                                               base::ByteView key);
+                                               time::Hlc seen, model::SlotId slot, ByteView key);
     std::optional<model::ValueView> load_string(const LocalReplica& here, const Basis& basis,
-                                                model::SlotId slot, base::ByteView key);
+                                                model::SlotId slot, ByteView key);
     [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis,
-                                           time::Hlc seen, base::ByteView key);
+                                           time::Hlc seen, ByteView key);
     std::optional<Attempt> find_lock(base::GroupId id, const LocalReplica& here, const Basis& basis,
                                      Evaluation& evaluation, Progress& progress);
-    world::Task<base::Result<void>> await_held_back(base::GroupId id, time::Hlc at, Way way);
+    Task<Result<void>> await_held_back(base::GroupId id, time::Hlc at, Way way);
     void count(const Basis& basis);
 
     // read_past.cc
-    world::Task<base::Result<model::Reply>> read_closed(base::GroupId id,
-                                                        const model::Request& request);
-    base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request,
-                                        time::Hlc as_of);
-    base::Result<Attempt> try_snapshot(base::GroupId id, const LocalReplica& here,
-                                       const model::Request& request, const Basis& basis,
-                                       std::uint64_t seed);
-    world::Task<base::Result<model::Reply>> snapshot_at_home(base::GroupId id,
-                                                             model::Request request);
+    Task<Result<model::Reply>> read_closed(base::GroupId id, const model::Request& request);
+    Result<Attempt> try_read_past(base::GroupId id, const model::Request& request, time::Hlc as_of);
+    Result<Attempt> try_snapshot(base::GroupId id, const LocalReplica& here,
+                                 const model::Request& request, const Basis& basis,
+                                 std::uint64_t seed);
+    Task<Result<model::Reply>> snapshot_at_home(base::GroupId id, model::Request request);
 
     // versions.cc
-    world::Task<base::Result<std::vector<time::Hlc>>> moments_of(base::GroupId id,
-                                                                 const model::KeyName& name,
-                                                                 time::Hlc until, std::size_t most);
+    Task<Result<std::vector<time::Hlc>>> moments_of(base::GroupId id, const model::KeyName& name,
+                                                    time::Hlc until, std::size_t most);
 
     // listen.cc
-    world::Task<base::Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
+    Task<Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
 
     // read_journal.cc
-    base::Result<Attempt> try_journal(base::GroupId id, const model::JournalQuery& query, Way way,
-                                      model::JournalPage& page);
+    Result<Attempt> try_journal(base::GroupId id, const model::JournalQuery& query, Way way,
+                                model::JournalPage& page);
 
     // scan.cc
-    world::Task<base::Result<void>> await_intents(base::GroupId id, time::Hlc until);
-    base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, Way way,
-                                   ScanWalk& walk);
+    Task<Result<void>> await_intents(base::GroupId id, time::Hlc until);
+    Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, Way way, ScanWalk& walk);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
@@ -173,7 +163,7 @@ private:
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
     Counts counts_;
-    base::Bytes loaded_;  // The last value of load_string().
+    Bytes loaded_;  // The last value of load_string().
     std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
 };
 

@@ -9,7 +9,6 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
 using consistency::Freshness;
 
 namespace {

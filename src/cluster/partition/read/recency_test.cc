@@ -14,7 +14,7 @@ Task<consistency::Freshness> vouched_by(Leader& leader) {
     co_return leader.partitions.recency.vouch(kGroup).value().fresh;
 }
 
-Request snapshot_of(base::Bytes key, time::Hlc moment = {}) {
+Request snapshot_of(Bytes key, time::Hlc moment = {}) {
     Request request = request_of({{std::move(key), Get{}}});
     request.context.level = model::Level::kCausal;
     request.context.moment = moment;

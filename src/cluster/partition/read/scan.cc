@@ -10,8 +10,6 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 // An acknowledged transaction may still have intents, and a scan would miss its keys.
 Task<Result<void>> Reads::await_intents(GroupId id, time::Hlc until) {
@@ -38,7 +36,7 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     CO_TRY(co_await await_intents(id, strong ? newest : Basis{need}.intents_until(newest)));
     ScanWalk walk(scan);
     for (Attempts attempts(replicas_, id);;) {
-        const base::Bytes before = walk.at;
+        const Bytes before = walk.at;
         Attempt attempt = CO_TRY(try_scan(id, scan, way, walk));
         if (walk.at > before) {  // A page reads all of a slot, however large that is.
             attempts.note_progress();
@@ -93,7 +91,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
         walk.space = record.state.space();
     }
     if (walk.space != record.state.space()) {
-        return base::fail(base::Errc::kRetry, "this region was resynchronised during the scan");
+        return base::fail(Errc::kRetry, "this region was resynchronised during the scan");
     }
     CHECK(!strong || leading != nullptr);
     if (strong && record.counts.expiring > 0 &&

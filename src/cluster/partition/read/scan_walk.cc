@@ -31,7 +31,7 @@ storage::PageLimit ScanWalk::next_look() {
     return {.items = std::min(lacking, most - ahead) + ahead, .looked_at = kLookAtOnce.looked_at};
 }
 
-base::Result<Attempt> ScanWalk::go_on(storage::Engine& engine, model::SlotId until) {
+Result<Attempt> ScanWalk::go_on(storage::Engine& engine, model::SlotId until) {
     for (int n = 0; n < (scan_.hidden ? kSeeksAtOnce : 1); ++n) {
         storage::Range rows = storage::slots(space, {slot_, until});
         if (!at.empty()) {
@@ -103,7 +103,7 @@ bool ScanWalk::take(storage::ScannedKey key) {
     return true;
 }
 
-bool ScanWalk::is_of_another_page(model::SlotId slot, base::ByteView key) const {
+bool ScanWalk::is_of_another_page(model::SlotId slot, ByteView key) const {
     if (!scan_.is_by_position || slot != slot_) {
         return false;
     }
@@ -147,7 +147,7 @@ void ScanWalk::close_slot() {
     }
 }
 
-base::Result<Attempt> ScanWalk::end() {
+Result<Attempt> ScanWalk::end() {
     if (std::exchange(finds_, false)) {
         at.clear();
         slot_ = scan_.from.slot();
@@ -156,7 +156,7 @@ base::Result<Attempt> ScanWalk::end() {
     if (of_slot_.size() > model::kScanKeysMax ||
         (!of_slot_.empty() && bytes_ > kPositionBytesMax)) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             "slot " + std::to_string(slot_.value) +
                 " has more keys with the same hash than a page holds; list them with KEYS");
     }

@@ -17,16 +17,16 @@ public:
           finds_(!scan.is_by_position && scan.from.hash() != 0) {}
 
     // Looks at some more keys of the slots below `until`. Returns Scanned if the page is complete.
-    base::Result<Attempt> go_on(storage::Engine& engine, model::SlotId until);
+    Result<Attempt> go_on(storage::Engine& engine, model::SlotId until);
 
     // Takes the next key in the order of the store. Returns false if the page ends before this key.
     bool take(storage::ScannedKey key);
 
     // Call at the end of the keys. Returns Yield if the resume key is gone; its slot starts over.
-    base::Result<Attempt> end();
+    Result<Attempt> end();
 
     // Where to resume in the store; empty means at the beginning of slot().
-    base::Bytes at;
+    Bytes at;
     [[nodiscard]] model::SlotId slot() const { return slot_; }
 
     time::Hlc as_of;       // One moment for the whole page: a later one would need a new promise.
@@ -36,7 +36,7 @@ public:
 
 private:
     storage::PageLimit next_look();
-    [[nodiscard]] bool is_of_another_page(model::SlotId slot, base::ByteView key) const;
+    [[nodiscard]] bool is_of_another_page(model::SlotId slot, ByteView key) const;
     bool add_by_position(model::ScannedKey key);
     void close_slot();
 

@@ -13,10 +13,8 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
 using model::PastPage;
 using model::PastQuery;
-using world::Task;
 
 namespace {
 
@@ -29,7 +27,7 @@ constexpr storage::PageLimit kVersionsAtOnce{.items = 1000, .looked_at = 1000};
 Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::KeyName& name,
                                                        time::Hlc until, std::size_t most) {
     std::set<time::Hlc> moments;
-    base::Bytes from;
+    Bytes from;
     for (bool ended = false; !ended;) {
         const LocalReplica replica = CO_TRY(replicas_.here(id));
         const time::Hlc kept_from = replica.machine.past_kept_from();
@@ -53,7 +51,7 @@ Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::
         }
         co_await world_.yield();
         ended = !rows.next;
-        from = std::move(rows.next).value_or(base::Bytes());
+        from = std::move(rows.next).value_or(Bytes());
     }
     co_return std::vector<time::Hlc>(moments.rbegin(), moments.rend());
 }

@@ -13,10 +13,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -36,7 +33,7 @@ Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
         if (summary == outcome.hints.summaries.rend()) {
             return base::fail(Errc::kCorrupt, "a write lacks the summary that it replaced");
         }
-        const base::Bytes row = storage::summary_key(change.name);
+        const Bytes row = storage::summary_key(change.name);
         *summary == crdt::Summary{} ? batch.remove(row)
                                     : batch.put(row, crdt::encode_summary(*summary));
         ++summary;
@@ -85,7 +82,7 @@ Result<Cuts> Cuts::decode(base::Decoder& in) {
 // Afterwards the branch is as if it had never received these writes. It follows no log any more.
 Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Staged& staged) const {
     const GroupState& state = staged.state ? *staged.state : now_.state;
-    for (const base::Bytes& bytes : back.entries) {
+    for (const Bytes& bytes : back.entries) {
         const Entry entry = TRY(decode_entry(bytes, state.space()));
         const model::EntryHeader& header = entry.header;
         if (state.is_home() || header.hlc != staged.seen.newest() ||
@@ -163,8 +160,8 @@ Task<Result<TakenBack>> Follower::latest_writes(GroupId id, Loss& loss, std::uin
         }
         const Record& record = CO_TRY(replicas_.here(id)).machine.now();
         const Followed followed = CO_TRY(followed_in(entries.front())).value_or(Followed());
-        const std::vector<base::ByteView> writes = CO_TRY(followed.unbundled());
-        for (const base::ByteView write : std::views::reverse(writes)) {
+        const std::vector<ByteView> writes = CO_TRY(followed.unbundled());
+        for (const ByteView write : std::views::reverse(writes)) {
             base::Decoder in(write);
             const auto header = model::EntryHeader::decode(in);
             if (!header || header->hlc != loss.tip.newest) {

@@ -30,7 +30,7 @@ struct Cuts {
     [[nodiscard]] bool took_back(std::uint64_t epoch, time::Hlc at) const;
 
     void encode(base::Encoder& out) const;
-    static base::Result<Cuts> decode(base::Decoder& in);
+    static Result<Cuts> decode(base::Decoder& in);
 
     bool operator==(const Cuts&) const = default;
 };

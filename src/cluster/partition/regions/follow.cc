@@ -9,10 +9,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -36,7 +33,7 @@ bool is_second_hand(const Entry& entry) {
 // continue the write `newest`.
 Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::SpaceId space,
                                                time::Hlc newest) {
-    for (Skimmed one; const base::ByteView bytes : TRY(next.unbundled())) {
+    for (Skimmed one; const ByteView bytes : TRY(next.unbundled())) {
         TRY(skim_entry(bytes, one));
         std::vector<storage::EncodedChange> changes;
         for (const OutcomeView& view : one.views) {

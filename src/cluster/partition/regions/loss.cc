@@ -11,10 +11,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 namespace {
 
@@ -135,7 +132,7 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
                              "the clock of the home's leader cannot issue timestamps");
     }
     Entry entry{.header = header_of(leading, record.state, stamp), .what = Changes()};
-    const base::Bytes refusal =
+    const Bytes refusal =
         encode_answer(base::fail(Errc::kOrphaned, "the write is listed as an orphan"));
     for (const model::ProposalId& request : may_come) {
         std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});

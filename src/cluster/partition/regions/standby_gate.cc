@@ -10,13 +10,10 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Reply;
 using model::Request;
 using model::WriteLevel;
-using world::Task;
 
 // An answer's place among those that wait for standbys.
 class StandbyGate::Waiting {

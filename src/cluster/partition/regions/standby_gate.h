@@ -21,11 +21,10 @@ public:
     explicit StandbyGate(LocalReplicas& replicas) : replicas_(replicas) {}
 
     // Fails unless the group is a home that is led here, and no other region can have taken over.
-    [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const LocalReplica& here);
+    [[nodiscard]] Result<void> check_permission(base::GroupId id, const LocalReplica& here);
     [[nodiscard]] bool has_permission(base::GroupId id);
     // The same for a replica of the home that is not its leader.
-    [[nodiscard]] base::Result<void> check_without_leader(base::GroupId id,
-                                                          const LocalReplica& here);
+    [[nodiscard]] Result<void> check_without_leader(base::GroupId id, const LocalReplica& here);
 
     // A home has permission only while the replicator finds that its branches agree with its log.
     void set_history(std::function<History(base::GroupId)> of) { history_of_ = std::move(of); }
@@ -56,17 +55,17 @@ public:
     // The last steps of a read, and of a write at a home with branches.
     Attempt finish_read(const LocalReplica& here, const model::Request& request,
                         time::Hlc acknowledged, model::Reply reply);
-    world::Task<base::Result<void>> acknowledge(base::GroupId id, const GroupState& state,
-                                                const model::Context& context, model::Reply& reply);
+    Task<Result<void>> acknowledge(base::GroupId id, const GroupState& state,
+                                   const model::Context& context, model::Reply& reply);
 
-    world::Task<base::Result<void>> await_standbys(base::GroupId id, time::Hlc stamp,
-                                                   model::WriteLevel level = {});
+    Task<Result<void>> await_standbys(base::GroupId id, time::Hlc stamp,
+                                      model::WriteLevel level = {});
 
 private:
     class Waiting;
 
-    world::Task<base::Result<void>> keep_promises(base::GroupId id, const model::Reply& reply);
-    [[nodiscard]] base::Result<void> check_still_home(base::GroupId id, const GroupState& state);
+    Task<Result<void>> keep_promises(base::GroupId id, const model::Reply& reply);
+    [[nodiscard]] Result<void> check_still_home(base::GroupId id, const GroupState& state);
     [[nodiscard]] static time::Hlc held_by_standbys(const Leading& leading, const Record& record,
                                                     base::GroupId but = {});
     [[nodiscard]] static time::Hlc held_elsewhere(Leading& leading, const Record& record);

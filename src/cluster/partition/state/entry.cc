@@ -13,10 +13,8 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::kUnbounded;
 using base::Like;
-using base::Result;
 using base::limits::kFrameBytesMax;
 
 namespace {
@@ -53,7 +51,7 @@ bool has_hints(const Changes& changes) {
     });
 }
 
-Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& all) {
+Result<void> unbundle_into(ByteView bytes, std::vector<ByteView>& all) {
     static_assert(kBundleHead.back() == static_cast<char>(Kind::kBundle));
     if (bytes.starts_with(kBundleHead)) {
         for (base::Decoder in(bytes.substr(kBundleHead.size())); !in.rest().empty();) {
@@ -90,7 +88,7 @@ void fields(auto& f, Like<Outcome> auto& outcome, SpaceOfKeys space) {
     }
     f.nested(
         outcome.set, kFrameBytesMax,
-        [space](base::ByteView bytes) {
+        [space](ByteView bytes) {
             return storage::decode_change_set(bytes, space.value_or(model::SpaceId()));
         },
         [](const storage::ChangeSet& set, base::Encoder& out) {
@@ -277,15 +275,15 @@ void Outcome::raise_by_finish(model::VersionVector& seen) const {
     }
 }
 
-base::Bytes encode(const Outcome& outcome) {
+Bytes encode(const Outcome& outcome) {
     return base::to_bytes(outcome, whole_outcome_fields({}));
 }
 
-Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space) {
+Result<Outcome> decode_outcome(ByteView bytes, model::SpaceId space) {
     return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(space));
 }
 
-Result<Outcome> skim_outcome(base::ByteView bytes) {
+Result<Outcome> skim_outcome(ByteView bytes) {
     return base::from_bytes<Outcome>(bytes, "an intent", whole_outcome_fields(std::nullopt));
 }
 
@@ -304,22 +302,22 @@ void encode(const Entry& entry, base::Encoder& out, std::span<const OutcomeView>
     fields(f, entry, {}, views.empty() ? nullptr : &views);
 }
 
-base::Bytes encode(const Entry& entry) {
+Bytes encode(const Entry& entry) {
     base::Encoder out;
     encode(entry, out);
     return std::move(out).take();
 }
 
-Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes) {
-    std::vector<base::ByteView> all;
+Result<std::vector<ByteView>> unbundle(ByteView bytes) {
+    std::vector<ByteView> all;
     all.reserve(kFewRequests);
     TRY(unbundle_into(bytes, all));
     return all;
 }
 
-Result<std::vector<base::ByteView>> Followed::unbundled() const {
-    std::vector<base::ByteView> all;
-    for (const base::Bytes& entry : entries) {
+Result<std::vector<ByteView>> Followed::unbundled() const {
+    std::vector<ByteView> all;
+    for (const Bytes& entry : entries) {
         TRY(unbundle_into(entry, all));
     }
     return all;
@@ -327,7 +325,7 @@ Result<std::vector<base::ByteView>> Followed::unbundled() const {
 
 namespace {
 
-Result<void> read_entry(base::ByteView bytes, model::SpaceId space, Entry& entry,
+Result<void> read_entry(ByteView bytes, model::SpaceId space, Entry& entry,
                         std::vector<OutcomeView>* views) {
     base::Decoder in(bytes);
     entry.header = TRY(model::EntryHeader::decode(in));
@@ -346,18 +344,18 @@ Result<void> read_entry(base::ByteView bytes, model::SpaceId space, Entry& entry
 
 }  // namespace
 
-Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
+Result<Entry> decode_entry(ByteView bytes, model::SpaceId space) {
     Entry entry;
     TRY(read_entry(bytes, space, entry, nullptr));
     return entry;
 }
 
-Result<void> skim_entry(base::ByteView bytes, Skimmed& into) {
+Result<void> skim_entry(ByteView bytes, Skimmed& into) {
     into.views.clear();
     return read_entry(bytes, {}, into.entry, &into.views);
 }
 
-Result<model::Dot> write_in(base::ByteView bytes) {
+Result<model::Dot> write_in(ByteView bytes) {
     base::Decoder in(bytes);
     const model::EntryHeader header = TRY(model::EntryHeader::decode(in));
     const auto kind = static_cast<Kind>(TRY(in.fixed<std::uint8_t>()));
@@ -367,7 +365,7 @@ Result<model::Dot> write_in(base::ByteView bytes) {
     return kind == Kind::kChanges ? model::Dot{header.hlc, header.origin} : model::Dot{};
 }
 
-bool is_steering(base::ByteView bytes) {
+bool is_steering(ByteView bytes) {
     base::Decoder in(bytes);
     if (!model::EntryHeader::decode(in)) {
         return false;
@@ -405,18 +403,18 @@ Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
     return !source || followed.source == source ? std::optional(std::move(followed)) : std::nullopt;
 }
 
-base::Bytes encode_answer(const Result<model::Reply>& answer) {
+Bytes encode_answer(const Result<model::Reply>& answer) {
     return answer ? model::encode(*answer) : base::to_bytes(answer.error(), kFailureFields);
 }
 
-Result<model::Reply> decode_answer(base::ByteView bytes) {
+Result<model::Reply> decode_answer(ByteView bytes) {
     if (!is_failure(bytes)) {
         return model::decode_reply(bytes);
     }
     return std::unexpected(TRY(base::from_bytes<base::Error>(bytes, {}, kFailureFields)));
 }
 
-bool is_failure(base::ByteView answer) {
+bool is_failure(ByteView answer) {
     return answer.starts_with(static_cast<char>(kFailure));
 }
 

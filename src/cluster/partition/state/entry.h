@@ -89,7 +89,7 @@ struct Outcome {
     model::ProposalId request;
     std::uint64_t needs_from = 0;
     model::Client client;
-    base::Bytes answer;
+    Bytes answer;
     KeyCounts adds;
     storage::ChangeSet set;
     Hints hints = {};
@@ -102,7 +102,7 @@ struct Outcome {
     time::Hlc decided_at = {};  // Of a finish.
 
     // If not empty, this is the change set in its encoding, and `set` is empty.
-    base::Bytes encoded_set = {};
+    Bytes encoded_set = {};
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
@@ -117,18 +117,18 @@ struct OutcomeView {
     model::ProposalId request;
     std::uint64_t needs_from = 0;
     struct {
-        base::ByteView name;
+        ByteView name;
         model::RegionId region;
     } client;
-    base::ByteView answer;
+    ByteView answer;
     KeyCounts adds;
-    base::ByteView set;  // Encoded, and not checked.
+    ByteView set;  // Encoded, and not checked.
 };
 
 // For Intent::changes. The last one leaves the change set in `encoded_set`, unchecked.
-base::Bytes encode(const Outcome& outcome);
-base::Result<Outcome> decode_outcome(base::ByteView bytes, model::SpaceId space);
-base::Result<Outcome> skim_outcome(base::ByteView bytes);
+Bytes encode(const Outcome& outcome);
+Result<Outcome> decode_outcome(ByteView bytes, model::SpaceId space);
+Result<Outcome> skim_outcome(ByteView bytes);
 
 // One or more requests, each evaluated on top of those before it. They take effect together.
 struct Changes {
@@ -146,7 +146,7 @@ struct Joined {
     bool has_standbys = false;  // As in GroupState.
 
     void encode(base::Encoder& out) const;
-    static base::Result<Joined> decode(base::Decoder& in);
+    static Result<Joined> decode(base::Decoder& in);
     bool operator==(const Joined&) const = default;
 };
 
@@ -159,7 +159,7 @@ struct Configure {
 // Removes every key and its history. The header's proposal identifies the request.
 struct Clear {
     std::uint64_t needs_from = 0;
-    base::Bytes answer;
+    Bytes answer;
 
     bool operator==(const Clear&) const = default;
 };
@@ -176,10 +176,10 @@ struct Followed {
     base::GroupId source;
     std::uint64_t after = 0;
     std::uint64_t until = 0;
-    std::vector<base::Bytes> entries;
+    std::vector<Bytes> entries;
 
     // Returns unbundle() of all entries, in their order.
-    [[nodiscard]] base::Result<std::vector<base::ByteView>> unbundled() const;
+    [[nodiscard]] Result<std::vector<ByteView>> unbundled() const;
 
     bool operator==(const Followed&) const = default;
 };
@@ -191,8 +191,8 @@ struct Copied {
     struct Row {
         enum class Of : std::uint8_t { kKeys, kPast, kJournal };
         Of of = Of::kKeys;
-        base::Bytes name;  // Without the prefix that says whose row it is.
-        base::Bytes value;
+        Bytes name;  // Without the prefix that says whose row it is.
+        Bytes value;
 
         bool operator==(const Row&) const = default;
     };
@@ -201,7 +201,7 @@ struct Copied {
     std::uint64_t attempt = 0;  // Pieces of different attempts must not be combined.
     std::uint64_t number = 0;
     std::vector<Row> rows;
-    base::Bytes record;   // The source's record. Only the last piece has it.
+    Bytes record;         // The source's record. Only the last piece has it.
     time::Hlc past_from;  // Where the readable past begins. Only the last piece has it.
 
     bool operator==(const Copied&) const = default;
@@ -218,7 +218,7 @@ struct Closed {
 // The latest writes of a branch as they stood in the home's log, newest first. Each is undone if it
 // is the newest write at that point, and not firm (cut.h).
 struct TakenBack {
-    std::vector<base::Bytes> entries;
+    std::vector<Bytes> entries;
 
     bool operator==(const TakenBack&) const = default;
 };
@@ -249,38 +249,38 @@ struct Entry {
 // With `views`, an entry is written or read without a copy of its requests. Its outcomes then hold
 // only the fields that a view lacks. If no request has any of those, Changes has no outcomes.
 void encode(const Entry& entry, base::Encoder& out, std::span<const OutcomeView> views = {});
-base::Bytes encode(const Entry& entry);
+Bytes encode(const Entry& entry);
 
 // A bundle is this head, then Encoder::bytes() of each entry.
-inline constexpr base::ByteView kBundleHead{"\1\1\0\13", 4};
+inline constexpr ByteView kBundleHead{"\1\1\0\13", 4};
 inline constexpr std::size_t kFewRequests = 8;  // Most bundles have no more.
 // Returns the entries of a bundle, none for empty bytes, and any other entry as it is.
-base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
+Result<std::vector<ByteView>> unbundle(ByteView bytes);
 
 // The decoded keys get `space`, the space of the partition that the entry is for.
-base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
+Result<Entry> decode_entry(ByteView bytes, model::SpaceId space);
 // The same with views, which point into `bytes`. It overwrites `into`, and reuses its memory.
 struct Skimmed {
     Entry entry;
     std::vector<OutcomeView> views;
 };
-base::Result<void> skim_entry(base::ByteView bytes, Skimmed& into);
+Result<void> skim_entry(ByteView bytes, Skimmed& into);
 
 // Decodes a Followed entry from a branch's log. Returns nullopt if the entry is of another kind, or
 // follows a group other than `source`, where positions mean something else. Without a `source`, any
 // group will do.
-base::Result<std::optional<Followed>> followed_in(
-    const raft::Entry& entry, std::optional<base::GroupId> source = std::nullopt);
+Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
+                                            std::optional<base::GroupId> source = std::nullopt);
 
 // For an entry of an active branch: returns the write that it has for peers; zero if it has none.
-base::Result<model::Dot> write_in(base::ByteView bytes);
+Result<model::Dot> write_in(ByteView bytes);
 
 // Whether the bytes are a Configure or Joined entry. These are small, and a failover needs them.
-bool is_steering(base::ByteView bytes);
+bool is_steering(ByteView bytes);
 
 // Encodes the field `answer`: the reply, or the failure.
-base::Bytes encode_answer(const base::Result<model::Reply>& answer);
-base::Result<model::Reply> decode_answer(base::ByteView bytes);
-bool is_failure(base::ByteView answer);
+Bytes encode_answer(const Result<model::Reply>& answer);
+Result<model::Reply> decode_answer(ByteView bytes);
+bool is_failure(ByteView answer);
 
 }  // namespace distkv::partition

@@ -9,9 +9,8 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
-    for (const base::ByteView one :
-         partition::unbundle(bytes).value_or(std::vector<base::ByteView>())) {
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
+    for (const ByteView one : partition::unbundle(bytes).value_or(std::vector<ByteView>())) {
         if (const auto entry = partition::decode_entry(one, {1})) {
             CHECK(partition::encode(*entry) == one);
         }

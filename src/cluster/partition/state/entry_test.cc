@@ -8,9 +8,6 @@
 namespace distkv::partition {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-
 storage::ChangeSet one_register() {
     crdt::KeyState state;
     const model::VersionVector seen;
@@ -78,8 +75,8 @@ Entry copied() {
 }
 
 TEST(Entry, BundlesKeepTheirBytes) {
-    using Views = std::vector<base::ByteView>;
-    const base::Bytes bundle = base::Bytes("\1\1\0\13\1x\2yz", 9);
+    using Views = std::vector<ByteView>;
+    const Bytes bundle = Bytes("\1\1\0\13\1x\2yz", 9);
     EXPECT_EQ(unbundle(bundle).value(), (Views{"x", "yz"}));
     EXPECT_FALSE(unbundle(bundle + "\5cut").has_value());
     EXPECT_EQ(decode_entry(bundle, {1}).error().detail, "expected a single entry, found a bundle");
@@ -161,8 +158,7 @@ TEST(PartitionEntry, TruncationsAndTailsAreRefused) {
     for (const Entry& entry : {changes(), changes_of_two(), configure(), followed(), copied()}) {
         const Bytes whole = encode(entry);
         for (std::size_t size = 0; size < whole.size(); ++size) {
-            EXPECT_FALSE(decode_entry(base::ByteView(whole).substr(0, size), {1}).has_value())
-                << size;
+            EXPECT_FALSE(decode_entry(ByteView(whole).substr(0, size), {1}).has_value()) << size;
         }
         EXPECT_FALSE(decode_entry(whole + "x", {1}).has_value());
     }

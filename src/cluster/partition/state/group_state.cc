@@ -7,9 +7,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
-
 Result<void> GroupState::check_next(const GroupState& next) const {
     if (!next.is_decided() || next.slots.from >= next.slots.until ||
         next.slots.until.value > model::kSlots) {

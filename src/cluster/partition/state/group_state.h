@@ -65,7 +65,7 @@ struct GroupState {
     std::vector<model::Origin> peers = {};
     bool is_founder = false;  // It began with all writes, so it needs no copy from its peers.
     bool is_paused = false;   // It serves no clients, but goes on exchanging writes.
-    base::Bytes merge = {};   // As in directory::Policy.
+    Bytes merge = {};         // As in directory::Policy.
     bool was_active = false;  // It is primary, but may have cells of other origins, and conflicts.
     std::uint64_t journal_ms = 0;  // Invariant: if 0, the replica has no rows of a journal.
     model::Access access = model::Access::kReadWrite;
@@ -96,10 +96,10 @@ struct GroupState {
     }
 
     // Checks that `next` may replace this state: same keyspace, same lineage, nothing goes back.
-    [[nodiscard]] base::Result<void> check_next(const GroupState& next) const;
+    [[nodiscard]] Result<void> check_next(const GroupState& next) const;
 
     void encode(base::Encoder& out) const;
-    static base::Result<GroupState> decode(base::Decoder& in);
+    static Result<GroupState> decode(base::Decoder& in);
 };
 
 }  // namespace distkv::partition

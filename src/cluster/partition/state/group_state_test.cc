@@ -5,9 +5,6 @@
 namespace distkv::partition {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-
 GroupState example() {
     return {.keyspace = {3},
             .policy_version = 2,
@@ -40,7 +37,7 @@ Bytes encoded(const GroupState& state) {
     return std::move(out).take();
 }
 
-base::Result<GroupState> decoded(base::ByteView bytes) {
+Result<GroupState> decoded(ByteView bytes) {
     base::Decoder in(bytes);
     return GroupState::decode(in);
 }
@@ -73,7 +70,7 @@ TEST(GroupState, WhatNoGroupIsInIsRefused) {
     }
     const Bytes whole = encoded(example());
     for (std::size_t size = 0; size < whole.size(); ++size) {
-        EXPECT_FALSE(decoded(base::ByteView(whole).substr(0, size)).has_value()) << size;
+        EXPECT_FALSE(decoded(ByteView(whole).substr(0, size)).has_value()) << size;
     }
 }
 

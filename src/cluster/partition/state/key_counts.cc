@@ -5,7 +5,7 @@
 
 namespace distkv::partition {
 
-KeyCounts counted(base::ByteView key, const crdt::KeyState& state) {
+KeyCounts counted(ByteView key, const crdt::KeyState& state) {
     const crdt::Header& header = crdt::header_of(state);
     const bool exists = crdt::type_at(state, header, {}) != crdt::Type::kNone;
     const auto hidden = exists ? model::hidden_kind(key) : std::nullopt;

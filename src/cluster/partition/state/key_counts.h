@@ -52,6 +52,6 @@ struct KeyCounts {
 };
 
 // Returns what one key contributes: a count of one or zero.
-KeyCounts counted(base::ByteView key, const crdt::KeyState& state);
+KeyCounts counted(ByteView key, const crdt::KeyState& state);
 
 }  // namespace distkv::partition

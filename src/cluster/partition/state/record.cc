@@ -41,11 +41,11 @@ void fields(auto& f, base::Like<Record> auto& record) {
     }
 }
 
-base::Bytes encode(const Record& record) {
+Bytes encode(const Record& record) {
     return base::to_bytes(record);
 }
 
-base::Result<Record> decode_record(base::ByteView bytes) {
+Result<Record> decode_record(ByteView bytes) {
     return base::from_bytes<Record>(bytes);
 }
 

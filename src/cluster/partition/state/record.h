@@ -88,7 +88,7 @@ struct Record {
     bool operator==(const Record&) const = default;
 };
 
-base::Bytes encode(const Record& record);
-base::Result<Record> decode_record(base::ByteView bytes);
+Bytes encode(const Record& record);
+Result<Record> decode_record(ByteView bytes);
 
 }  // namespace distkv::partition

@@ -9,7 +9,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     auto record = partition::decode_record(bytes);
     if (!record) {
         return 0;

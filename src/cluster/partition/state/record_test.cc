@@ -5,9 +5,6 @@
 namespace distkv::partition {
 namespace {
 
-using base::Bytes;
-using base::Errc;
-
 Record example_record() {
     Record record{
         .mark = {.at = {300, 3}, .membership = {}},
@@ -50,7 +47,7 @@ TEST(Record, GoldenBytes) {
 TEST(Record, TruncationsAndTailsAreCorrupt) {
     const Bytes whole = encode(example_record());
     for (std::size_t size = 0; size < whole.size(); ++size) {
-        const auto record = decode_record(base::ByteView(whole).substr(0, size));
+        const auto record = decode_record(ByteView(whole).substr(0, size));
         ASSERT_FALSE(record.has_value()) << size;
         EXPECT_EQ(record.error().code, Errc::kCorrupt);
     }

@@ -50,7 +50,7 @@ void Reigns::encode(base::Encoder& out) const {
     base::write_fields(out, reigns_);
 }
 
-base::Result<Reigns> Reigns::decode(base::Decoder& in) {
+Result<Reigns> Reigns::decode(base::Decoder& in) {
     Reigns all;
     all.reigns_ = TRY(base::read_fields<std::vector<Reign>>(in));
     return all;

@@ -53,7 +53,7 @@ public:
     [[nodiscard]] bool may_join(time::Hlc newest, const Reigns& home) const;
 
     void encode(base::Encoder& out) const;
-    static base::Result<Reigns> decode(base::Decoder& in);
+    static Result<Reigns> decode(base::Decoder& in);
 
     bool operator==(const Reigns&) const = default;
 

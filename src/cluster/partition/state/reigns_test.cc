@@ -48,7 +48,7 @@ TEST(Reigns, GoldenBytes) {
     const Reigns reigns = after_the_founder({{3, {10}, {11}}});
     base::Encoder out;
     reigns.encode(out);
-    EXPECT_EQ(out.view(), base::Bytes("\x02\0\0\0\x03\x0a\x0b", 7));
+    EXPECT_EQ(out.view(), Bytes("\x02\0\0\0\x03\x0a\x0b", 7));
     base::Decoder in(out.view());
     EXPECT_EQ(Reigns::decode(in).value(), reigns);
 }

@@ -12,9 +12,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
-
 // Returns the first answer that is not below that number. Most requests are newer than all.
 Remembered::Answers::const_iterator Remembered::place_of(const Answers& answers,
                                                          std::uint64_t sequence) {
@@ -23,7 +20,7 @@ Remembered::Answers::const_iterator Remembered::place_of(const Answers& answers,
                : std::ranges::lower_bound(answers, sequence, {}, &Answer::sequence);
 }
 
-Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id) const {
+Result<std::optional<Bytes>> Remembered::find(const model::ProposalId& id) const {
     if (id.sequence == 0 || MUTANT(partition_forgets_proposals)) {
         return std::nullopt;
     }
@@ -43,7 +40,7 @@ Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id)
 }
 
 void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at,
-                     base::Bytes answer) {
+                     Bytes answer) {
     if (id.sequence == 0) {
         return;
     }

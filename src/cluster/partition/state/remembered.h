@@ -42,11 +42,10 @@ public:
     explicit Remembered(RememberedLimits limits) : limits_(limits) {}
 
     // Returns the answer if the proposal was applied, nullopt if not, kUnknown if it is forgotten.
-    [[nodiscard]] base::Result<std::optional<base::Bytes>> find(const model::ProposalId& id) const;
+    [[nodiscard]] Result<std::optional<Bytes>> find(const model::ProposalId& id) const;
 
     // Records a proposal applied at `at`. Its coordinator needs no answers below `needs_from`.
-    void add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at,
-             base::Bytes answer);
+    void add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at, Bytes answer);
 
     // Forgets a proposal that was taken back, so that it may run again.
     void remove(const model::ProposalId& id);
@@ -54,7 +53,7 @@ public:
     [[nodiscard]] std::size_t answers() const;
 
     void encode(base::Encoder& out) const;
-    static base::Result<Remembered> decode(base::Decoder& in, RememberedLimits limits = {});
+    static Result<Remembered> decode(base::Decoder& in, RememberedLimits limits = {});
 
     bool operator==(const Remembered& other) const {
         return lives_ == other.lives_ && forgotten_ == other.forgotten_;
@@ -68,7 +67,7 @@ private:
     };
     struct Answer {
         std::uint64_t sequence = 0;
-        base::Bytes bytes;
+        Bytes bytes;
         bool operator==(const Answer&) const = default;
     };
     using Answers = boost::container::devector<Answer>;  // An array that shrinks at its front too.

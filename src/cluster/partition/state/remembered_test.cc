@@ -8,8 +8,6 @@
 namespace distkv::partition {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using model::ProposalId;
 using namespace std::chrono_literals;
 
@@ -23,7 +21,7 @@ Bytes to_stored(const Remembered& remembered) {
     return std::move(out).take();
 }
 
-base::Result<Remembered> from_stored(base::ByteView bytes, RememberedLimits limits = {}) {
+Result<Remembered> from_stored(ByteView bytes, RememberedLimits limits = {}) {
     base::Decoder in(bytes);
     auto found = Remembered::decode(in, limits);
     if (found) {
@@ -177,7 +175,7 @@ TEST(Remembered, ManyCoordinatorsTakeNoMoreThanAllMay) {
     for (std::uint64_t coordinator = 1; coordinator <= 200; ++coordinator) {
         for (std::uint64_t sequence = 1; sequence <= 60; ++sequence) {
             all.add({coordinator, 1, sequence}, 0, time::Hlc{at(1s).word + coordinator},
-                    base::Bytes(4000, 'x'));
+                    Bytes(4000, 'x'));
         }
     }
     EXPECT_LT(to_stored(all).size(), std::size_t{5} << 20);
@@ -208,7 +206,7 @@ TEST(Remembered, GoldenBytes) {
     EXPECT_EQ(to_stored(all), golden);
     EXPECT_EQ(from_stored(golden).value(), all);
     for (std::size_t size = 0; size < golden.size(); ++size) {
-        EXPECT_FALSE(from_stored(base::ByteView(golden).substr(0, size)).has_value()) << size;
+        EXPECT_FALSE(from_stored(ByteView(golden).substr(0, size)).has_value()) << size;
     }
 }
 

@@ -53,7 +53,7 @@ void Retries::encode(base::Encoder& out) const {
     retry_fields(f, dropped_, reigns_);
 }
 
-base::Result<Retries> Retries::decode(base::Decoder& in) {
+Result<Retries> Retries::decode(base::Decoder& in) {
     return base::read_fields<Retries>(
         in, {}, [](auto& f, Retries& all) { retry_fields(f, all.dropped_, all.reigns_); });
 }

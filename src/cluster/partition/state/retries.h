@@ -35,7 +35,7 @@ public:
     [[nodiscard]] bool empty() const { return reigns_.empty(); }
 
     void encode(base::Encoder& out) const;
-    static base::Result<Retries> decode(base::Decoder& in);
+    static Result<Retries> decode(base::Decoder& in);
 
     bool operator==(const Retries&) const = default;
 

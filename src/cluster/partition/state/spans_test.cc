@@ -36,7 +36,7 @@ TEST(Spans, TheOldestAreKnownByTheirTicks) {
 
 TEST(Spans, KeepTheirBytes) {
     const Span span{{1}, {2}};
-    const base::Bytes bytes = "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"s;
+    const Bytes bytes = "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"s;
     Record record;
     record.spans.add(span);
     EXPECT_EQ(encode(record), encode(Record()) + "\0\0\1"s + bytes);

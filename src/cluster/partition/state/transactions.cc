@@ -7,7 +7,6 @@ namespace distkv::partition {
 
 using base::kUnbounded;
 using base::Like;
-using base::Result;
 
 namespace {
 
@@ -90,7 +89,7 @@ const Intent* Transactions::intent_of(const AttemptId& attempt) const {
     return found == intents_.end() ? nullptr : &found->second;
 }
 
-const Intent* Transactions::find_on(base::ByteView key) const {
+const Intent* Transactions::find_on(ByteView key) const {
     const auto found = by_key_.find(key);
     return found == by_key_.end() ? nullptr : intent_of(found->second);
 }
@@ -155,7 +154,7 @@ Result<Transactions> Transactions::decode(base::Decoder& in) {
     }
     all.last_commit_ = kept.last_commit;
     if (all.steps() != kept.steps) {
-        return base::fail(base::Errc::kCorrupt, "the transactions of a record are out of order");
+        return base::fail(Errc::kCorrupt, "the transactions of a record are out of order");
     }
     return all;
 }

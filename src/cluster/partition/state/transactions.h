@@ -36,7 +36,7 @@ inline constexpr std::size_t kTransactionsBytesMax = std::size_t{10} << 20;
 // The keys that a transaction writes in one partition, and what their leader must know of them.
 struct WrittenKeys {
     struct Key {
-        base::Bytes name;
+        Bytes name;
         bool is_gone = false;  // It does not exist afterwards.
 
         bool operator==(const Key&) const = default;
@@ -56,15 +56,15 @@ struct Intent {
     model::Dot last;  // up to this one. Invariant: first <= last.hlc < at.
     time::Hlc at;     // The stamp of the entry that prepared it.
     WrittenKeys keys;
-    base::Bytes changes;  // An Outcome (entry.h). Empty in a finish, whose entry has it.
+    Bytes changes;  // An Outcome (entry.h). Empty in a finish, whose entry has it.
 
-    [[nodiscard]] base::Bytes first_key() const { return keys.all.empty() ? "" : keys.all[0].name; }
+    [[nodiscard]] Bytes first_key() const { return keys.all.empty() ? "" : keys.all[0].name; }
     [[nodiscard]] Intent without_changes() const {
         return {attempt, request, primary, first, last, at, keys, {}};
     }
     [[nodiscard]] std::size_t bytes() const;
     void encode(base::Encoder& out) const;
-    static base::Result<Intent> decode(base::Decoder& in);
+    static Result<Intent> decode(base::Decoder& in);
     bool operator==(const Intent&) const = default;
 };
 
@@ -86,7 +86,7 @@ struct TxnStep {
     // Whether the changes of its entry are those of a transaction: it decides or finishes.
     [[nodiscard]] bool commits() const;
     void encode(base::Encoder& out) const;
-    static base::Result<TxnStep> decode(base::Decoder& in);
+    static Result<TxnStep> decode(base::Decoder& in);
     bool operator==(const TxnStep&) const = default;
 };
 
@@ -98,7 +98,7 @@ public:
 
     // Both return null if there is none.
     [[nodiscard]] const Intent* intent_of(const AttemptId& attempt) const;
-    [[nodiscard]] const Intent* intent_on(base::ByteView key) const {
+    [[nodiscard]] const Intent* intent_on(ByteView key) const {
         return by_key_.empty() ? nullptr : find_on(key);
     }
 
@@ -109,11 +109,11 @@ public:
     void apply(const TxnStep& step, time::Hlc at);
 
     void encode(base::Encoder& out) const;
-    static base::Result<Transactions> decode(base::Decoder& in);
+    static Result<Transactions> decode(base::Decoder& in);
     bool operator==(const Transactions&) const = default;
 
 private:
-    [[nodiscard]] const Intent* find_on(base::ByteView key) const;
+    [[nodiscard]] const Intent* find_on(ByteView key) const;
     // Returns the steps that would make this state. It is written as those.
     [[nodiscard]] std::vector<TxnStep> steps() const;
     void add(const Intent& intent);
@@ -125,7 +125,7 @@ private:
     std::map<AttemptId, Decision> decisions_;
     time::Hlc last_commit_;
     // These two follow from the intents and decisions.
-    std::map<base::Bytes, AttemptId, std::less<>> by_key_;
+    std::map<Bytes, AttemptId, std::less<>> by_key_;
     std::size_t bytes_ = 0;
 };
 

@@ -13,8 +13,6 @@
 
 namespace distkv::partition {
 
-using base::Result;
-
 namespace {
 
 // A key without a core was fetched before, and has been locked since.
@@ -151,7 +149,7 @@ std::optional<crdt::KeyState> Participant::peek(base::GroupId id, const AttemptI
 }
 
 // The clock that chose the moment may be ahead of this one. Then the moment is yet to come.
-world::Task<Result<void>> Participant::close_past(base::GroupId id, time::Hlc as_of) {
+Task<Result<void>> Participant::close_past(base::GroupId id, time::Hlc as_of) {
     constexpr time::Duration kEarlyMax = std::chrono::milliseconds(250);
     const time::Duration early =
         as_of.physical() - end_of_tick(time::Hlc::at(replicas_.clock().stamping_wall())).physical();
@@ -163,7 +161,7 @@ world::Task<Result<void>> Participant::close_past(base::GroupId id, time::Hlc as
         co_return Result<void>();
     }
     const auto& [code, detail] = closed.error();
-    co_return base::fail(code == base::Errc::kInvalid ? base::Errc::kRetry : code, detail);
+    co_return base::fail(code == Errc::kInvalid ? Errc::kRetry : code, detail);
 }
 
 Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
@@ -191,7 +189,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
     if (!past.is_complete()) {
         return past.needs();
     }
-    if (!recorded && recorded.error().code == base::Errc::kInvalid &&
+    if (!recorded && recorded.error().code == Errc::kInvalid &&
         !home.here.machine.check_past(fetch.as_of)) {
         return model::conflict(
             "it is too old: a key has changed since it began, and the earlier value is gone. The "

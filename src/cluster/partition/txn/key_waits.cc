@@ -4,7 +4,7 @@
 
 namespace distkv::partition {
 
-world::Task<base::Result<void>> KeyWaits::wait(Place place) {
+Task<Result<void>> KeyWaits::wait(Place place) {
     struct Listed {
         decltype(waiters_)& all;
         decltype(waiters_)::iterator place;
@@ -13,15 +13,15 @@ world::Task<base::Result<void>> KeyWaits::wait(Place place) {
     world::Signal woken(scheduler_);
     const Listed listed{waiters_, waiters_.emplace(std::move(place), &woken)};
     co_await woken.wait();
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
-void KeyWaits::wake(base::GroupId group, base::ByteView key) {
+void KeyWaits::wake(base::GroupId group, ByteView key) {
     if (waiters_.empty()) {
         return;
     }
-    const auto end = waiters_.upper_bound({group, base::Bytes(key), time::kHlcMax});
-    for (auto each = waiters_.lower_bound({group, base::Bytes(key), {}}); each != end; ++each) {
+    const auto end = waiters_.upper_bound({group, Bytes(key), time::kHlcMax});
+    for (auto each = waiters_.lower_bound({group, Bytes(key), {}}); each != end; ++each) {
         each->second->wake_all();
     }
 }

@@ -16,13 +16,13 @@ namespace distkv::partition {
 class KeyWaits {
 public:
     // The age is 0 for a request that takes no lock: it is done before the next one wakes.
-    using Place = std::tuple<base::GroupId, base::Bytes, time::Hlc>;  // With the key and the age.
+    using Place = std::tuple<base::GroupId, Bytes, time::Hlc>;  // With the key and the age.
 
     explicit KeyWaits(world::Scheduler& scheduler) : scheduler_(scheduler) {}
 
     // Returns when the key may be free. It never fails, and has no deadline.
-    world::Task<base::Result<void>> wait(Place place);
-    void wake(base::GroupId group, base::ByteView key);
+    Task<Result<void>> wait(Place place);
+    void wake(base::GroupId group, ByteView key);
 
     [[nodiscard]] const std::multimap<Place, world::Signal*>& all() const { return waiters_; }
 

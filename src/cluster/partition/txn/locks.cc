@@ -13,18 +13,18 @@ Locks::Holder* Locks::find(const AttemptId& attempt) {
     return found == holders_.end() ? nullptr : &found->second;
 }
 
-Locks::Holder* Locks::writer_of(base::ByteView key) {
+Locks::Holder* Locks::writer_of(ByteView key) {
     const std::span<const AttemptId> all = holders_of(key);
     Holder* const holder = all.size() == 1 ? find(all.front()) : nullptr;
     return holder == nullptr || holder->is_shared ? nullptr : holder;
 }
 
-std::span<const AttemptId> Locks::holders_of(base::ByteView key) const {
+std::span<const AttemptId> Locks::holders_of(ByteView key) const {
     const auto found = keys_.find(key);
     return found == keys_.end() ? std::span<const AttemptId>() : found->second;
 }
 
-std::optional<base::Bytes> Locks::any_firm_key() const {
+std::optional<Bytes> Locks::any_firm_key() const {
     for (const auto& [attempt, holder] : holders_) {
         if (holder.is_firm && !holder.keys.empty()) {
             return holder.keys.front();
@@ -40,15 +40,15 @@ Locks::Holder& Locks::add(const AttemptId& attempt, time::Hlc age) {
     return place->second;
 }
 
-void Locks::lock(Holder& holder, base::ByteView key) {
+void Locks::lock(Holder& holder, ByteView key) {
     CHECK(!holder.is_firm, "an attempt locks nothing after step 2");
-    std::vector<AttemptId>& all = keys_[base::Bytes(key)];
+    std::vector<AttemptId>& all = keys_[Bytes(key)];
     CHECK(all.empty() || (holder.is_shared && find(all.front())->is_shared));
     all.push_back(holder.attempt);
     holder.keys.emplace_back(key);
 }
 
-void Locks::unlock(const AttemptId& attempt, base::ByteView key) {
+void Locks::unlock(const AttemptId& attempt, ByteView key) {
     const auto found = keys_.find(key);
     CHECK(found != keys_.end());
     std::erase(found->second, attempt);
@@ -57,7 +57,7 @@ void Locks::unlock(const AttemptId& attempt, base::ByteView key) {
     }
 }
 
-std::vector<base::Bytes> Locks::remove(const AttemptId& attempt) {
+std::vector<Bytes> Locks::remove(const AttemptId& attempt) {
     const auto removed = holders_.extract(attempt);
     if (!removed) {
         return {};
@@ -65,19 +65,19 @@ std::vector<base::Bytes> Locks::remove(const AttemptId& attempt) {
     if (holders_.empty()) {
         keys_.clear();  // That spares a large request its lookups.
     } else {
-        for (const base::Bytes& key : removed.mapped().keys) {
+        for (const Bytes& key : removed.mapped().keys) {
             unlock(attempt, key);
         }
     }
     return std::move(removed.mapped().keys);
 }
 
-std::vector<base::Bytes> Locks::free_read(Holder& holder, const WrittenKeys& written,
-                                          std::size_t& unseen, std::size_t count) {
+std::vector<Bytes> Locks::free_read(Holder& holder, const WrittenKeys& written, std::size_t& unseen,
+                                    std::size_t count) {
     CHECK(holder.is_firm);
-    std::vector<base::Bytes> freed;
+    std::vector<Bytes> freed;
     for (unseen = std::min(unseen, holder.keys.size()); unseen > 0 && count > 0; --count) {
-        base::Bytes& key = holder.keys[--unseen];
+        Bytes& key = holder.keys[--unseen];
         if (!std::ranges::binary_search(written.all, key, {}, &WrittenKeys::Key::name)) {
             unlock(holder.attempt, key);
             std::swap(key, holder.keys.back());
@@ -88,8 +88,8 @@ std::vector<base::Bytes> Locks::free_read(Holder& holder, const WrittenKeys& wri
     return freed;
 }
 
-std::vector<base::Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& written,
-                                            std::uint64_t index, std::size_t bytes) {
+std::vector<Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& written,
+                                      std::uint64_t index, std::size_t bytes) {
     CHECK(logged_.empty() || logged_.back().index <= index);
     holder.is_firm = true;
     logged_.push_back({index, holder.attempt, bytes});
@@ -97,12 +97,12 @@ std::vector<base::Bytes> Locks::note_logged(Holder& holder, const WrittenKeys& w
     if (holder.keys.size() == written.all.size()) {
         return {};  // It writes only what it has locked.
     }
-    std::set<base::ByteView> kept;
+    std::set<ByteView> kept;
     for (const WrittenKeys::Key& key : written.all) {
         kept.insert(key.name);
     }
-    std::vector<base::Bytes> freed;
-    for (base::Bytes& key : std::exchange(holder.keys, {})) {
+    std::vector<Bytes> freed;
+    for (Bytes& key : std::exchange(holder.keys, {})) {
         if (kept.contains(key)) {
             holder.keys.push_back(std::move(key));
         } else {

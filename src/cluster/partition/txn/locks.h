@@ -33,7 +33,7 @@ public:
         time::MonoTime lapses_at{};
         bool is_shared = false;
         bool is_firm = false;
-        std::vector<base::Bytes> keys;
+        std::vector<Bytes> keys;
 
         [[nodiscard]] bool has_lapsed(time::MonoTime now) const {
             return !is_firm && now >= lapses_at;
@@ -49,26 +49,26 @@ public:
 
     // Both return null if there is none.
     [[nodiscard]] Holder* find(const AttemptId& attempt);
-    [[nodiscard]] Holder* writer_of(base::ByteView key);  // Its lock is exclusive.
+    [[nodiscard]] Holder* writer_of(ByteView key);  // Its lock is exclusive.
 
     // In the order in which they locked the key. Valid until the locks change.
-    [[nodiscard]] std::span<const AttemptId> holders_of(base::ByteView key) const;
+    [[nodiscard]] std::span<const AttemptId> holders_of(ByteView key) const;
 
     // Returns a key of a holder that is not loose, if there is one.
-    [[nodiscard]] std::optional<base::Bytes> any_firm_key() const;
+    [[nodiscard]] std::optional<Bytes> any_firm_key() const;
 
     Holder& add(const AttemptId& attempt, time::Hlc age);
     // The key must be free, unless all its holders share it.
-    void lock(Holder& holder, base::ByteView key);
+    void lock(Holder& holder, ByteView key);
 
     // These return the keys that the holder has given up.
-    std::vector<base::Bytes> remove(const AttemptId& attempt);
+    std::vector<Bytes> remove(const AttemptId& attempt);
     // Looks at up to `count` of the first `unseen` keys, and frees those that are not written.
-    std::vector<base::Bytes> free_read(Holder& holder, const WrittenKeys& written,
-                                       std::size_t& unseen, std::size_t count);
+    std::vector<Bytes> free_read(Holder& holder, const WrittenKeys& written, std::size_t& unseen,
+                                 std::size_t count);
     // The holder keeps `written` until that entry is applied. The entry adds `bytes` to the record.
-    std::vector<base::Bytes> note_logged(Holder& holder, const WrittenKeys& written,
-                                         std::uint64_t index, std::size_t bytes);
+    std::vector<Bytes> note_logged(Holder& holder, const WrittenKeys& written, std::uint64_t index,
+                                   std::size_t bytes);
 
     void note_applied(std::uint64_t index) {
         while (!logged_.empty() && logged_.front().index <= index) {
@@ -87,11 +87,11 @@ private:
         std::size_t bytes = 0;
     };
     void drop_first_logged();
-    void unlock(const AttemptId& attempt, base::ByteView key);
+    void unlock(const AttemptId& attempt, ByteView key);
 
     std::map<AttemptId, Holder> holders_;
     // Invariant: the keys of all holders. Each has one holder, or several that share it.
-    std::map<base::Bytes, std::vector<AttemptId>, std::less<>> keys_;
+    std::map<Bytes, std::vector<AttemptId>, std::less<>> keys_;
     std::deque<Logged> logged_;  // Indexes ascend.
     std::size_t logged_bytes_ = 0;
     std::uint64_t last_number_ = 0;

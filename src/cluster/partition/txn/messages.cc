@@ -11,7 +11,6 @@ namespace distkv::partition {
 
 using base::kUnbounded;
 using base::Like;
-using base::Result;
 using base::limits::kFrameBytesMax;
 
 namespace {
@@ -25,15 +24,15 @@ constexpr auto kElementNameFields = [](auto& f, auto& name) {
 };
 
 // Cells travel as the change set that would write them.
-base::Bytes encode_cells(const crdt::KeyState& cells) {
+Bytes encode_cells(const crdt::KeyState& cells) {
     return storage::encode_change_set(
         {{{.effects = {cells.all().begin(), cells.all().end()}, .summary = cells.summary}}});
 }
 
-Result<crdt::KeyState> decode_cells(base::ByteView bytes) {
+Result<crdt::KeyState> decode_cells(ByteView bytes) {
     storage::ChangeSet set = TRY(storage::decode_change_set(bytes, {1}));
     if (set.keys.size() != 1) {
-        return base::fail(base::Errc::kCorrupt, "expected the cells of one key");
+        return base::fail(Errc::kCorrupt, "expected the cells of one key");
     }
     crdt::KeyState cells;
     cells.whole = false;
@@ -49,12 +48,12 @@ constexpr auto kCellsFields = [](auto& f, auto& cells) {
 };
 
 // Trials travel as a request.
-base::Bytes encode_trials(const std::vector<model::Op>& ops) {
-    return ops.empty() ? base::Bytes()
+Bytes encode_trials(const std::vector<model::Op>& ops) {
+    return ops.empty() ? Bytes()
                        : model::encode(model::Request{.context = {.keyspace = {1}}, .ops = ops});
 }
 
-Result<std::vector<model::Op>> decode_trials(base::ByteView bytes) {
+Result<std::vector<model::Op>> decode_trials(ByteView bytes) {
     return bytes.empty() ? std::vector<model::Op>() : TRY(model::decode_request(bytes)).ops;
 }
 
@@ -113,19 +112,19 @@ void fields(auto& f, Like<TxnReply> auto& reply) {
     f.table(fetched.keys, kUnbounded, "key", base::ByType(), kKeyOfCall);
 }
 
-base::Bytes encode(const TxnCall& call) {
+Bytes encode(const TxnCall& call) {
     return base::to_bytes(call);
 }
 
-Result<TxnCall> decode_txn_call(base::ByteView bytes) {
+Result<TxnCall> decode_txn_call(ByteView bytes) {
     return base::from_bytes<TxnCall>(bytes, "a step of a transaction");
 }
 
-base::Bytes encode(const TxnReply& reply) {
+Bytes encode(const TxnReply& reply) {
     return base::to_bytes(reply);
 }
 
-Result<TxnReply> decode_txn_reply(base::ByteView bytes) {
+Result<TxnReply> decode_txn_reply(ByteView bytes) {
     return base::from_bytes<TxnReply>(bytes, "the reply to a step of a transaction");
 }
 

@@ -23,7 +23,7 @@ struct Hold {
     bool operator==(const Hold&) const = default;
 };
 
-using ElementName = std::pair<crdt::Tag, base::Bytes>;
+using ElementName = std::pair<crdt::Tag, Bytes>;
 
 // What a driver lacks of one key.
 struct Wanted {
@@ -37,7 +37,7 @@ struct Wanted {
     bool operator==(const Wanted&) const = default;
 };
 
-using WantedKeys = std::map<base::Bytes, Wanted>;
+using WantedKeys = std::map<Bytes, Wanted>;
 
 // Step 1: locks the keys, and reads them.
 struct Fetch {
@@ -114,7 +114,7 @@ struct Fetched {
     model::VersionVector seen;
     model::Origin origin;  // Of the partition's writes.
     // Only as many as fit in a reply. All keys are locked, and the driver asks again for the rest.
-    std::map<base::Bytes, FetchedKey> keys;
+    std::map<Bytes, FetchedKey> keys;
 
     bool operator==(const Fetched&) const = default;
 };
@@ -133,9 +133,9 @@ struct TxnReply {
     bool operator==(const TxnReply&) const = default;
 };
 
-base::Bytes encode(const TxnCall& call);
-base::Result<TxnCall> decode_txn_call(base::ByteView bytes);
-base::Bytes encode(const TxnReply& reply);
-base::Result<TxnReply> decode_txn_reply(base::ByteView bytes);
+Bytes encode(const TxnCall& call);
+Result<TxnCall> decode_txn_call(ByteView bytes);
+Bytes encode(const TxnReply& reply);
+Result<TxnReply> decode_txn_reply(ByteView bytes);
 
 }  // namespace distkv::partition

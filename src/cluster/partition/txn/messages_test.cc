@@ -26,7 +26,7 @@ Intent example_intent() {
 const Decision kExampleDecision{
     .attempt = {1, 2, 4}, .at = {12}, .owners = {{5}}, .is_strong = true};
 
-base::Bytes intent_bytes() {
+Bytes intent_bytes() {
     return "\1\2\3\4\5\6\7"         // Attempt, request, primary.
            "\10\0\0\0\0\0\0\0"      // First.
            "\11\0\0\0\0\0\0\0\1\2"  // Last.
@@ -38,9 +38,9 @@ TEST(TxnFormats, ARecordEndsWithItsIntentsAndDecisions) {
     Record record;
     record.transactions.apply({.what = kExampleDecision}, {12});
     record.transactions.apply({.what = example_intent()}, {13});
-    const base::Bytes bytes = encode(Record()) + "\2\0\0"s + intent_bytes() +
-                              "\0\1\1\2\4\14\0\0\0\0\0\0\0\1\5\1"  // The decision.
-                              "\14\0"s;                            // The last commit, no spans.
+    const Bytes bytes = encode(Record()) + "\2\0\0"s + intent_bytes() +
+                        "\0\1\1\2\4\14\0\0\0\0\0\0\0\1\5\1"  // The decision.
+                        "\14\0"s;                            // The last commit, no spans.
     EXPECT_EQ(encode(record), bytes);
     const Record decoded = decode_record(bytes).value();
     EXPECT_EQ(decoded, record);
@@ -57,9 +57,9 @@ TEST(TxnFormats, AnOutcomeEndsWithItsSteps) {
 
 TEST(TxnFormats, CallsKeepTheirBytes) {
     const Wanted wanted{.has_core = true, .elements = {{crdt::Tag::kIndex, "n"}}, .whole_up_to = 9};
-    const base::Bytes keys = "\1\1k\1\11\1\x78\1n\0"s;
-    const base::Bytes stamp = "\5\0\0\0\0\0\0\0"s;
-    const std::vector<std::pair<decltype(TxnCall::step), base::Bytes>> steps = {
+    const Bytes keys = "\1\1k\1\11\1\x78\1n\0"s;
+    const Bytes stamp = "\5\0\0\0\0\0\0\0"s;
+    const std::vector<std::pair<decltype(TxnCall::step), Bytes>> steps = {
         {Fetch{{5}, {1, 2, 3}, {{"k", wanted}}, true}, "\1" + stamp + "\1\2\3\1" + keys},
         {Prepare{{1, 2, 3}, {5}, {5}, true, example_intent()},
          "\2\1\2\3" + stamp + stamp + "\1\1" + intent_bytes()},
@@ -69,7 +69,7 @@ TEST(TxnFormats, CallsKeepTheirBytes) {
         {FetchPast{{5}, {{"k", wanted}}}, "\6" + stamp + keys}};
     for (const auto& [step, tail] : steps) {
         const TxnCall call{{1}, 2, {3}, {4, 5, 6}, true, step};
-        const base::Bytes bytes = "\1\1\2\3\4\5\6\1" + tail;
+        const Bytes bytes = "\1\1\2\3\4\5\6\1" + tail;
         EXPECT_EQ(encode(call), bytes);
         EXPECT_EQ(decode_txn_call(bytes).value(), call);
         for (std::size_t size = 0; size < bytes.size(); ++size) {

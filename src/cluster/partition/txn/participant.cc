@@ -10,10 +10,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 using Status = TxnReply::Status;
 
 namespace {
@@ -202,7 +199,7 @@ Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
     if (promised <= std::max(ceiling, home.record().seen.newest()) && !call.is_strong) {
         at = promised > ceiling ? home.record().seen.newest()
                                 : StandbyGate::acknowledged(home.leading, home.record());
-        for (const base::Bytes& key : home.leading.locks.find(call.attempt)->keys) {
+        for (const Bytes& key : home.leading.locks.find(call.attempt)->keys) {
             at = std::max(at, home.here.machine.last_written(key));
         }
         replicas_.unlock(home.id, home.leading, call.attempt);

@@ -35,7 +35,7 @@ public:
         : replicas_(replicas), standbys_(standbys), reads_(reads), writes_(writes) {}
 
     // The call must stay alive and in place until it is answered.
-    world::Task<base::Result<TxnReply>> serve(base::GroupId id, const TxnCall& call);
+    Task<Result<TxnReply>> serve(base::GroupId id, const TxnCall& call);
 
     // ---- For the driver, which runs on the primary's leader. Its attempt counts as running for as
     // long as it has locks here.
@@ -53,11 +53,11 @@ public:
     [[nodiscard]] bool has_run(base::GroupId id, const model::ProposalId& request);
 
     // Appends the decision. An error means that it was not appended. `call` names the attempt.
-    world::Task<base::Result<PendingWrite>> decide(base::GroupId id, const TxnCall& call,
-                                                   const Hold& hold, Decide& decide);
+    Task<Result<PendingWrite>> decide(base::GroupId id, const TxnCall& call, const Hold& hold,
+                                      Decide& decide);
     // Removes decisions whose owners have all finished, by an entry stamped above `finished_at`.
-    base::Result<void> forget(base::GroupId id, std::span<const AttemptId> attempts,
-                              time::Hlc finished_at);
+    Result<void> forget(base::GroupId id, std::span<const AttemptId> attempts,
+                        time::Hlc finished_at);
 
     // Frees the locks that have lapsed long ago. Until then, a slow driver may still use them.
     void drop_lapsed(base::GroupId id);
@@ -81,34 +81,34 @@ private:
                 .reply = {.at = at}, .life = leading.tenure.life, .epoch = leading.tenure.epoch}};
         }
     };
-    base::Result<Home> home_for(base::GroupId id, const TxnCall& call);
+    Result<Home> home_for(base::GroupId id, const TxnCall& call);
     // Returns the entry that must be applied before the attempt's next step, if there is one.
     static std::optional<Attempt> earlier_entry(const Home& home, const AttemptId& attempt);
 
     // Each returns Answered or PendingWrite if the reply is complete, else what to wait for.
     // fetch.cc
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
-                                   TxnReply& reply);
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch,
-                                   TxnReply& reply);
-    world::Task<base::Result<void>> close_past(base::GroupId id, time::Hlc as_of);
+    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
+                             TxnReply& reply);
+    Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch,
+                             TxnReply& reply);
+    Task<Result<void>> close_past(base::GroupId id, time::Hlc as_of);
     std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
     // participant.cc
     std::optional<time::MonoTime> turn_for(base::GroupId id, const TxnCall& call);
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
-                                   TxnReply& reply);
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Finish& finish,
-                                   TxnReply& reply);
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Abort& abort,
-                                   TxnReply& reply);
-    base::Result<Attempt> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
-                                   TxnReply& reply);
-    base::Result<Attempt> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
-    world::Task<base::Result<void>> free_read_keys(base::GroupId id, const TxnCall& call,
-                                                   const Hold& hold, const Decide& decide);
-    base::Result<Attempt> try_decide(const Home& home, const Hold& hold, Decide& decide);
-    base::Result<std::optional<Attempt>> check_room(const Home& home, bool needs_room,
-                                                    std::size_t record_bytes);
+    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
+                             TxnReply& reply);
+    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Finish& finish,
+                             TxnReply& reply);
+    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Abort& abort,
+                             TxnReply& reply);
+    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
+                             TxnReply& reply);
+    Result<Attempt> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
+    Task<Result<void>> free_read_keys(base::GroupId id, const TxnCall& call, const Hold& hold,
+                                      const Decide& decide);
+    Result<Attempt> try_decide(const Home& home, const Hold& hold, Decide& decide);
+    Result<std::optional<Attempt>> check_room(const Home& home, bool needs_room,
+                                              std::size_t record_bytes);
     void note_logged(const Home& home, Locks::Holder& holder, const WrittenKeys& keys,
                      const PendingWrite& pending, std::size_t record_bytes);
 

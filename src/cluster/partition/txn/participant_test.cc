@@ -217,7 +217,7 @@ TEST(Participant, ReapingAndEvictionLeaveALockedKeyAlone) {
         const auto keys = [&leader] { return leader.store.find(kGroup)->now().counts.keys; };
         const model::Lifetime soon{.kind = model::Lifetime::Kind::kFor, .ms = 500};
         co_await serve_op(leader, {"expires", Set{.value = "v", .lifetime = soon}});
-        co_await serve_op(leader, {"large", Set{.value = base::Bytes(1000, 'v')}});
+        co_await serve_op(leader, {"large", Set{.value = Bytes(1000, 'v')}});
         PlayedAttempt first{leader, 1};
         PlayedAttempt second{leader, 2};
         co_await first.prepare("expires", "w");
@@ -340,10 +340,10 @@ TEST(Participant, ACutRestoresWhatEachStepRemoved) {
         log.configure(state);
         log.add({.what = Copied{.source = kGroup, .index = from, .record = encode(Record())}});
         log.add({.what = followed});
-        const std::vector<base::ByteView> writes = followed.unbundled().value();
+        const std::vector<ByteView> writes = followed.unbundled().value();
         EXPECT_EQ(writes.size(), 4U);
-        for (const base::ByteView write : std::views::reverse(writes)) {
-            log.add({.what = TakenBack{{base::Bytes(write)}}});
+        for (const ByteView write : std::views::reverse(writes)) {
+            log.add({.what = TakenBack{{Bytes(write)}}});
             log.play(*branch);
             intents.pop_back();
             EXPECT_EQ(branch->now().transactions.intents(), intents.back());

@@ -24,7 +24,7 @@ struct PlayedAttempt {
         const TxnCall call = call_of(std::move(step));
         co_return (co_await leader.partitions.participant.serve(kGroup, call)).value();
     }
-    Task<Status> lock(base::Bytes key) {
+    Task<Status> lock(Bytes key) {
         TxnReply reply = co_await ask(Fetch{{number}, fetched.hold, {{key, {}}}, is_shared});
         fetched = std::move(reply.fetched);
         co_return reply.status;
@@ -32,7 +32,7 @@ struct PlayedAttempt {
     [[nodiscard]] time::Hlc commit_stamp() const { return {fetched.floor.end_of_micro().word + 1}; }
 
     // Returns the prepare of a SET of a locked key.
-    [[nodiscard]] Prepare setting(const base::Bytes& key, const base::Bytes& value) const {
+    [[nodiscard]] Prepare setting(const Bytes& key, const Bytes& value) const {
         const Record& record = leader.store.find(kGroup)->now();
         Evaluation evaluation(leader.store, record.state);
         commands::Workspace& keys = evaluation.workspace();
@@ -49,7 +49,7 @@ struct PlayedAttempt {
                                  .keys = {.all = {{key}}},
                                  .changes = encode(outcome)}};
     }
-    Task<TxnReply> prepare(base::Bytes key, base::Bytes value) {
+    Task<TxnReply> prepare(Bytes key, Bytes value) {
         EXPECT_EQ(co_await lock(key), Status::kDone);
         co_return co_await ask(setting(key, value));
     }

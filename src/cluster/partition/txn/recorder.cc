@@ -7,7 +7,6 @@
 
 namespace distkv::partition {
 
-using base::Result;
 using crdt::KeyState;
 
 namespace {
@@ -37,7 +36,7 @@ public:
         return {};
     }
 
-    Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                          KeyState& into) override {
         TRY(store_.element(name, tag, element, into));
         auto& elements = fetched_.keys[name.key].elements;
@@ -55,14 +54,14 @@ public:
     [[nodiscard]] bool is_full() const { return is_full_; }
 
 private:
-    Result<void> count(base::ByteView name, const KeyState& cells) {
+    Result<void> count(ByteView name, const KeyState& cells) {
         std::size_t bytes = kFetchedCellBytes + name.size();
         for (const auto& [field, cell] : cells.all()) {
             bytes += kFetchedCellBytes + field.element.size() + cell.value.size();
         }
         is_full_ = is_full_ || (bytes_ > 0 && bytes_ + bytes > kFetchedBytesMax);
         bytes_ += bytes;
-        return is_full_ ? base::fail(base::Errc::kRetry, "the reply is full") : Result<void>();
+        return is_full_ ? base::fail(Errc::kRetry, "the reply is full") : Result<void>();
     }
 
     commands::Source& store_;

@@ -8,6 +8,6 @@ namespace distkv::partition {
 
 // Fills `fetched.keys`; its other members must be set. If the source misses rows, the result counts
 // for nothing.
-base::Result<void> record(const WantedKeys& wanted, commands::Source& source, Fetched& fetched);
+Result<void> record(const WantedKeys& wanted, commands::Source& source, Fetched& fetched);
 
 }  // namespace distkv::partition

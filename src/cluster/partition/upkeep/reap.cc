@@ -10,8 +10,6 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -79,7 +77,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
         leading = CO_TRY(replicas_.lead_now(id));
         const time::Hlc until = reaped_until();
         auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, until, kReapPage, nullptr));
-        std::vector<base::Bytes> gone;
+        std::vector<Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
             const bool is_due =
                 key.expired || key.has_debris || key.fields.first_ms <= millis_of(until);
@@ -102,7 +100,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
         worked += std::min(kWorkOfAPageMax, world_.mono_now() - began);
         co_await world_.pace(share);
         ended = !found.next;
-        rows.from = std::move(found.next).value_or(base::Bytes());
+        rows.from = std::move(found.next).value_or(Bytes());
     }
     leading = CO_TRY(replicas_.lead_now(id));
     if (leading->tenure.term == term) {
@@ -112,11 +110,10 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
-                                       std::vector<base::Bytes> keys) {
+Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state, std::vector<Bytes> keys) {
     std::vector<model::Op> ops;
     ops.reserve(keys.size());
-    for (base::Bytes& key : keys) {
+    for (Bytes& key : keys) {
         ops.push_back({.key = std::move(key), .action = model::Reap{}});
     }
     return reap_each(id, std::move(state), std::move(ops));
@@ -137,8 +134,7 @@ Task<Result<void>> Upkeep::reap_each(GroupId id, GroupState state, std::vector<m
         co_await world_.pace(world::Share::kHalf);
         const Result<model::Reply> reply = co_await write_for_upkeep(id, request);
         // Collections with long members may be too much for one entry together.
-        if (!reply &&
-            (reply.error().code != base::Errc::kInvalid || std::exchange(at_once, 1) == 1)) {
+        if (!reply && (reply.error().code != Errc::kInvalid || std::exchange(at_once, 1) == 1)) {
             co_return std::unexpected(reply.error());
         }
         CHECK(!reply || reply->answers.size() == request.ops.size());

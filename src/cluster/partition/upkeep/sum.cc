@@ -11,10 +11,9 @@ constexpr std::size_t kSumLoadBytes = std::size_t{256} << 10;
 
 }  // namespace
 
-world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
+Task<Result<storage::Checksum>> sum_up(Store& store, GroupState state,
 
-                                                    const storage::Snapshot& at,
-                                                    world::Share share) {
+                                       const storage::Snapshot& at, world::Share share) {
     storage::Summer summer;
     if (!state.is_decided()) {
         co_return summer.finish();
@@ -41,11 +40,11 @@ void fields(auto& f, base::Like<Sum> auto& sum) {
     f(sum.of.keys, sum.keys_counted);
 }
 
-base::Bytes encode(const Sum& sum) {
+Bytes encode(const Sum& sum) {
     return base::to_bytes(sum);
 }
 
-base::Result<Sum> decode_sum(base::ByteView bytes) {
+Result<Sum> decode_sum(ByteView bytes) {
     return base::from_bytes<Sum>(bytes);
 }
 

@@ -25,12 +25,11 @@ struct Sum {
 
 // Sums up the state's slots in the snapshot. It takes the newest version of each cell, as reads do.
 // So it also finds a row that no entry of the log has written.
-world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
+Task<Result<storage::Checksum>> sum_up(Store& store, GroupState state,
 
-                                                    const storage::Snapshot& at,
-                                                    world::Share share);
+                                       const storage::Snapshot& at, world::Share share);
 
-base::Bytes encode(const Sum& sum);
-base::Result<Sum> decode_sum(base::ByteView bytes);
+Bytes encode(const Sum& sum);
+Result<Sum> decode_sum(ByteView bytes);
 
 }  // namespace distkv::partition

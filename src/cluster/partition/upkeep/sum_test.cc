@@ -8,7 +8,6 @@
 namespace distkv::partition {
 namespace {
 
-using base::Bytes;
 using namespace test;
 
 TEST(Sum, FindsARowOfAnOriginThatHasNeverWritten) {

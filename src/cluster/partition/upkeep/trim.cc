@@ -10,10 +10,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -34,7 +31,7 @@ time::Duration kept_for(std::uint64_t millis) {
 }  // namespace
 
 Task<Result<void>> StoreMachine::open_past() {
-    const base::Bytes kept = CO_TRY(co_await own_row(storage::threshold_key(rows_id(now_.state))));
+    const Bytes kept = CO_TRY(co_await own_row(storage::threshold_key(rows_id(now_.state))));
     if (kept.empty()) {
         co_return Result<void>();
     }
@@ -80,7 +77,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
                 return Trimmed{.all = true, .missing = {}};
             }
             TRY(Past::remove(first.value, now_.state.space(), now_.cuts, batch));
-            past_written_from_ = base::Bytes(first.key);
+            past_written_from_ = Bytes(first.key);
             batch.remove(past_written_from_);
         } else {
             past_written_from_.clear();

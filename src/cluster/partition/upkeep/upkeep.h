@@ -16,24 +16,22 @@ public:
 
     // Runs until cancelled. Removes expired keys where this node leads; they are invisible already,
     // so this only frees space. Also evicts where a partition is above its memory limit.
-    world::Task<void> reap();
+    Task<void> reap();
     // Reaps these keys now, and sweeps all their debris.
-    world::Task<base::Result<void>> remove_keys(base::GroupId id, GroupState state,
-                                                std::vector<base::Bytes> keys);
+    Task<Result<void>> remove_keys(base::GroupId id, GroupState state, std::vector<Bytes> keys);
     // The same for operations that are a model::Reap each. It runs them from the last to the first.
-    world::Task<base::Result<void>> reap_each(base::GroupId id, GroupState state,
-                                              std::vector<model::Op> ops);
+    Task<Result<void>> reap_each(base::GroupId id, GroupState state, std::vector<model::Op> ops);
 
     // Runs until cancelled. Removes superseded versions that are older than the history that the
     // keyspace keeps.
-    world::Task<void> trim();
+    Task<void> trim();
 
     // Comparing replicas: the leader appends an audit entry, and returns its index. Every replica
     // sums up its state at that index while sum_up() runs; sum_at() has the sum some time later.
-    world::Task<base::Result<std::uint64_t>> begin_audit(base::GroupId id);
-    world::Task<void> sum_up();
+    Task<Result<std::uint64_t>> begin_audit(base::GroupId id);
+    Task<void> sum_up();
     // Returns kRetry if the sum is not ready yet, kNotFound if it is not available any more.
-    [[nodiscard]] base::Result<Sum> sum_at(base::GroupId id, std::uint64_t index) const;
+    [[nodiscard]] Result<Sum> sum_at(base::GroupId id, std::uint64_t index) const;
 
     // These partitions will be read as of that stamp, to compare regions. Trimming stops there, and
     // nothing is collected.
@@ -41,17 +39,16 @@ public:
 
 private:
     // reap.cc
-    world::Task<base::Result<void>> reap(base::GroupId id);
-    world::Task<base::Result<model::Reply>> write_for_upkeep(base::GroupId id,
-                                                             const model::Request& request);
-    world::Task<void> shrink(base::GroupId id);
+    Task<Result<void>> reap(base::GroupId id);
+    Task<Result<model::Reply>> write_for_upkeep(base::GroupId id, const model::Request& request);
+    Task<void> shrink(base::GroupId id);
 
     // audit.cc
-    world::Task<void> sum_up(base::GroupId id);
+    Task<void> sum_up(base::GroupId id);
 
     // trim.cc
-    world::Task<base::Result<void>> trim(base::GroupId id);
-    world::Task<base::Result<void>> trim_journal(base::GroupId id);
+    Task<Result<void>> trim(base::GroupId id);
+    Task<Result<void>> trim_journal(base::GroupId id);
 
     LocalReplicas& replicas_;
     Follower& follower_;

@@ -4,10 +4,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 // The entry is applied. The store's step ends now, so it includes the entries applied with it.
 void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending) {

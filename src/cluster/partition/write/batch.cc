@@ -7,9 +7,7 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
 using model::Reply;
-using world::Task;
 
 namespace {
 

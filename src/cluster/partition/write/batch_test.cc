@@ -75,7 +75,7 @@ TEST(Batches, ShareAnEntryInWhichEachRequestHasItsOwnHeader) {
         EXPECT_EQ(batch.heard(), "1 done 2");
         EXPECT_EQ(leader.core().commit(), before + 1);
         const auto log = (co_await leader.host.committed(test::kGroup, before, 1 << 20)).value();
-        const std::vector<base::ByteView> bundled = unbundle(log.at(0).body.view()).value();
+        const std::vector<ByteView> bundled = unbundle(log.at(0).body.view()).value();
         for (std::size_t i = 0; i < batch.requests.size(); ++i) {
             const Entry entry = decode_entry(bundled.at(i), {1}).value();
             EXPECT_EQ(entry.header.hlc, batch.replies[i].value()->at);
@@ -281,7 +281,7 @@ TEST(Batches, ALongOneLetsOthersRunAndThenChecksAgain) {
 
 TEST(Batches, LargeValuesCountAsWork) {
     const auto story = [](Leader& leader) -> Task<void> {
-        co_await serve_op(leader, {"k", Set{.value = base::Bytes(1 << 20, 'v')}});
+        co_await serve_op(leader, {"k", Set{.value = Bytes(1 << 20, 'v')}});
         int batches = 0;
         leader.partitions.writes.set_room([&](GroupId) { return ++batches > 0; });
         const Together batch(leader, std::vector(40, incrementing("k")));

@@ -20,7 +20,7 @@ constexpr std::int64_t kSamplesOfOne = 5;  // Samples per evicted key, as in Red
 constexpr std::size_t kAtOnce = 100;
 constexpr std::uint64_t kBytesAtOnce = std::uint64_t{4} << 20;  // Evicted keys are loaded.
 
-std::uint32_t hash_of(base::ByteView key) {
+std::uint32_t hash_of(ByteView key) {
     return static_cast<std::uint32_t>(model::scan_hash(key));
 }
 
@@ -63,7 +63,7 @@ Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, time::Hlc now) {
     return *std::ranges::min_element(ways, {}, worth) = Use{.hash = hash};
 }
 
-void Uses::note(base::ByteView key, Eviction by, time::Hlc now, std::int64_t keys) {
+void Uses::note(ByteView key, Eviction by, time::Hlc now, std::int64_t keys) {
     const auto wanted = static_cast<std::size_t>(std::clamp(4 * keys, kPlacesMin, kPlacesMax));
     if (places_.size() < wanted) {
         const auto before = std::exchange(places_, std::vector<Use>(std::bit_ceil(wanted)));
@@ -87,7 +87,7 @@ Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, time::Hlc now) const
     return found == ways.end() ? Worth() : found->worth(by, now);
 }
 
-std::uint64_t Uses::count_of(base::ByteView key, time::Hlc now) const {
+std::uint64_t Uses::count_of(ByteView key, time::Hlc now) const {
     return worth_of(hash_of(key), Eviction::kAllkeysLfu, now).first;
 }
 

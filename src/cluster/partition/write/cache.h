@@ -22,10 +22,10 @@ public:
     using Worth = std::pair<std::uint64_t, std::uint64_t>;  // The lowest is evicted first.
 
     // `keys` is how many the partition has; the table grows with it.
-    void note(base::ByteView key, model::Eviction by, time::Hlc now, std::int64_t keys);
+    void note(ByteView key, model::Eviction by, time::Hlc now, std::int64_t keys);
     // Returns the count of uses, if the policy needs it, and the last use. Zeros if unknown.
     [[nodiscard]] Worth worth_of(std::uint32_t hash, model::Eviction by, time::Hlc now) const;
-    [[nodiscard]] std::uint64_t count_of(base::ByteView key, time::Hlc now) const;
+    [[nodiscard]] std::uint64_t count_of(ByteView key, time::Hlc now) const;
 
 private:
     struct Use {
@@ -73,7 +73,7 @@ public:
     void drop(std::size_t count);
 
     Uses uses;
-    base::Bytes cursor;          // Where sampling resumes; empty means at the first key.
+    Bytes cursor;                // Where sampling resumes; empty means at the first key.
     bool lap_found_none = true;  // This pass over the keys has found none to evict so far.
 
 private:

@@ -115,7 +115,7 @@ TEST(Collections, APushDoesNotLookForItsPositionsOnTheDisk) {
 }
 
 TEST(Collections, AScriptThatWaitsForTheDiskTakesEffectOnce) {
-    constexpr base::ByteView kCode = R"(
+    constexpr ByteView kCode = R"(
         local runs = redis.call('incr', 'runs')
         local _, added = pcall(redis.call, 'hset', 'h', 'field-250', 1, 'new', 1)
         return {runs, added})";

@@ -12,8 +12,6 @@
 
 namespace distkv::partition {
 
-using base::Errc;
-using base::Result;
 using crdt::KeyState;
 using storage::BufferPool;
 using storage::PartName;
@@ -92,7 +90,7 @@ Result<void> Evaluation::core(model::KeyName& name, KeyState& into) {
     return {};
 }
 
-Result<void> Evaluation::element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
+Result<void> Evaluation::element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                                  KeyState& into) {
     TRY(check_room());
     const PartName part = PartName::of(name, tag, element);
@@ -114,10 +112,10 @@ Result<void> Evaluation::element(const model::KeyName& name, crdt::Tag tag, base
 }
 
 // If an element is pending, so is the core of its key, and that has been noted.
-std::optional<base::Bytes> Evaluation::lone_value(const model::KeyName& name, crdt::Tag tag,
-                                                  base::ByteView element) {
+std::optional<Bytes> Evaluation::lone_value(const model::KeyName& name, crdt::Tag tag,
+                                            ByteView element) {
     const auto value = store_.pool().find_lone_value(PartName::of(name, tag, element), which());
-    return value ? std::optional(base::Bytes(value->bytes)) : std::nullopt;
+    return value ? std::optional(Bytes(value->bytes)) : std::nullopt;
 }
 
 Result<bool> Evaluation::open_keys(const model::Request& request) {
@@ -169,7 +167,7 @@ std::optional<model::Request> Evaluation::before_large(const model::Request& req
     return first;
 }
 
-std::optional<std::uint64_t> Evaluation::uses_of(base::ByteView key) {
+std::optional<std::uint64_t> Evaluation::uses_of(ByteView key) {
     if (uses_ == nullptr || !model::goes_by_frequency(state_.limit.eviction)) {
         return std::nullopt;
     }
@@ -185,7 +183,7 @@ time::Hlc Evaluation::gone_since() {
     return last;
 }
 
-Result<model::OpReply> Evaluation::evict(base::ByteView key) {
+Result<model::OpReply> Evaluation::evict(ByteView key) {
     CHECK(writes_to_.has_value(), "only a write evicts");
     ++evicted_;
     keys_.notify('e', "evicted", key);

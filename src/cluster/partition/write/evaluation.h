@@ -33,9 +33,9 @@ public:
     [[nodiscard]] commands::Workspace& workspace() { return keys_; }
 
     // Both return is_complete(). If that is false, needs() says what must come first.
-    base::Result<bool> open_keys(const model::Request& request);
-    base::Result<bool> run(const model::Request& request, std::uint64_t seed,
-                           const LastWrites& gone, model::Reply& reply);
+    Result<bool> open_keys(const model::Request& request);
+    Result<bool> run(const model::Request& request, std::uint64_t seed, const LastWrites& gone,
+                     model::Reply& reply);
     [[nodiscard]] bool is_complete() const override { return missing_.empty() && !needs_driver(); }
     [[nodiscard]] Attempt needs() {
         return needs_driver() ? Attempt{NeedsDriver{work_.is_exceeded()}}
@@ -64,7 +64,7 @@ public:
     [[nodiscard]] bool has_shown_uses() const { return has_shown_uses_; }
 
     // Removes a key that exists, and counts it as evicted.
-    base::Result<model::OpReply> evict(base::ByteView key);
+    Result<model::OpReply> evict(ByteView key);
 
     // Whether it has read something that is not applied yet.
     [[nodiscard]] bool rests_on_pending() const { return rests_on_pending_; }
@@ -76,33 +76,33 @@ public:
 
 private:
     [[nodiscard]] bool needs_driver() const { return meets_others_ || work_.is_exceeded(); }
-    base::Result<void> spend(std::uint64_t work) override;
+    Result<void> spend(std::uint64_t work) override;
     [[nodiscard]] bool has_worked_long() const override { return work() > work_max() / 2; }
     [[nodiscard]] std::uint64_t work_max() const {
         return std::min(work_.most, commands::kWorkAtOnce);
     }
-    [[nodiscard]] time::Hlc last_gone(base::ByteView key) const override {
+    [[nodiscard]] time::Hlc last_gone(ByteView key) const override {
         return gone_->last_written(key);
     }
-    base::Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
-    base::Result<void> element(const model::KeyName& name, crdt::Tag tag, base::ByteView element,
-                               crdt::KeyState& into) override;
-    std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
-                                          base::ByteView element) override;
+    Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
+    Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
+                         crdt::KeyState& into) override;
+    std::optional<Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
+                                    ByteView element) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
-    base::Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override;
-    base::Result<commands::CountedKeys> count_keys() override;
+    Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override;
+    Result<commands::CountedKeys> count_keys() override;
     [[nodiscard]] std::optional<model::SlotRange> slots_of_conflicts() const override {
         return state_.may_have_conflicts() ? std::optional(state_.slots) : std::nullopt;
     }
-    std::optional<std::uint64_t> uses_of(base::ByteView key) override;
-    base::Result<void> begin_listing();
-    base::Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
-    base::Result<void> take(storage::Load load, crdt::KeyState& into);
+    std::optional<std::uint64_t> uses_of(ByteView key) override;
+    Result<void> begin_listing();
+    Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
+    Result<void> take(storage::Load load, crdt::KeyState& into);
     bool find(const storage::PartName& name, crdt::KeyState& into);
     void count_loaded(const crdt::KeyState& cells);
     [[nodiscard]] storage::BufferPool::Which which() const;
-    [[nodiscard]] base::Result<void> check_room() const;
+    [[nodiscard]] Result<void> check_room() const;
 
     Store& store_;
     const GroupState& state_;

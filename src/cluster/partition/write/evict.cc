@@ -14,7 +14,6 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
 
 namespace {
 
@@ -25,7 +24,7 @@ constexpr int kPagesAtOnce = 32;
 constexpr std::uint64_t kSpareShare = 64;
 
 std::unexpected<base::Error> out_of_memory() {
-    return base::fail(base::Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
+    return base::fail(Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
 }
 
 // Returns the counts as they will be when all pending entries are applied.
@@ -110,7 +109,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
                 cache.add_sample(std::move(key), world_.rng());
             }
         }
-        cache.cursor = page.next.value_or(base::Bytes());
+        cache.cursor = page.next.value_or(Bytes());
         if (!page.missing.from.empty()) {
             return Attempt{NeedsRows{{std::move(page.missing)}, true}};
         }
@@ -148,7 +147,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
     keys.begin(leading.promises.expired_until(), {reply.at, state.origin}, leading.writes.seen_);
     keys.set_notified(options_.notified());
     for (const Cache::Candidate& each : chosen) {
-        const base::Bytes& key = each.key.name.key;
+        const Bytes& key = each.key.name.key;
         if (replicas_.holder_of(id, leading, here.machine.now(), key)) {
             continue;
         }

@@ -12,19 +12,19 @@ using namespace std::chrono_literals;
 namespace {
 
 // A read of hidden keys asks by their name, so they share its place.
-std::uint64_t hash_of_name(base::ByteView key) {
+std::uint64_t hash_of_name(ByteView key) {
     return model::scan_hash(model::is_hidden(key) ? model::name_in(key) : key);
 }
 
 }  // namespace
 
-void LastWrites::add(base::ByteView key, time::Hlc written) {
+void LastWrites::add(ByteView key, time::Hlc written) {
     places_.resize(kPlaces);
     time::Hlc& place = places_[hash_of_name(key) % kPlaces];
     place = std::max(place, written);
 }
 
-time::Hlc LastWrites::last_written(base::ByteView key) const {
+time::Hlc LastWrites::last_written(ByteView key) const {
     return places_.empty() ? all_ : std::max(all_, places_[hash_of_name(key) % kPlaces]);
 }
 

@@ -19,11 +19,11 @@ public:
     LastWrites() = default;
     explicit LastWrites(time::Hlc all_before) : all_(all_before) {}
 
-    void add(base::ByteView key, time::Hlc written);
+    void add(ByteView key, time::Hlc written);
     void add_all(time::Hlc written) { all_ = written; }
 
     // Returns a stamp no earlier than the last write that was added for the key.
-    [[nodiscard]] time::Hlc last_written(base::ByteView key) const;
+    [[nodiscard]] time::Hlc last_written(ByteView key) const;
 
 private:
     static constexpr std::size_t kPlaces = 1024;  // 8 KiB, once a key was added.

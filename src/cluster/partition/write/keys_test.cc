@@ -8,7 +8,6 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-using base::Bytes;
 using model::ScanPlace;
 
 Task<void> set(Leader& leader, Bytes key, model::Lifetime lifetime = {}) {

@@ -7,8 +7,6 @@
 
 namespace distkv::partition {
 
-using base::Result;
-
 namespace {
 
 // Each page counts as full for the limit of the workspace: it does not tell how many deleted keys
@@ -100,7 +98,7 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
         if (!page.missing.from.empty()) {
             missing_.push_back(std::move(page.missing));
             ask_ahead(state_.space(), {from, last}, passed, missing_);
-            return base::fail(base::Errc::kRetry, "not in memory");
+            return base::fail(Errc::kRetry, "not in memory");
         }
         if (!page.next) {
             return listed;
@@ -125,7 +123,7 @@ Result<commands::CountedKeys> Evaluation::count_keys() {
         }
     }
     if (!is_complete()) {
-        return base::fail(base::Errc::kRetry, "not in memory");
+        return base::fail(Errc::kRetry, "not in memory");
     }
     return commands::CountedKeys{.keys = counts.shown(), .expiring = counts.expiring};
 }

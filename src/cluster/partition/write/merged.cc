@@ -8,7 +8,7 @@ namespace distkv::partition {
 namespace {
 
 // Counts the new rows of the conflict log. Its element "~" only says which rows were dropped.
-base::Result<std::uint64_t> losers_in(base::ByteView set) {
+Result<std::uint64_t> losers_in(ByteView set) {
     std::vector<storage::EncodedChange> changes;
     TRY(storage::split_change_set(set, changes));
     std::uint64_t losers = 0;
@@ -56,14 +56,14 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
 }
 
 // No key expires here: a merge must do the same whenever it happens.
-base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
-                                         const model::VersionVector& dependencies,
-                                         const model::RegionStamps& causes) {
+Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
+                                   const model::VersionVector& dependencies,
+                                   const model::RegionStamps& causes) {
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     const GroupState& state = here.machine.now().state;
     if (!state.rules().merges) {
-        return base::fail(base::Errc::kRetry, "the partition is not active any more");
+        return base::fail(Errc::kRetry, "the partition is not active any more");
     }
     // A new epoch ends the tenure, which knows the pending entries.
     if (leading.proposals.state() && leading.proposals.state()->epoch != state.epoch) {
@@ -82,7 +82,7 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
                            .causes = causes},
                 .what = Merged()};
     auto& merged = std::get<Merged>(entry.what);
-    const base::Result<void> made = make(keys, merged);
+    const Result<void> made = make(keys, merged);
     if (!evaluation.is_complete()) {
         return evaluation.needs();
     }
@@ -107,7 +107,7 @@ base::Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, cons
     return Attempt{PendingWrite{.at = {index, leading.tenure.term}}};
 }
 
-world::Task<base::Result<void>> Writes::write_merged(base::GroupId id, MakeMerged make) {
+Task<Result<void>> Writes::write_merged(base::GroupId id, MakeMerged make) {
     for (Attempts attempts(replicas_, id);;) {
         Attempt attempt = CO_TRY(try_merged(id, {}, make));
         if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {

@@ -6,10 +6,7 @@
 
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
-using world::Task;
 
 // Writes the entry even if the state is unchanged, to be certain that the state is committed.
 Task<Result<void>> Writes::configure(GroupId id, GroupState state) {

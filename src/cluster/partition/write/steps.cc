@@ -9,7 +9,6 @@
 namespace distkv::partition {
 
 using base::GroupId;
-using base::Result;
 
 time::Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& here) {
     // A sleeping group is closed up to the clock, and its leader does not note that.
@@ -19,7 +18,7 @@ time::Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& he
 
 Result<void> Writes::check_standby(const GroupState& state) {
     if (state.needs_standby && !state.has_standbys) {
-        return base::fail(base::Errc::kRetry,
+        return base::fail(Errc::kRetry,
                           "the keyspace is sync or has tags, and no second region has it yet");
     }
     return {};
@@ -27,7 +26,7 @@ Result<void> Writes::check_standby(const GroupState& state) {
 
 Result<void> Writes::check_disks(GroupId id) const {
     if (!has_room_(id)) {
-        return base::fail(base::Errc::kFull, "too few replicas of this key have free disk space");
+        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
     }
     return {};
 }
@@ -81,10 +80,9 @@ Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const Att
                         .epoch = leading.tenure.epoch};
 }
 
-base::Bytes Writes::answer_to_log(GroupId id, const Leading& leading,
-                                  const model::ProposalId& request, const model::Reply& reply,
-                                  bool has_changes) {
-    base::Bytes answer = model::encode(reply);
+Bytes Writes::answer_to_log(GroupId id, const Leading& leading, const model::ProposalId& request,
+                            const model::Reply& reply, bool has_changes) {
+    Bytes answer = model::encode(reply);
     if (LongReplies::is_long(answer) &&
         (!has_changes || options_.feature_level() < model::kFeatureLevel2)) {
         store_.long_replies().keep(id, leading.tenure, request, std::exchange(answer, {}));
@@ -99,7 +97,7 @@ Result<void> Writes::leave_out_long_replies(GroupId id, const Leading& leading, 
     const auto shorten = [&](auto& one) {
         if (LongReplies::is_long(one.answer)) {
             store_.long_replies().keep(id, leading.tenure, one.request,
-                                       base::Bytes(std::exchange(one.answer, {})));
+                                       Bytes(std::exchange(one.answer, {})));
             is_shorter = true;
         }
     };

@@ -20,10 +20,10 @@ constexpr time::Hlc last_whole_tick(time::Hlc at) {
 }
 
 // If this returns false, the request must run again, above the end of the tick of `first`.
-inline base::Result<bool> stays_in_tick(time::Hlc first, time::Hlc last) {
+inline Result<bool> stays_in_tick(time::Hlc first, time::Hlc last) {
     if (last.word - first.word >= kStampsOfTick / 2) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             "the request has more than " + std::to_string(kStampsOfTick / 2) + " writes; split it");
     }
     return last <= end_of_tick(first);

@@ -16,9 +16,7 @@
 #include "time/skew_guard.h"
 namespace distkv::partition {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using model::Reply;
 using model::Request;
 
@@ -182,7 +180,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
         return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
     }
     if (const auto logged = TRY(replica.machine.now().remembered.find(request.id))) {
-        const std::optional<base::ByteView> answer =
+        const std::optional<ByteView> answer =
             store_.long_replies().find(id, leading->tenure, request.id, *logged);
         if (!answer) {
             // A sender that is in doubt stops at a refusal, and reports an unknown outcome.
@@ -299,7 +297,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, Entry& entry,
     encoded_.raw(kBundleHead);
     encoded_.nested([&] { encode(entry, encoded_, views); },
                     views.empty() ? 0 : views[0].set.size());
-    const base::ByteView body = encoded_.view();
+    const ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
         TRY(leave_out_long_replies(id, leading, entry, views));
         return append(id, leading, entry, request, views);
@@ -313,7 +311,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, Entry& entry,
         world_.mark(world::Mark::kEntryShared);
         bundle.bytes += body.size();
     } else {
-        bundle = {TRY(host_.append(id, raft::Body(base::Bytes(body)))), body.size()};
+        bundle = {TRY(host_.append(id, raft::Body(Bytes(body)))), body.size()};
     }
     const raft::Position at = bundle.at;
     CHECK(at.term == leading.tenure.term);
@@ -370,7 +368,7 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const Loc
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index);
     const Record& record = here.machine.now();
     const bool has_locks = LocalReplicas::has_locks(leading, record);
-    const auto lock_on = [&](base::ByteView key) -> std::optional<AttemptId> {
+    const auto lock_on = [&](ByteView key) -> std::optional<AttemptId> {
         const bool passes =
             MUTANT(partition_writes_past_intents) && leading.locks.holders_of(key).empty();
         return passes ? std::nullopt : replicas_.holder_of(id, leading, record, key);
@@ -447,7 +445,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, const Request& requ
         return pending(leading, evaluation.state(), request, 0, std::move(reply));
     }
     expired_ += written.expired;
-    const base::Bytes answer = answer_to_log(id, leading, request.id, reply, has_changes);
+    const Bytes answer = answer_to_log(id, leading, request.id, reply, has_changes);
     OutcomeView view{.request = request.id,
                      .needs_from = request.needs_from,
                      .client = {request.context.client.name, request.context.client.region},

@@ -31,7 +31,7 @@ class QueuedWrite : public boost::intrusive::list_base_hook<
                         boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
 public:
     // It is called once, never within enqueue(). It may destroy the write, and must not wait.
-    using ReplyTo = std::function<void(base::Result<model::Reply>&&)>;
+    using ReplyTo = std::function<void(Result<model::Reply>&&)>;
 
     QueuedWrite(LocalReplicas& replicas, base::GroupId group, const model::Request& request,
                 ReplyTo reply_to)
@@ -64,15 +64,15 @@ public:
     void enqueue(QueuedWrite& write);
     // Enqueues the request, and waits for its answer. If `awaited` is given, the answer waits as
     // that context says, and not as the request's does.
-    world::Task<base::Result<model::Reply>> submit(base::GroupId id, const model::Request& request,
-                                                   const model::Context* awaited = nullptr);
+    Task<Result<model::Reply>> submit(base::GroupId id, const model::Request& request,
+                                      const model::Context* awaited = nullptr);
 
     // While a group has no room, requests that need more get kFull. Reads and removals continue, so
     // that users can make room, and so does the work that keeps the store itself small.
     void set_room(std::function<bool(base::GroupId)> has_room) { has_room_ = std::move(has_room); }
 
     // Sets a check for the writes that another node passes on.
-    using CheckSender = std::function<base::Result<void>(base::NodeId)>;
+    using CheckSender = std::function<Result<void>(base::NodeId)>;
     void set_sender_check(CheckSender check) { check_sender_ = std::move(check); }
 
     // Counts the values that merges here have put into the conflict log of each keyspace.
@@ -81,44 +81,41 @@ public:
     [[nodiscard]] std::uint64_t expired() const { return expired_; }
 
     // Commits a new state of the group. Returns kInvalid if it has decided on another one.
-    world::Task<base::Result<void>> configure(base::GroupId id, GroupState state);
+    Task<Result<void>> configure(base::GroupId id, GroupState state);
 
     // For a sealed group that is led here: returns the stamp above which its successor must write.
-    [[nodiscard]] base::Result<time::Hlc> promised(base::GroupId id);
+    [[nodiscard]] Result<time::Hlc> promised(base::GroupId id);
 
     // Says which writes a home that is led here has. Retries of the others get kOrphaned.
-    world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId id,
-                                                       std::vector<LostWrite> writes);
+    Task<Result<std::vector<Fate>>> judge(base::GroupId id, std::vector<LostWrite> writes);
 
     // ---- For the steps of transactions (steps.cc). Those with an Attempt return what to wait for.
 
     // Returns a stamp above all that was stamped or promised here.
     [[nodiscard]] time::Hlc floor_for_locks(const Leading& leading, const LocalReplica& here);
     // Makes the checks of a client's write: for a standby, and for room.
-    base::Result<std::optional<Attempt>> admit_step(base::GroupId id, Leading& leading,
-                                                    const LocalReplica& here, bool needs_room);
-    base::Result<std::optional<Attempt>> stamp_step(Leading& leading, const LocalReplica& here,
-                                                    time::Hlc above, time::Hlc& at);
+    Result<std::optional<Attempt>> admit_step(base::GroupId id, Leading& leading,
+                                              const LocalReplica& here, bool needs_room);
+    Result<std::optional<Attempt>> stamp_step(Leading& leading, const LocalReplica& here,
+                                              time::Hlc above, time::Hlc& at);
     // `written` are the keys that the outcomes change.
-    base::Result<PendingWrite> append_step(base::GroupId id, Leading& leading,
-                                           const AttemptId& attempt, time::Hlc at,
-                                           std::vector<Outcome> outcomes,
-                                           const WrittenKeys& written = {});
+    Result<PendingWrite> append_step(base::GroupId id, Leading& leading, const AttemptId& attempt,
+                                     time::Hlc at, std::vector<Outcome> outcomes,
+                                     const WrittenKeys& written = {});
     // Waits for the entry of a step, as a client's write does for its own.
-    world::Task<base::Result<void>> await_step(base::GroupId id, const model::Context& context,
-                                               PendingWrite& pending);
+    Task<Result<void>> await_step(base::GroupId id, const model::Context& context,
+                                  PendingWrite& pending);
     // Appends a Merged entry above that stamp, with what `make` does. It never waits.
-    using MakeMerged = std::function<base::Result<void>(commands::Workspace&, Merged&)>;
-    base::Result<Attempt> try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
-                                     const model::VersionVector& dependencies = {},
-                                     const model::RegionStamps& causes = {});
+    using MakeMerged = std::function<Result<void>(commands::Workspace&, Merged&)>;
+    Result<Attempt> try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
+                               const model::VersionVector& dependencies = {},
+                               const model::RegionStamps& causes = {});
     // Tries that until it has all rows, and waits until the entry is committed.
-    world::Task<base::Result<void>> write_merged(base::GroupId id, MakeMerged make);
+    Task<Result<void>> write_merged(base::GroupId id, MakeMerged make);
 
     // Returns the answer for the log: the encoded reply, or nothing (machine/long_replies.h).
-    base::Bytes answer_to_log(base::GroupId id, const Leading& leading,
-                              const model::ProposalId& request, const model::Reply& reply,
-                              bool has_changes = true);
+    Bytes answer_to_log(base::GroupId id, const Leading& leading, const model::ProposalId& request,
+                        const model::Reply& reply, bool has_changes = true);
 
 private:
     using Queue = boost::intrusive::list<QueuedWrite, boost::intrusive::constant_time_size<false>>;
@@ -138,78 +135,75 @@ private:
         LocalReplica here;
         Leading& leading;
         const GroupState& state;  // The proposed one, if there is one.
-        base::Result<void> permitted;
-        base::Result<void> has_room;
+        Result<void> permitted;
+        Result<void> has_room;
         bool has_expiry_time = false;
         std::uint64_t work = 0;
         Appended* last = nullptr;  // A large batch has several entries.
     };
 
     // batch.cc
-    world::Task<void> serve();
-    base::Result<Batch> begin_batch(base::GroupId id);
+    Task<void> serve();
+    Result<Batch> begin_batch(base::GroupId id);
     std::uint64_t run_batch(base::GroupId id);
     void run_one(Batch& batch, QueuedWrite& write);
     [[nodiscard]] bool has_come(base::GroupId id, const Attempt& attempt);
-    world::Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
+    Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
     void watch_entry(Batch& batch, QueuedWrite& write);
     void after_entry(QueuedWrite& write);
-    world::Task<void> answer_when_acknowledged(QueuedWrite& write);
-    void answer(QueuedWrite& write, const base::Result<void>& outcome);
+    Task<void> answer_when_acknowledged(QueuedWrite& write);
+    void answer(QueuedWrite& write, const Result<void>& outcome);
 
     // await.cc
-    world::Task<base::Result<void>> await_applied(base::GroupId id, std::uint64_t life,
-                                                  raft::Position at);
-    [[nodiscard]] base::Result<const Record*> home_of(base::GroupId id,
-                                                      const PendingWrite& pending) const;
-    world::Task<base::Result<void>> await_acknowledged(base::GroupId id,
-                                                       const model::Context& context,
-                                                       PendingWrite& pending);
+    Task<Result<void>> await_applied(base::GroupId id, std::uint64_t life, raft::Position at);
+    [[nodiscard]] Result<const Record*> home_of(base::GroupId id,
+                                                const PendingWrite& pending) const;
+    Task<Result<void>> await_acknowledged(base::GroupId id, const model::Context& context,
+                                          PendingWrite& pending);
     void explain_entry(base::GroupId id, model::Explanation& into, const PendingWrite& pending);
 
     // write.cc
-    base::Result<Attempt> check_and_append(Batch& batch, const model::Request& request,
-                                           const LockWaits& waits);
+    Result<Attempt> check_and_append(Batch& batch, const model::Request& request,
+                                     const LockWaits& waits);
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
     std::optional<Attempt> make_way_for_clear(base::GroupId id, Leading& leading,
                                               const Record& record);
-    [[nodiscard]] base::Result<void> check_request_id(const Leading& leading,
-                                                      const model::Request& request) const;
-    base::Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
-    base::Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
-                                const model::Request& request);
-    base::Result<Attempt> evaluate(Batch& batch, const model::Request& request,
-                                   const LockWaits& waits);
+    [[nodiscard]] Result<void> check_request_id(const Leading& leading,
+                                                const model::Request& request) const;
+    Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
+    Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
+                          const model::Request& request);
+    Result<Attempt> evaluate(Batch& batch, const model::Request& request, const LockWaits& waits);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
-    base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, Entry& entry,
-                                       const model::ProposalId& request,
-                                       std::span<OutcomeView> views = {});
-    base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
-                                                     std::size_t count, time::Hlc& first);
+    Result<std::uint64_t> append(base::GroupId id, Leading& leading, Entry& entry,
+                                 const model::ProposalId& request,
+                                 std::span<OutcomeView> views = {});
+    Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
+                                               std::size_t count, time::Hlc& first);
     void note_pending(base::GroupId id, Leading& leading, const storage::LogPlace& at,
                       Evaluation& evaluation);
-    base::Result<Attempt> finish(base::GroupId id, Leading& leading, const model::Request& request,
-                                 Evaluation& evaluation, model::Reply&& reply);
+    Result<Attempt> finish(base::GroupId id, Leading& leading, const model::Request& request,
+                           Evaluation& evaluation, model::Reply&& reply);
 
     // steps.cc
-    base::Result<void> leave_out_long_replies(base::GroupId id, const Leading& leading,
-                                              Entry& entry, std::span<OutcomeView> views);
-    [[nodiscard]] static base::Result<void> check_standby(const GroupState& state);
-    [[nodiscard]] base::Result<void> check_disks(base::GroupId id) const;
+    Result<void> leave_out_long_replies(base::GroupId id, const Leading& leading, Entry& entry,
+                                        std::span<OutcomeView> views);
+    [[nodiscard]] static Result<void> check_standby(const GroupState& state);
+    [[nodiscard]] Result<void> check_disks(base::GroupId id) const;
 
     // merged.cc
     void begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
                       time::Hlc first);
 
     // evict.cc
-    base::Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,
-                                                   const LocalReplica& here,
-                                                   const GroupState& state, bool shrinks);
-    base::Result<std::optional<Attempt>> sample(base::GroupId id, Leading& leading,
-                                                const GroupState& state);
-    base::Result<Attempt> evict(base::GroupId id, Leading& leading, const LocalReplica& here,
-                                const GroupState& state, std::uint64_t bytes);
+    Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,
+                                             const LocalReplica& here, const GroupState& state,
+                                             bool shrinks);
+    Result<std::optional<Attempt>> sample(base::GroupId id, Leading& leading,
+                                          const GroupState& state);
+    Result<Attempt> evict(base::GroupId id, Leading& leading, const LocalReplica& here,
+                          const GroupState& state, std::uint64_t bytes);
     void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
 
     LocalReplicas& replicas_;
@@ -230,7 +224,7 @@ private:
     base::Encoder encoded_;            // The buffer of append().
     std::optional<WriteTimes> times_;  // Set only while an explained request is evaluated.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
-    CheckSender check_sender_ = [](base::NodeId) { return base::Result<void>(); };
+    CheckSender check_sender_ = [](base::NodeId) { return Result<void>(); };
     std::map<model::KeyspaceId, std::uint64_t> conflicts_;
     std::uint64_t expired_ = 0;
     world::Signal has_work_{world_.scheduler()};

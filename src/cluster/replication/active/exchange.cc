@@ -8,12 +8,9 @@
 
 namespace distkv::replication {
 
-using base::Bytes;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using model::VersionVector;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -237,7 +234,7 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
     std::vector<Bytes> entries;
     Stream* const stream = find(way);
     if (stream == nullptr) {
-        co_return base::fail(base::Errc::kRedirect, "the leader has changed");
+        co_return base::fail(Errc::kRedirect, "the leader has changed");
     }
     if (!stream->status || !stream->status->is_whole || stream->sends_difference) {
         co_return entries;
@@ -262,7 +259,7 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
         }
         const auto bundled = CO_TRY(
             partition::unbundle(entry.kind == raft::EntryKind::kNormal ? entry.body.view() : ""));
-        for (const base::ByteView one : bundled) {
+        for (const ByteView one : bundled) {
             const model::Dot dot = CO_TRY(partition::write_in(one));
             if (dot.origin != way.peer && !stream->status->seen.covers(dot)) {
                 dots.raise(dot);
@@ -341,7 +338,7 @@ Task<void> Exchange::send_difference(Way way, VersionVector since) {
     const auto send_piece = [&](partition::BacklogPiece piece) -> Task<Result<void>> {
         const NodeId node = parts_.leader_of(to);
         if (node == NodeId{} || find(way) == nullptr) {
-            co_return base::fail(base::Errc::kRetry, "a leader has changed");
+            co_return base::fail(Errc::kRetry, "a leader has changed");
         }
         const DifferencePiece sent{parts_.store.find(way.source)->now().state.origin, to,
                                    std::move(piece)};
@@ -383,7 +380,7 @@ Task<Result<Bytes>> Exchange::serve(Bytes bytes) {
             co_await merger_.merge(offer.to, offer.from, std::move(offer.entries));
         reply.is_taken = merged.has_value();
         if (!merged) {
-            reply.is_outdated = merged.error().code == base::Errc::kOrphaned;
+            reply.is_outdated = merged.error().code == Errc::kOrphaned;
             parts_.world.log().debug("offer_refused",
                                      {{"group", offer.to}, {"why", merged.error()}});
         }

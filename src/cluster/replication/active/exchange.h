@@ -70,18 +70,18 @@ private:
         std::size_t bytes = 0;
     };
 
-    world::Task<void> run();
+    Task<void> run();
     void find_streams();
     [[nodiscard]] Stream* find(const Way& way);
-    world::Task<bool> round();
-    world::Task<base::Result<std::vector<base::Bytes>>> next_entries(Way way);
+    Task<bool> round();
+    Task<Result<std::vector<Bytes>>> next_entries(Way way);
     void send(world::Address at, Batch batch);
-    world::Task<void> deliver(world::Address at, Batch batch);
+    Task<void> deliver(world::Address at, Batch batch);
     void take(const Way& way, std::uint64_t round, OfferReply reply, time::MonoTime asked_at);
-    world::Task<void> send_difference(Way way, model::VersionVector since);
-    world::Task<void> drain(base::GroupId group);
-    world::Task<base::Result<base::Bytes>> serve(base::Bytes bytes);
-    world::Task<base::Result<base::Bytes>> serve_piece(base::Bytes bytes);
+    Task<void> send_difference(Way way, model::VersionVector since);
+    Task<void> drain(base::GroupId group);
+    Task<Result<Bytes>> serve(Bytes bytes);
+    Task<Result<Bytes>> serve_piece(Bytes bytes);
 
     const Parts& parts_;
     partition::Merger& merger_ = parts_.partitions.merger;

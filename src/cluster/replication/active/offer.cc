@@ -31,27 +31,27 @@ void fields(auto& f, base::Like<DifferencePiece> auto& sent) {
     f.bytes(piece.cells, kFrameBytesMax);
 }
 
-base::Bytes encode(const std::vector<Offer>& offers) {
+Bytes encode(const std::vector<Offer>& offers) {
     return base::to_bytes(offers);
 }
 
-base::Result<std::vector<Offer>> decode_offers(base::ByteView bytes) {
+Result<std::vector<Offer>> decode_offers(ByteView bytes) {
     return base::from_bytes<std::vector<Offer>>(bytes);
 }
 
-base::Bytes encode(const std::vector<OfferReply>& replies) {
+Bytes encode(const std::vector<OfferReply>& replies) {
     return base::to_bytes(replies);
 }
 
-base::Result<std::vector<OfferReply>> decode_offer_replies(base::ByteView bytes) {
+Result<std::vector<OfferReply>> decode_offer_replies(ByteView bytes) {
     return base::from_bytes<std::vector<OfferReply>>(bytes);
 }
 
-base::Bytes encode(const DifferencePiece& sent) {
+Bytes encode(const DifferencePiece& sent) {
     return base::to_bytes(sent);
 }
 
-base::Result<DifferencePiece> decode_difference_piece(base::ByteView bytes) {
+Result<DifferencePiece> decode_difference_piece(ByteView bytes) {
     return base::from_bytes<DifferencePiece>(bytes);
 }
 

@@ -10,8 +10,7 @@ struct Offer {
     model::Origin from;
     base::GroupId to;
     partition::PeerStatus status;
-    std::vector<base::Bytes> entries =
-        {};  // Writes of any origin, in the order of the sender's log.
+    std::vector<Bytes> entries = {};  // Writes of any origin, in the order of the sender's log.
 
     bool operator==(const Offer&) const = default;
 };
@@ -32,11 +31,11 @@ struct DifferencePiece {
     bool operator==(const DifferencePiece&) const = default;
 };
 
-base::Bytes encode(const std::vector<Offer>& offers);
-base::Result<std::vector<Offer>> decode_offers(base::ByteView bytes);
-base::Bytes encode(const std::vector<OfferReply>& replies);
-base::Result<std::vector<OfferReply>> decode_offer_replies(base::ByteView bytes);
-base::Bytes encode(const DifferencePiece& sent);
-base::Result<DifferencePiece> decode_difference_piece(base::ByteView bytes);
+Bytes encode(const std::vector<Offer>& offers);
+Result<std::vector<Offer>> decode_offers(ByteView bytes);
+Bytes encode(const std::vector<OfferReply>& replies);
+Result<std::vector<OfferReply>> decode_offer_replies(ByteView bytes);
+Bytes encode(const DifferencePiece& sent);
+Result<DifferencePiece> decode_difference_piece(ByteView bytes);
 
 }  // namespace distkv::replication

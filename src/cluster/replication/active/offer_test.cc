@@ -10,7 +10,7 @@ namespace {
 using namespace std::string_literals;
 
 // A status has its own format. These tests pin where it stands.
-base::Bytes bytes_of_status(const partition::PeerStatus& status) {
+Bytes bytes_of_status(const partition::PeerStatus& status) {
     base::Encoder out;
     status.encode(out);
     return std::move(out).take();

@@ -16,9 +16,9 @@ struct Treasury {
         std::int64_t rights = 0;  // A client waits to sell so many,
         time::Hlc until = {};     // and will have asked again by then.
     };
-    std::map<base::Bytes, Demand, std::less<>> open;  // The counters that may need a step.
-    std::map<model::Origin, time::Hlc> delivered;     // What each peer has of this branch's writes.
-    bool is_fenced = false;  // No more writes of dropped regions can arrive.
+    std::map<Bytes, Demand, std::less<>> open;     // The counters that may need a step.
+    std::map<model::Origin, time::Hlc> delivered;  // What each peer has of this branch's writes.
+    bool is_fenced = false;                        // No more writes of dropped regions can arrive.
     bool leaves = false;
 };
 
@@ -27,7 +27,7 @@ struct ActiveBranch {
     model::SlotRange slots;
     model::Origin origin = {};
     std::span<const model::Origin> peers = {};
-    base::ByteView merge = {};     // As in directory::Policy.
+    ByteView merge = {};           // As in directory::Policy.
     Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
     // Whether that origin may have been dropped while it was active, and so may still be selling.
     std::function<bool(const model::Origin&)> may_be_dropped = [](const model::Origin&) {

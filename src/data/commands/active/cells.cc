@@ -11,7 +11,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using crdt::Tag;
 
 constexpr std::size_t kTracedBytesMax = 256;
@@ -28,14 +27,11 @@ void fields(auto& f, base::Like<TracedCells> auto& cells) {
 
 namespace {
 
-constexpr base::ByteView kReadCellsRow = "readcells";
+constexpr ByteView kReadCellsRow = "readcells";
 
 TracedCell traced_cell(const crdt::Field& field, const crdt::Cell& cell) {
-    TracedCell traced{cell.dot,
-                      cell.clears,
-                      "set",
-                      field.tag == Tag::kListItem ? base::Bytes() : field.element,
-                      {}};
+    TracedCell traced{
+        cell.dot, cell.clears, "set", field.tag == Tag::kListItem ? Bytes() : field.element, {}};
     if (cell.kind == crdt::Kind::kAmount) {
         traced.event = "add";
         traced.value = field.tag == Tag::kScoreAmount ? fmt::format("{} in all", cell.amount.real)
@@ -70,7 +66,7 @@ Result<void> add_cells(const crdt::KeyState& state, TracedCells& into) {
                                     dot == cell.dot ? cell.clears : model::VersionVector(),
                                     "set",
                                     {},
-                                    base::Bytes(value.substr(0, kTracedBytesMax))});
+                                    Bytes(value.substr(0, kTracedBytesMax))});
             }
         } else if (!crdt::is_derived(field.tag)) {
             into.all.push_back(traced_cell(field, cell));
@@ -99,8 +95,8 @@ constexpr Command kCellCommands[] = {{kReadCellsRow, 2,
 
 }  // namespace
 
-model::Op read_cells(base::ByteView key) {
-    const base::ByteView words[] = {kReadCellsRow, key};
+model::Op read_cells(ByteView key) {
+    const ByteView words[] = {kReadCellsRow, key};
     return call_of(words, kCellCommands[0].flags, kOneKey, wire::RespVersion::k2);
 }
 

@@ -14,17 +14,17 @@ inline constexpr std::uint64_t kTracedElementsMax = 1000;
 struct TracedCell {
     model::Dot dot;
     model::VersionVector seen;  // The writes that it has replaced.
-    base::Bytes event;          // Like "set".
-    base::Bytes element;        // These two may be cut short.
-    base::Bytes value;
+    Bytes event;                // Like "set".
+    Bytes element;              // These two may be cut short.
+    Bytes value;
 };
 struct TracedCells {
     std::vector<TracedCell> all;
     bool lacks_elements = false;
 };
 
-model::Op read_cells(base::ByteView key);
-base::Result<TracedCells> cells_in(const model::OpReply& reply);
+model::Op read_cells(ByteView key);
+Result<TracedCells> cells_in(const model::OpReply& reply);
 
 std::span<const Command> cell_commands();
 

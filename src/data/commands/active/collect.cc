@@ -8,7 +8,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using crdt::KeyState;
 using crdt::Tag;
 using model::VersionVector;

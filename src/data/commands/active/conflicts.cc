@@ -21,9 +21,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using crdt::Type;
 
 void fields(auto& f, base::Like<Conflict::Side> auto& side) {

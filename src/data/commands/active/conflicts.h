@@ -35,13 +35,13 @@ struct Conflict {
         crdt::Type type = crdt::Type::kNone;
         model::Dot dot;
         model::VersionVector seen = {};  // The writes to this value that its writer knew.
-        base::Bytes value = {};          // A score is a text. A hidden collection has none.
+        Bytes value = {};                // A score is a text. A hidden collection has none.
         std::uint64_t bytes = 0;         // More than `value` has, if only its beginning is kept.
 
         [[nodiscard]] std::string vector() const;  // Of `seen` and `dot`.
     };
-    base::Bytes key;
-    base::Bytes element = {};
+    Bytes key;
+    Bytes element = {};
     Side loser;
     Side winner;
     Rule rule = Rule::kLastWriter;
@@ -56,21 +56,21 @@ struct Conflict {
     [[nodiscard]] bool has_lost_value() const { return rule != Rule::kDiffers && !is_late_merge(); }
 };
 
-base::Result<void> log_conflict(Workspace& keys, Conflict conflict);
+Result<void> log_conflict(Workspace& keys, Conflict conflict);
 // The same for many rows, whose places in the log then come from the disk together.
-base::Result<void> log_conflicts(Workspace& keys, std::vector<Conflict> conflicts);
-base::Result<void> log_difference(Workspace& keys, base::ByteView name);
+Result<void> log_conflicts(Workspace& keys, std::vector<Conflict> conflicts);
+Result<void> log_difference(Workspace& keys, ByteView name);
 
 // A region that gets only the newest cells never meets some losers, so it gets their rows too.
 // Returns whether a region that has those writes may lack this row of the log.
-bool may_lack_conflict(const model::VersionVector& seen, base::ByteView row);
-base::Result<void> take_conflict(Workspace& keys, base::ByteView row);
+bool may_lack_conflict(const model::VersionVector& seen, ByteView row);
+Result<void> take_conflict(Workspace& keys, ByteView row);
 
 // Only some regions see an expiry meet a renewal, but each log must have every loser: a change of
 // mode keeps only the home's. So such a row travels as a cell of the log's key, in a write of a
 // region that has it. The first function makes that cell, and the second merges it.
-base::Result<void> send_conflict(Workspace& keys, base::ByteView id);
-base::Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent);
+Result<void> send_conflict(Workspace& keys, ByteView id);
+Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent);
 
 struct ConflictPage {
     std::vector<Conflict> rows;
@@ -79,11 +79,11 @@ struct ConflictPage {
 };
 // Returns the operation that reads a partition's log from that id on. Its values are cut short
 // unless `count` is 1.
-model::Op read_conflicts(model::SlotRange slots, base::ByteView from, std::uint64_t count,
+model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t count,
                          bool of_late_merges);
-base::Result<ConflictPage> conflicts_in(const model::OpReply& reply);
+Result<ConflictPage> conflicts_in(const model::OpReply& reply);
 std::string first_conflict_id(time::Hlc since);
 
-model::Op restore_conflict(base::ByteView key, base::ByteView id, bool is_forced);
+model::Op restore_conflict(ByteView key, ByteView id, bool is_forced);
 
 }  // namespace distkv::commands

@@ -10,7 +10,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using crdt::Books;
 using namespace flag;
 
@@ -37,7 +36,7 @@ Result<void> write_books(Workspace& keys, OpenKey& key, const Books& books) {
     const model::Dot dot = keys.writer().dot;
     if (dot.origin != books.self) {
         return base::fail(
-            base::Errc::kRetry,
+            Errc::kRetry,
             "this region changes no counter until it has heard all others since its restart");
     }
     return keys.merge(key, {{{crdt::Tag::kEscrow, {}, dot.origin},
@@ -46,7 +45,7 @@ Result<void> write_books(Workspace& keys, OpenKey& key, const Books& books) {
                               .value = encode_row(books.rows.at(books.self))}}});
 }
 
-Result<std::int64_t> units_of_counter(base::ByteView word) {
+Result<std::int64_t> units_of_counter(ByteView word) {
     const std::int64_t units = TRY(integer_in(word));
     return units > 0 ? Result<std::int64_t>(units) : refuse("ERR the amount must be above 0");
 }
@@ -86,7 +85,7 @@ Result<void> bcounter_decrby(Invocation& call) {
             demand = {earlier + units, call.keys.writer().dot.hlc.ahead_by(kDemandLasts)};
         }
         return base::fail(
-            base::Errc::kRetry,
+            Errc::kRetry,
             fmt::format("{} are left, but this region may sell only {} until it hears from another",
                         books.value(), own.slice - own.used()));
     }
@@ -106,11 +105,11 @@ Result<void> bcounter_rights(Invocation& call) {
     for (const auto& [origin, row] : books.rows) {
         sold += row.spent;
     }
-    const std::pair<base::ByteView, std::int64_t> facts[] = {{"value", books.value()},
-                                                             {"here", books.rights(books.self)},
-                                                             {"alone", own.slice - own.used()},
-                                                             {"sold", sold},
-                                                             {"frozen", books.frozen()}};
+    const std::pair<ByteView, std::int64_t> facts[] = {{"value", books.value()},
+                                                       {"here", books.rights(books.self)},
+                                                       {"alone", own.slice - own.used()},
+                                                       {"sold", sold},
+                                                       {"frozen", books.frozen()}};
     call.out.map(std::size(facts));
     for (const auto& [name, number] : facts) {
         call.out.bulk(name);
@@ -183,7 +182,7 @@ Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& in
         }
     }
     if (frozen > 0) {
-        into.elements.push_back({base::Bytes(kFrozenUnits), std::to_string(frozen)});
+        into.elements.push_back({Bytes(kFrozenUnits), std::to_string(frozen)});
     }
     return {};
 }

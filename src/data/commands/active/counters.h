@@ -8,10 +8,10 @@
 namespace distkv::commands {
 
 // Takes the counter's next step for no client. Once it is at rest, it leaves Treasury::open.
-base::Result<void> tend_counter(Workspace& keys, OpenKey& key);
+Result<void> tend_counter(Workspace& keys, OpenKey& key);
 
 // For copies (copies/pieces.h), in any mode. The second grants what is missing.
-base::Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& into);
-base::Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& from);
+Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& into);
+Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& from);
 
 }  // namespace distkv::commands

@@ -6,7 +6,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using namespace flag;
 
 namespace {
@@ -46,7 +45,7 @@ Result<Collection> open_rwset(Invocation& call) {
 Result<void> rwset_add(Invocation& call) {
     Collection set = TRY(open_rwset(call));
     std::int64_t added = 0;
-    for (const base::ByteView member : call.words.subspan(3)) {
+    for (const ByteView member : call.words.subspan(3)) {
         added += TRY(set.put(member)) ? 1 : 0;
     }
     if (added > 0) {

@@ -12,7 +12,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using crdt::Cell;
 using crdt::Effect;
 using crdt::KeyState;
@@ -139,7 +138,7 @@ Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
 
 }  // namespace
 
-base::Bytes tag_in(model::SlotRange slots) {
+Bytes tag_in(model::SlotRange slots) {
     for (std::uint64_t number = 0;; ++number) {
         const model::SlotId slot = model::slot_of(std::to_string(number));
         if (slots.from <= slot && slot < slots.until) {
@@ -148,8 +147,7 @@ base::Bytes tag_in(model::SlotRange slots) {
     }
 }
 
-Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
-                               std::span<const Effect> effects) {
+Result<OpenKey*> open_to_merge(Workspace& keys, ByteView name, std::span<const Effect> effects) {
     OpenKey* const key = TRY(keys.open(name));
     for (const auto& [field, cell] : effects) {
         if (crdt::has_element(field.tag)) {

@@ -10,28 +10,28 @@
 namespace distkv::commands {
 
 // Refuses a command that the keyspace's mode does not have.
-base::Result<void> check_mode(const Command& command, const model::ModeRules& rules);
+Result<void> check_mode(const Command& command, const model::ModeRules& rules);
 // Says for the command reference how concurrent writes merge. It is empty for a read that works.
-base::ByteView merge_rule_of(base::ByteView name, base::ByteView group, unsigned flags);
+ByteView merge_rule_of(ByteView name, ByteView group, unsigned flags);
 
 // Returns a hash tag, with its braces, for a hidden key that belongs to these slots as a whole.
-base::Bytes tag_in(model::SlotRange slots);
+Bytes tag_in(model::SlotRange slots);
 
 // Opens the key, and asks for the elements of these cells, so that they come from the disk
 // together.
-base::Result<OpenKey*> open_to_merge(Workspace& keys, base::ByteView name,
-                                     std::span<const crdt::Effect> effects);
+Result<OpenKey*> open_to_merge(Workspace& keys, ByteView name,
+                               std::span<const crdt::Effect> effects);
 
 // Joins a cell of another region with the key's own. The key may have debris only from a deletion
 // that left no survivors. Returns false if this cell is a deletion whose survivors are not all
 // counted yet, or whose losers are not all logged. Then nothing may use the key until it is swept,
 // and another call with this cell has returned true.
-base::Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect& effect);
+Result<bool> merge_cell(Workspace& keys, OpenKey& key, const crdt::Effect& effect);
 
 // Call it before merge_cell(). If the cell comes late, and meets a write that `known` does not
 // cover, the report will say that the key had diverged.
-base::Result<void> note_if_late(Workspace& keys, const OpenKey& key, const crdt::Effect& effect,
-                                const model::VersionVector& known);
+Result<void> note_if_late(Workspace& keys, const OpenKey& key, const crdt::Effect& effect,
+                          const model::VersionVector& known);
 
 // Whether the changes to the key may have left something to collect. Most writes only add values,
 // or replace those of their own origin, and leave nothing.
@@ -40,8 +40,8 @@ bool may_have_litter(const OpenKey& key);
 // All regions have the writes in `settled`, and each write still to come was made after them.
 //
 // Drops the dead cells under one tag and element.
-base::Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
-                           const model::VersionVector& settled);
+Result<void> collect(Workspace& keys, OpenKey& key, const crdt::Field& group,
+                     const model::VersionVector& settled);
 
 // What a walk over all cells of a key has found, since `settled` was fixed.
 struct Remains {
@@ -51,7 +51,7 @@ struct Remains {
 };
 // Returns the key's core without the header and summary that it no longer needs.
 crdt::KeyState bare_core(crdt::KeyState core, Remains remains, const model::VersionVector& settled);
-base::Result<void> collect(Workspace& keys, OpenKey& key, Remains remains,
-                           const model::VersionVector& settled);
+Result<void> collect(Workspace& keys, OpenKey& key, Remains remains,
+                     const model::VersionVector& settled);
 
 }  // namespace distkv::commands

@@ -47,7 +47,7 @@ constexpr std::string_view kMergedOfAnyType[] = {"DEL k",     "DEL k",       "EX
 
 void merge_at_random(std::uint64_t seed) {
     base::Rng rng(seed);
-    const base::ByteView merge = seed % 3 == 0 ? "siblings" : "";
+    const ByteView merge = seed % 3 == 0 ? "siblings" : "";
     std::vector<MergingRegion> regions{{{{1}, 2}, merge}, {{{2}, 3}, merge}, {{{3}, 4}, merge}};
     VersionVector counted[3][3];
     // Most histories stay with a few commands, so that they meet.
@@ -130,10 +130,9 @@ TEST(Merges, ACollectedMemberIsNoRemoval) {
 
 // The leader's buffer pool must not take the part for what the store has.
 TEST(Merges, AStrayThatIsReapedWithoutAnEntryIsStillInTheStore) {
-    std::map<base::Bytes, crdt::KeyState> store;
-    WholeKeys source([&store](base::ByteView key) {
-        return base::Result<const crdt::KeyState*>(&store[base::Bytes(key)]);
-    });
+    std::map<Bytes, crdt::KeyState> store;
+    WholeKeys source(
+        [&store](ByteView key) { return Result<const crdt::KeyState*>(&store[Bytes(key)]); });
     const model::Origin home{{1}, 1};
     time::Hlc now{10};
     for (const model::Call& call : {model::Call{.words = {"HSET", "k", "stays", "v", "goes", "v"}},

@@ -16,17 +16,17 @@ using model::VersionVector;
 struct TravellingWrite {
     model::Dot dot;
     VersionVector dependencies;
-    std::vector<std::pair<base::Bytes, crdt::Effect>> cells = {};  // Each with its key.
+    std::vector<std::pair<Bytes, crdt::Effect>> cells = {};  // Each with its key.
 };
 
 struct MergingRegion {
     model::Origin origin;
-    base::ByteView merge = {};
+    ByteView merge = {};
     time::Hlc clock = {1};
     VersionVector seen = {};
-    std::map<base::Bytes, crdt::KeyState> keys = {};
+    std::map<Bytes, crdt::KeyState> keys = {};
     std::vector<TravellingWrite> log = {};
-    std::vector<std::pair<base::Bytes, storage::RowName>> superseded = {};
+    std::vector<std::pair<Bytes, storage::RowName>> superseded = {};
     bool expects_litter = false;
     time::Hlc now = {1};  // Keys and fields expire by it. Nothing does in a merge.
     bool marks_lives = true;
@@ -34,9 +34,8 @@ struct MergingRegion {
 
     TravellingWrite with_workspace(const model::Origin& as,
                                    const std::function<void(Workspace&)>& act) {
-        WholeKeys source([this](base::ByteView key) {
-            return base::Result<const crdt::KeyState*>(&keys[base::Bytes(key)]);
-        });
+        WholeKeys source(
+            [this](ByteView key) { return Result<const crdt::KeyState*>(&keys[Bytes(key)]); });
         Workspace workspace(source);
         workspace.set_active({.slots = {{0}, {model::kSlots}},
                               .merge = merge,
@@ -81,7 +80,7 @@ struct MergingRegion {
     }
 
     std::string run(std::string_view line) {
-        std::vector<base::ByteView> words;
+        std::vector<ByteView> words;
         for (const auto word : std::views::split(line, ' ')) {
             words.emplace_back(word.begin(), word.end());
         }

@@ -11,8 +11,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using crdt::Effect;
 using crdt::KeyState;
 using crdt::Tag;
@@ -110,7 +108,7 @@ struct MistakenExpiry {
         });
     }
 
-    [[nodiscard]] Conflict row(Type type, base::Bytes element, base::Bytes value) const {
+    [[nodiscard]] Conflict row(Type type, Bytes element, Bytes value) const {
         return {.key = key.name.key,
                 .element = std::move(element),
                 .loser = {.type = type, .dot = note.first, .value = std::move(value)},
@@ -269,7 +267,7 @@ Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& w
         return {};
     }
     if (keys.now() < key.core.find(Tag::kRenewal, {}, {})->dot.hlc) {
-        return base::fail(base::Errc::kRetry, "another region may have changed the key");
+        return base::fail(Errc::kRetry, "another region may have changed the key");
     }
     if (static_cast<Tag>(what.stray_tag) == crdt::tag_of(note->type)) {
         TRY(restore_element(keys, key, *note, what.stray));

@@ -23,10 +23,10 @@ namespace distkv::commands {
 
 // Step 1. Call it before another region's header cell is merged. It returns false if the collection
 // is too large to be logged in one entry; the next call goes on.
-base::Result<bool> note_renewal(Workspace& keys, OpenKey& key, const crdt::Cell& header);
+Result<bool> note_renewal(Workspace& keys, OpenKey& key, const crdt::Cell& header);
 
 // Step 3, for the element that `what` names, or else for the rest of the key. The time of the
 // workspace must be one that all peers have closed. It fails with kRetry until step 2 is over.
-base::Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& what);
+Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& what);
 
 }  // namespace distkv::commands

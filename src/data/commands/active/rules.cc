@@ -6,8 +6,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-
 namespace {
 
 // The first row that names a command counts, or else the first that names its @group.
@@ -37,14 +35,14 @@ bool needs_one_order(ByteView name, ByteView group) {
 
 }  // namespace
 
-base::Result<void> check_mode(const Command& command, const model::ModeRules& rules) {
+Result<void> check_mode(const Command& command, const model::ModeRules& rules) {
     const bool lacks_order = !rules.has_one_order && needs_one_order(command.name, command.group);
     if (!lacks_order && (rules.merges || (command.flags & flag::kActiveOnly) == 0)) {
         return {};
     }
-    const base::Bytes name = command.name == kGuardedRow
-                                 ? "IDEMPOTENT or FENCE"
-                                 : upper_case(command.name.substr(0, command.name.find('|')));
+    const Bytes name = command.name == kGuardedRow
+                           ? "IDEMPOTENT or FENCE"
+                           : upper_case(command.name.substr(0, command.name.find('|')));
     return lacks_order ? consistency::needs_primary(name)
                        : refuse("ERR " + name + " needs a keyspace with mode=active");
 }
@@ -54,7 +52,7 @@ ByteView merge_rule_of(ByteView name, ByteView group, unsigned flags) {
                                          !name.ends_with("|help") && !name.ends_with("|list"))) {
         return "refused";
     }
-    for (const base::Bytes& wanted : {base::Bytes(name), "@" + base::Bytes(group)}) {
+    for (const Bytes& wanted : {Bytes(name), "@" + Bytes(group)}) {
         for (const auto& [names, rule] : kMergeRules) {
             if ((flags & flag::kWrite) != 0 && is_among(wanted, names)) {
                 return rule;

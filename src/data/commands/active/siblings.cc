@@ -14,9 +14,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using model::OpReply;
 using namespace flag;
 
@@ -138,7 +135,7 @@ Result<void> siblings_set(Invocation& call) {
                                     keys.next_writer());
     if (!done) {
         const auto& [code, detail] = done.error();
-        return base::fail(code, code == base::Errc::kInvalid && !detail.starts_with("WRONGTYPE")
+        return base::fail(code, code == Errc::kInvalid && !detail.starts_with("WRONGTYPE")
                                     ? "ERR " + detail
                                     : detail);
     }

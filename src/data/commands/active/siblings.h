@@ -13,14 +13,13 @@ namespace distkv::commands {
 class Workspace;
 struct OpenKey;
 
-inline constexpr base::ByteView kLuaMerge = "lua:";  // The code follows.
-inline constexpr std::size_t kManySiblings = 10;     // From here on, users are warned.
+inline constexpr ByteView kLuaMerge = "lua:";     // The code follows.
+inline constexpr std::size_t kManySiblings = 10;  // From here on, users are warned.
 
 // Evaluates an action other than a Call, and merges its effects.
-base::Result<model::OpReply> act_on_siblings(Workspace& keys, OpenKey& key,
-                                             const model::Action& action);
+Result<model::OpReply> act_on_siblings(Workspace& keys, OpenKey& key, const model::Action& action);
 
 // Checks that the code defines merge(key, values).
-base::Result<void> check_merge_function(lua::Interpreter& lua, base::ByteView code);
+Result<void> check_merge_function(lua::Interpreter& lua, ByteView code);
 
 }  // namespace distkv::commands

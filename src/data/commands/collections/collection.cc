@@ -19,9 +19,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using crdt::Effects;
 using crdt::KeyState;
 using crdt::Type;
@@ -64,11 +61,11 @@ auto removal_of(crdt::Tag tag, ByteView element) {
 }
 
 std::unexpected<base::Error> missing_element(Workspace& keys) {
-    return keys.spoil({base::Errc::kCorrupt, "an element of an index is missing"});
+    return keys.spoil({Errc::kCorrupt, "an element of an index is missing"});
 }
 
 Result<bool> unless_missing(Result<bool> changed) {
-    return !changed && changed.error().code == base::Errc::kRetry ? false : std::move(changed);
+    return !changed && changed.error().code == Errc::kRetry ? false : std::move(changed);
 }
 
 }  // namespace
@@ -218,7 +215,7 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
             continue;
         }
         const Result<Part*> part = keys_->part(*key_, tag_, item.element);
-        if (!part && part.error().code == base::Errc::kRetry) {
+        if (!part && part.error().code == Errc::kRetry) {
             continue;  // The workspace is spoiled. The others are brought in with this one.
         }
         MaybeBytes value = value_in(*TRY(part), item.element);

@@ -4,10 +4,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::uint32_t kFieldNumberMax = UINT32_MAX - 2;
@@ -66,7 +62,7 @@ Result<void> FieldOrder::erase_numbered(ByteView field, Size size) {
             return index_.erase(sort_key);
         }
     }
-    return base::fail(base::Errc::kCorrupt, "a field of a hash is not in its index");
+    return base::fail(Errc::kCorrupt, "a field of a hash is not in its index");
 }
 
 Result<void> FieldOrder::sort_by_hash(Size size) {

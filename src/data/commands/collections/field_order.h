@@ -24,14 +24,14 @@ public:
     FieldOrder(Index& index, bool numbers_new) : index_(index), numbers_new_(numbers_new) {}
 
     // Makes the index follow a write to that field. The sizes tell whether it came or went.
-    base::Result<void> change(base::ByteView field, Size before, Size after);
+    Result<void> change(ByteView field, Size before, Size after);
     // Sorts so many fields by hash, unless they are.
-    base::Result<void> drop_numbers(std::uint64_t fields);
+    Result<void> drop_numbers(std::uint64_t fields);
 
 private:
-    base::Result<std::optional<std::uint32_t>> last_number(Size size);
-    base::Result<void> erase_numbered(base::ByteView field, Size size);
-    base::Result<void> sort_by_hash(Size size);
+    Result<std::optional<std::uint32_t>> last_number(Size size);
+    Result<void> erase_numbered(ByteView field, Size size);
+    Result<void> sort_by_hash(Size size);
 
     Index& index_;
     bool numbers_new_;  // The fields of a new hash get numbers.

@@ -6,9 +6,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using crdt::Tag;
 
 namespace {
@@ -54,8 +51,7 @@ std::size_t place_to_split(const Index::Node& node) {
 }
 
 std::unexpected<base::Error> broken_index() {
-    return base::fail(base::Errc::kCorrupt,
-                      "the index of a collection does not match its elements");
+    return base::fail(Errc::kCorrupt, "the index of a collection does not match its elements");
 }
 
 }  // namespace

@@ -23,35 +23,35 @@ public:
     Index(Workspace& keys, OpenKey& key, crdt::Type type) : keys_(keys), key_(key), type_(type) {}
 
     // Returns false if it was there already.
-    base::Result<bool> insert(base::ByteView sort_key);
-    base::Result<void> erase(base::ByteView sort_key);
+    Result<bool> insert(ByteView sort_key);
+    Result<void> erase(ByteView sort_key);
     // Erases the sort keys of these ranks, which must exist. It descends once for each leaf.
-    base::Result<void> erase_range(std::uint64_t from, std::uint64_t count);
+    Result<void> erase_range(std::uint64_t from, std::uint64_t count);
 
-    base::Result<std::uint64_t> size();
+    Result<std::uint64_t> size();
     // Returns how many sort keys are lower.
-    base::Result<std::uint64_t> rank(base::ByteView sort_key);
+    Result<std::uint64_t> rank(ByteView sort_key);
     // Returns the sort keys of these ranks, which must exist. They are valid until the index
     // changes.
-    base::Result<std::vector<base::ByteView>> range(std::uint64_t from, std::uint64_t count);
+    Result<std::vector<ByteView>> range(std::uint64_t from, std::uint64_t count);
 
     struct Leaf {
         std::uint64_t number = kRoot;
-        std::uint64_t end = 0;    // The rank after its last sort key.
-        base::ByteView sort_key;  // Of the rank that was asked for. Valid until the index changes.
+        std::uint64_t end = 0;  // The rank after its last sort key.
+        ByteView sort_key;      // Of the rank that was asked for. Valid until the index changes.
     };
     // Returns the leaf that holds this rank, which must exist.
-    base::Result<Leaf> leaf_at(std::uint64_t rank);
+    Result<Leaf> leaf_at(std::uint64_t rank);
 
     // A node without entries is one that does not exist. take() also removes it.
-    base::Result<Node*> read(std::uint64_t number);
-    base::Result<Node> take(std::uint64_t number);
+    Result<Node*> read(std::uint64_t number);
+    Result<Node> take(std::uint64_t number);
 
     // Empties the tree. Its root gets a new number above `after`, which is returned.
-    base::Result<std::uint64_t> set_root_aside(std::uint64_t after);
+    Result<std::uint64_t> set_root_aside(std::uint64_t after);
 
     // Writes the cells of the key's changed nodes.
-    static base::Result<void> write_nodes(Workspace& keys, OpenKey& key);
+    static Result<void> write_nodes(Workspace& keys, OpenKey& key);
 
 private:
     struct Level {
@@ -63,17 +63,17 @@ private:
     using Way = std::span<Level>;
     using Room = std::array<Level, 256>;
 
-    base::Result<void> note_change(std::span<const Level> way);
-    base::Result<Part*> load(std::uint64_t number);
-    base::Result<Part*> load(std::uint64_t number, KnownNode& known);
-    base::Result<void> put_new(std::uint64_t number, Node node);
-    base::Result<Way> descend(base::ByteView sort_key, Room& room);
-    base::Result<Way> descend_to_rank(std::uint64_t rank, Room& room);
-    base::Result<void> erase_from_leaf(Way way, std::uint64_t count);
-    base::Result<Part*> load_child(Part& parent, std::size_t at);
-    base::Result<Node::Entry> add_node(Node node, Node& root);
-    base::Result<void> collect(Part& part, std::uint64_t from, std::uint64_t count,
-                               std::vector<base::ByteView>& found);
+    Result<void> note_change(std::span<const Level> way);
+    Result<Part*> load(std::uint64_t number);
+    Result<Part*> load(std::uint64_t number, KnownNode& known);
+    Result<void> put_new(std::uint64_t number, Node node);
+    Result<Way> descend(ByteView sort_key, Room& room);
+    Result<Way> descend_to_rank(std::uint64_t rank, Room& room);
+    Result<void> erase_from_leaf(Way way, std::uint64_t count);
+    Result<Part*> load_child(Part& parent, std::size_t at);
+    Result<Node::Entry> add_node(Node node, Node& root);
+    Result<void> collect(Part& part, std::uint64_t from, std::uint64_t count,
+                         std::vector<ByteView>& found);
 
     Workspace& keys_;
     OpenKey& key_;

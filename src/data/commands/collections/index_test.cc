@@ -9,7 +9,6 @@
 namespace distkv::commands {
 namespace {
 
-using base::Bytes;
 using base::Rng;
 
 struct Shape {
@@ -82,7 +81,7 @@ protected:
 
     Rng rng_{1};
     const crdt::KeyState nothing_;
-    WholeKeys source_{[this](base::ByteView) { return &nothing_; }};
+    WholeKeys source_{[this](ByteView) { return &nothing_; }};
     Workspace keys_{source_};
     OpenKey& key_ = *keys_.open("key").value();
     Index index_{keys_, key_, crdt::Type::kList};

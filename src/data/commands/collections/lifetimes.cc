@@ -6,10 +6,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kExpiryBytes = 8;

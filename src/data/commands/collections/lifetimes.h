@@ -21,12 +21,12 @@ public:
         std::uint64_t to_ms = 0;
     };
     // Makes the tree, the summary and the decoded header follow a write to an element.
-    base::Result<void> follow(base::ByteView field, Move move);
-    base::Result<crdt::ExpiringFields> summarize();
+    Result<void> follow(ByteView field, Move move);
+    Result<crdt::ExpiringFields> summarize();
 
     // These two are about fields that have expired, and are still stored.
-    base::Result<std::uint64_t> count_expired();
-    base::Result<std::vector<base::Bytes>> expired(std::uint64_t count_max);
+    Result<std::uint64_t> count_expired();
+    Result<std::vector<Bytes>> expired(std::uint64_t count_max);
 
 private:
     Workspace& keys_;

@@ -8,9 +8,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using crdt::Position;
 using wire::RespArguments;
 using namespace flag;

@@ -8,8 +8,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-
 namespace {
 
 constexpr std::uint8_t kNodeVersion = 1;
@@ -38,12 +36,12 @@ std::uint64_t take_number(const char*& at, bool& is_padded) {
 }
 
 std::unexpected<base::Error> malformed_node() {
-    return base::fail(base::Errc::kCorrupt, "a node of an index has a malformed entry");
+    return base::fail(Errc::kCorrupt, "a node of an index has a malformed entry");
 }
 
 }  // namespace
 
-base::Result<NodeBytes> NodeBytes::of(base::Bytes encoded) {
+Result<NodeBytes> NodeBytes::of(Bytes encoded) {
     base::Decoder in(encoded);
     static_cast<void>(TRY(in.version(kNodeVersion)));
     const std::uint8_t height = TRY(in.fixed<std::uint8_t>());
@@ -77,13 +75,13 @@ base::Result<NodeBytes> NodeBytes::of(base::Bytes encoded) {
     return node;
 }
 
-base::Bytes NodeBytes::name_of(crdt::Type type, std::uint64_t number) {
-    base::Bytes name(base::varint_bytes(number) + 1, static_cast<char>(type));
+Bytes NodeBytes::name_of(crdt::Type type, std::uint64_t number) {
+    Bytes name(base::varint_bytes(number) + 1, static_cast<char>(type));
     put_number(number, name.data());
     return name;
 }
 
-base::Bytes NodeBytes::take() && {
+Bytes NodeBytes::take() && {
     char* const head = resize_before(0, {begin_of(0), 2 + base::varint_bytes(last_number)});
     head[0] = kNodeVersion;
     head[1] = static_cast<char>(height_);

@@ -18,28 +18,28 @@ namespace distkv::commands {
 class NodeBytes {
 public:
     struct Entry {
-        base::ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
+        ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
         std::uint64_t child = 0;
         std::uint64_t count = 1;
     };
 
     explicit NodeBytes(std::uint8_t height = 0) : height_(height) {}
-    static base::Result<NodeBytes> of(base::Bytes encoded);
-    [[nodiscard]] base::Bytes take() &&;
+    static Result<NodeBytes> of(Bytes encoded);
+    [[nodiscard]] Bytes take() &&;
     // Returns the element of a node's cell.
-    static base::Bytes name_of(crdt::Type type, std::uint64_t number);
+    static Bytes name_of(crdt::Type type, std::uint64_t number);
 
     [[nodiscard]] std::uint8_t height() const { return height_; }
     [[nodiscard]] std::size_t size() const { return places_.size(); }
     [[nodiscard]] bool empty() const { return places_.empty(); }
 
     // A sort key is valid until the node changes or moves.
-    [[nodiscard]] base::ByteView sort_key(std::size_t at) const { return sort_key(places_[at]); }
+    [[nodiscard]] ByteView sort_key(std::size_t at) const { return sort_key(places_[at]); }
     [[nodiscard]] std::uint64_t child(std::size_t at) const;
     [[nodiscard]] std::uint64_t count(std::size_t at) const { return places_[at].count; }
     [[nodiscard]] std::uint64_t count_before(std::size_t at) const;
     // Returns the place in a leaf where the sort key is or would be, or the child that covers it.
-    [[nodiscard]] std::size_t search(base::ByteView sought) const;
+    [[nodiscard]] std::size_t search(ByteView sought) const;
 
     void insert(std::size_t at, const Entry& entry);  // It must not be a view of this node.
     void erase(std::size_t at);
@@ -60,14 +60,14 @@ private:
         std::uint64_t count = 1;
     };
 
-    [[nodiscard]] base::ByteView sort_key(const Place& place) const {
+    [[nodiscard]] ByteView sort_key(const Place& place) const {
         return {bytes_.data() + place.key_at, place.key_bytes};
     }
     [[nodiscard]] std::size_t begin_of(std::size_t at) const;
     char* resize_before(std::size_t at, Resize bytes);
 
     std::uint8_t height_;
-    base::Bytes bytes_;  // What precedes the first entry is written only by take().
+    Bytes bytes_;  // What precedes the first entry is written only by take().
     std::vector<Place> places_;
 };
 

@@ -6,8 +6,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 
 Ranks Ranks::take(End end, std::uint64_t most) {

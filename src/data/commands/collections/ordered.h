@@ -30,12 +30,12 @@ struct Indexes {
     std::int64_t first = 0;
     std::int64_t last = -1;
 
-    static base::Result<Indexes> in(base::ByteView first, base::ByteView last);
+    static Result<Indexes> in(ByteView first, ByteView last);
     [[nodiscard]] Ranks among(std::uint64_t size) const;
 };
 
 // Returns the items of these ranks, beginning at that end.
-base::Result<std::vector<Item>> read_from(End end, Collection& collection, Ranks ranks);
+Result<std::vector<Item>> read_from(End end, Collection& collection, Ranks ranks);
 
 // Reads ranks in pages that grow, so that a search which ends early has loaded little.
 class Walk {
@@ -44,7 +44,7 @@ public:
         : collection_(collection), rest_(ranks), from_(from) {}
 
     [[nodiscard]] bool is_over() const { return rest_.count == 0; }
-    base::Result<std::vector<Item>> next_page();
+    Result<std::vector<Item>> next_page();
 
 private:
     Collection collection_;
@@ -54,13 +54,13 @@ private:
 };
 
 // Reads a number that is at least `least`. Any other word is refused with `error`.
-base::Result<std::uint64_t> count_in(base::ByteView word, std::int64_t least, base::ByteView error);
-inline constexpr base::ByteView kNotPositive = "ERR value is out of range, must be positive";
+Result<std::uint64_t> count_in(ByteView word, std::int64_t least, ByteView error);
+inline constexpr ByteView kNotPositive = "ERR value is out of range, must be positive";
 
 std::uint64_t magnitude_of(std::int64_t number);
 
 struct Popped {
-    base::ByteView key;
+    ByteView key;
     std::vector<Item> items;  // Empty if there was nothing to pop.
 };
 
@@ -68,26 +68,25 @@ struct Popped {
 struct Ordered {
     crdt::Type type;
     char event_kind;
-    std::array<base::ByteView, 2> ends;
-    std::array<base::ByteView, 2> pop_events;
+    std::array<ByteView, 2> ends;
+    std::array<ByteView, 2> pop_events;
 
-    base::Result<Collection> open(Invocation& call, base::ByteView key) const;
-    [[nodiscard]] base::Result<End> end_in(base::ByteView word) const;
+    Result<Collection> open(Invocation& call, ByteView key) const;
+    [[nodiscard]] Result<End> end_in(ByteView word) const;
 
     // Notifies of the event, and of the key's deletion if that was its last element.
-    base::Result<void> notify_of_removal(Invocation& call, base::ByteView event,
-                                         base::ByteView key) const;
+    Result<void> notify_of_removal(Invocation& call, ByteView event, ByteView key) const;
     // Removing all elements deletes the key, which costs the same whatever its size.
-    base::Result<void> remove(Invocation& call, base::ByteView key, Ranks ranks) const;
+    Result<void> remove(Invocation& call, ByteView key, Ranks ranks) const;
 
     // Pops up to `count` elements of the first of the keys that has some.
-    base::Result<Popped> pop(Invocation& call, wire::RespArguments keys, End end,
-                             std::uint64_t count) const;
+    Result<Popped> pop(Invocation& call, wire::RespArguments keys, End end,
+                       std::uint64_t count) const;
     // The next two read the command's words. If they find nothing they write the reply, too.
     // BLPOP and the like: key... timeout
-    base::Result<Popped> pop_or_wait(Invocation& call, End end) const;
+    Result<Popped> pop_or_wait(Invocation& call, End end) const;
     // LMPOP and the like: [timeout] numkeys key... end [COUNT count]
-    base::Result<Popped> pop_many(Invocation& call, bool blocks) const;
+    Result<Popped> pop_many(Invocation& call, bool blocks) const;
 };
 
 }  // namespace distkv::commands

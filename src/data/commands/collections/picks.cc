@@ -11,9 +11,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::Result;
-
 namespace {
 
 struct Draw {
@@ -43,7 +40,7 @@ std::vector<std::uint64_t> any_ranks(base::Rng& rng, Draw draw) {
 
 }  // namespace
 
-Result<std::int64_t> pick_count_in(base::ByteView word) {
+Result<std::int64_t> pick_count_in(ByteView word) {
     const std::int64_t count = TRY(integer_in(word));
     if (count == INT64_MIN) {
         return refuse(fmt::format("ERR value is out of range, value must between {} and {}",

@@ -11,13 +11,13 @@
 namespace distkv::commands {
 
 // Reads the count of HRANDFIELD or SRANDMEMBER.
-base::Result<std::int64_t> pick_count_in(base::ByteView word);
+Result<std::int64_t> pick_count_in(ByteView word);
 
 // Picks from the key of the command. A positive count asks for different elements, as far as there
 // are so many. A negative count asks for exactly so many, which may repeat.
-base::Result<std::vector<base::Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t count);
+Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t count);
 
 // Answers one element of the command's key, or null.
-base::Result<void> say_one_pick(Invocation& call, crdt::Type type);
+Result<void> say_one_pick(Invocation& call, crdt::Type type);
 
 }  // namespace distkv::commands

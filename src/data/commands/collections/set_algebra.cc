@@ -7,14 +7,11 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::Result;
-
 namespace {
 
 Result<std::vector<Collection>> open_sets(Workspace& keys, wire::RespArguments names) {
     std::vector<Collection> sets;
-    for (const base::ByteView name : names) {
+    for (const ByteView name : names) {
         sets.push_back(TRY(Collection::open(keys, name, crdt::Type::kAddWinsSet)));
     }
     return sets;

@@ -8,16 +8,16 @@
 
 namespace distkv::commands {
 
-using Members = std::vector<base::Bytes>;
+using Members = std::vector<Bytes>;
 
-base::Result<Members> union_of(Workspace& keys, wire::RespArguments names);
+Result<Members> union_of(Workspace& keys, wire::RespArguments names);
 // Walks the first set, and looks its members up in the others.
-base::Result<Members> difference_of(Workspace& keys, wire::RespArguments names);
+Result<Members> difference_of(Workspace& keys, wire::RespArguments names);
 // Walks the smallest set, and looks its members up in the others.
-base::Result<Members> intersection_of(Workspace& keys, wire::RespArguments names);
+Result<Members> intersection_of(Workspace& keys, wire::RespArguments names);
 // Stops when it has found `most` members.
-base::Result<Members> part_of_intersection(Workspace& keys, wire::RespArguments names,
-                                           std::uint64_t most);
+Result<Members> part_of_intersection(Workspace& keys, wire::RespArguments names,
+                                     std::uint64_t most);
 
 // Sorts the members by value if they are few, and all are integers: Redis answers them so.
 void sort_if_integers(Members& members);

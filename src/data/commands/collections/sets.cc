@@ -10,9 +10,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using namespace flag;
 
 namespace {

@@ -8,7 +8,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using crdt::Tag;
 
 namespace {
@@ -21,7 +20,7 @@ struct Debris {
     std::uint64_t last_number = 0;
     std::vector<std::pair<crdt::Type, std::uint64_t>> nodes;
     // Not encoded: the elements of an active key that this step has passed.
-    std::vector<std::pair<crdt::Type, base::Bytes>> passed;
+    std::vector<std::pair<crdt::Type, Bytes>> passed;
 };
 
 constexpr auto kDebrisFields = [](auto& f, auto& debris) {
@@ -137,7 +136,7 @@ Result<void> sweep_expired_fields(Workspace& keys, OpenKey& key, std::size_t& by
         return {};
     }
     Collection hash(keys, key, crdt::Type::kMap);
-    for (const base::Bytes& field :
+    for (const Bytes& field :
          TRY(Lifetimes(keys, key).expired(kSweptBytesMax / kSweptBytesOfElement))) {
         if (bytes < kSweptBytesMax) {
             bytes += kSweptBytesOfElement + key.name.key.size() + field.size();

@@ -16,15 +16,15 @@ namespace distkv::commands {
 
 // `deleted` names the trees of the collection that was just deleted, if any. `bytes` is what the
 // request has swept so far; the sweep stops when that reaches a limit.
-base::Result<void> sweep(Workspace& keys, OpenKey& key, std::span<const crdt::Type> deleted,
-                         std::size_t& bytes);
+Result<void> sweep(Workspace& keys, OpenKey& key, std::span<const crdt::Type> deleted,
+                   std::size_t& bytes);
 
 // Removes expired fields of a hash, within the same limit.
-base::Result<void> sweep_expired_fields(Workspace& keys, OpenKey& key, std::size_t& bytes);
+Result<void> sweep_expired_fields(Workspace& keys, OpenKey& key, std::size_t& bytes);
 
 // Removes the element if it belongs to a deleted collection.
-base::Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part);
+Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part);
 
-base::Result<std::uint64_t> last_number_of_debris(const OpenKey& key);
+Result<std::uint64_t> last_number_of_debris(const OpenKey& key);
 
 }  // namespace distkv::commands

@@ -35,7 +35,7 @@ TEST(HiddenFormats, GoldenBytes) {
               "61=010002eaa7f1c2b134");
     EXPECT_EQ(hidden_cells(client, Hidden::kLock), "=" + base::hex("6651728988fa0002h"));
 
-    WholeKeys none([nothing = crdt::KeyState()](base::ByteView) { return &nothing; });
+    WholeKeys none([nothing = crdt::KeyState()](ByteView) { return &nothing; });
     Workspace keys(none);
     keys.begin({0x1000}, {{0x2000}, {{1}, 1}});
     EXPECT_EQ(verdict_of(keys.run(op).value()), Verdict::kRan);

@@ -25,9 +25,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using model::Hidden;
 using model::Op;
 using model::OpReply;
@@ -152,7 +149,7 @@ Result<Bytes> run_within(Workspace& keys, std::span<const Op> ops) {
         }
         bytes += model::bytes_max_of(answer);
         if (bytes > base::limits::kRequestBytesMax) {
-            return keys.spoil({base::Errc::kInvalid, "ERR the reply is too long"});
+            return keys.spoil({Errc::kInvalid, "ERR the reply is too long"});
         }
     }
     return model::encode(reply);
@@ -180,7 +177,7 @@ Result<void> run_guarded(Invocation& call) {
     const Bytes answers = TRY(run_within(call.keys, ops));
     if (guard.key && answers.size() > kKeptAnswersBytesMax) {
         return call.keys.spoil(
-            {base::Errc::kInvalid,
+            {Errc::kInvalid,
              fmt::format("ERR nothing happened, an idempotency key keeps a reply of at most {} "
                          "bytes; ask for less",
                          kKeptAnswersBytesMax)});

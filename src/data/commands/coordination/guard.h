@@ -18,30 +18,30 @@ namespace distkv::commands {
 class Workspace;
 
 // The row of the wrapping operation. Neither a client nor a script may name it.
-inline constexpr base::ByteView kGuardedRow = "guarded";
+inline constexpr ByteView kGuardedRow = "guarded";
 
 struct Guard {
     struct Fence {
-        base::Bytes lock;
-        base::Bytes token;
+        Bytes lock;
+        Bytes token;
     };
-    std::optional<base::Bytes> key;
+    std::optional<Bytes> key;
     std::vector<Fence> fences;
-    base::Bytes command;  // Its name, for IDEMPOTENCY SHOW.
-    base::Bytes digest;   // Tells a repeat from another request. Empty: that of the operations.
+    Bytes command;  // Its name, for IDEMPOTENCY SHOW.
+    Bytes digest;   // Tells a repeat from another request. Empty: that of the operations.
 
     [[nodiscard]] bool is_empty() const { return !key && fences.empty(); }
 
     // The words begin with "IDEMPOTENT key" or "FENCE lock token". Returns the words after those.
-    base::Result<wire::RespArguments> take(wire::RespArguments words);
+    Result<wire::RespArguments> take(wire::RespArguments words);
 };
 
 // Covers what the client has sent, and nothing that its node has added. `more` is covered too.
-base::Bytes digest_of_body(std::span<const model::Op> ops, base::ByteView more = {});
+Bytes digest_of_body(std::span<const model::Op> ops, ByteView more = {});
 
 // The operation counts as a write, whatever it wraps. So only the home's leader answers it.
 // kInvalid: the operations exceed a limit.
-base::Result<model::Op> guarded(Guard guard, std::vector<model::Op> ops);
+Result<model::Op> guarded(Guard guard, std::vector<model::Op> ops);
 
 [[nodiscard]] inline bool is_guarded(const model::Op& op) {
     const auto* const call = std::get_if<model::Call>(&op.action);
@@ -54,7 +54,7 @@ std::vector<model::Op> ops_within(const model::Op& op);
 
 // Whether the operations are one guard whose idempotency key is used already. Nothing within it
 // will run then.
-base::Result<bool> has_used_key(Workspace& keys, std::span<const model::Op> ops);
+Result<bool> has_used_key(Workspace& keys, std::span<const model::Op> ops);
 
 enum class Verdict : std::uint8_t {
     kRan = 0,
@@ -67,7 +67,7 @@ enum class Verdict : std::uint8_t {
 
 // These take the answer to an operation that guarded() has made.
 Verdict verdict_of(const model::OpReply& reply);
-base::Result<std::vector<model::OpReply>> answers_within(const model::OpReply& reply);
+Result<std::vector<model::OpReply>> answers_within(const model::OpReply& reply);
 
 namespace say {
 void guarded_call(const Answers& answers, wire::RespWriter& out);  // Of a guard around one Call.

@@ -8,11 +8,11 @@ namespace distkv::commands {
 
 // For an idempotency key, and for the name, the token and the holder of a lock.
 inline constexpr std::size_t kGuardNameBytesMax = 1024;
-base::Result<void> check_guard_name(base::ByteView what, base::ByteView name);
+Result<void> check_guard_name(ByteView what, ByteView name);
 
 // These are for a command with flag::kHidden.
-base::Result<bool> passes_fence(Workspace& keys, base::ByteView lock, base::ByteView token);
+Result<bool> passes_fence(Workspace& keys, ByteView lock, ByteView token);
 // Writes the last pair of a SHOW.
-base::Result<void> say_expiry_of(Invocation& call, base::ByteView hidden_key);
+Result<void> say_expiry_of(Invocation& call, ByteView hidden_key);
 
 }  // namespace distkv::commands

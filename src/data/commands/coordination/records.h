@@ -8,8 +8,8 @@
 namespace distkv::commands {
 
 template <class Record, class Each = base::ByFields>
-base::Result<Record> decode_hidden_record(base::ByteView bytes, Each each = {}) {
-    base::Result<Record> record = base::from_bytes<Record>(bytes, {}, each);
+Result<Record> decode_hidden_record(ByteView bytes, Each each = {}) {
+    Result<Record> record = base::from_bytes<Record>(bytes, {}, each);
     if (!record) {
         return refuse(
             "ERR the record of this name is damaged, or was written by a newer version; "

@@ -10,8 +10,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using namespace flag;
 
 namespace {

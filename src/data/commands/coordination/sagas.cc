@@ -26,9 +26,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using model::Hidden;
 using model::Op;
 using namespace flag;
@@ -184,7 +181,7 @@ private:
 
     std::unexpected<base::Error> spoil(ByteView error) {
         return keys_->spoil(
-            {base::Errc::kInvalid, Bytes(kFailedStep).append(error.substr(0, kSagaTextBytesMax))});
+            {Errc::kInvalid, Bytes(kFailedStep).append(error.substr(0, kSagaTextBytesMax))});
     }
 
     // A script is judged by the commands that it runs, since EVALSHA is stored as EVAL.
@@ -395,13 +392,13 @@ std::vector<Bytes> keys_of_saga_steps(const Op& op) {
 Result<SagaAnswer> saga_answer_in(const model::OpReply& reply) {
     const ByteView bytes = TRY(bytes_in(reply));
     if (bytes.empty()) {
-        return base::fail(base::Errc::kNotFound, "there is no such saga");
+        return base::fail(Errc::kNotFound, "there is no such saga");
     }
     return base::from_bytes<SagaAnswer>(bytes, "a saga");
 }
 
 bool is_failed_step(const base::Error& error) {
-    return error.code == base::Errc::kInvalid && error.detail.starts_with(kFailedStep);
+    return error.code == Errc::kInvalid && error.detail.starts_with(kFailedStep);
 }
 
 void say_saga(ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter& out) {

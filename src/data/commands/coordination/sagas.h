@@ -31,18 +31,18 @@ struct Saga {
     std::uint64_t position = 0;  // The steps before it have run, and are not compensated.
     time::Hlc changed;
     bool needs_room = false;  // Whether its next command does.
-    base::Bytes digest;       // Of the steps, as the client has sent them.
-    base::Bytes user;         // The user that has begun it. Only this user sees the replies.
-    base::Bytes step_error;
+    Bytes digest;             // Of the steps, as the client has sent them.
+    Bytes user;               // The user that has begun it. Only this user sees the replies.
+    Bytes step_error;
     // Empty again once the compensation has succeeded. A damaged saga also says here what is wrong.
-    base::Bytes compensation_error;
-    std::vector<base::Bytes> replies;  // Of the steps that have run, in RESP2.
+    Bytes compensation_error;
+    std::vector<Bytes> replies;  // Of the steps that have run, in RESP2.
 
     bool operator==(const Saga&) const = default;
     [[nodiscard]] bool has_ended() const { return state >= State::kDone; }
 };
-base::Bytes encode(const Saga& saga);
-base::Result<Saga> decode_saga(base::ByteView bytes);
+Bytes encode(const Saga& saga);
+Result<Saga> decode_saga(ByteView bytes);
 
 // Both operations are model::Calls that speak RESP2.
 struct SagaStep {
@@ -52,43 +52,42 @@ struct SagaStep {
 
 // Reads the value of kRunningSaga: each command, then its compensation or a Look. A copy may have
 // brought any bytes, so it refuses steps that SAGA RUN would not take.
-base::Result<std::vector<model::Op>> decode_saga_steps(base::ByteView bytes);
+Result<std::vector<model::Op>> decode_saga_steps(ByteView bytes);
 
 // The moves. A saga that exists is not begun again; with another digest the answer is MISMATCH.
 namespace saga_move {
-model::Op begin(base::ByteView id, base::ByteView digest, base::ByteView user,
-                std::vector<SagaStep> steps);
-model::Op look(base::ByteView id);
+model::Op begin(ByteView id, ByteView digest, ByteView user, std::vector<SagaStep> steps);
+model::Op look(ByteView id);
 // Runs the next step or compensation. If that fails, so does the whole request, with kInvalid.
 // `rights` are those that the saga's user has now, as in model::Call.
-model::Op advance(base::ByteView id, const Saga& seen, base::ByteView rights = {});
+model::Op advance(ByteView id, const Saga& seen, ByteView rights = {});
 // Records why advance() has failed.
-model::Op fail(base::ByteView id, const Saga& seen, base::ByteView error);
-model::Op abandon(base::ByteView id);
+model::Op fail(ByteView id, const Saga& seen, ByteView error);
+model::Op abandon(ByteView id);
 }  // namespace saga_move
 
 // Returns the keys of the steps if the operation begins a saga. The steps are stored with the id,
 // values and all, so these keys must belong to the keyspace of the id: another may be pinned.
-std::vector<base::Bytes> keys_of_saga_steps(const model::Op& op);
+std::vector<Bytes> keys_of_saga_steps(const model::Op& op);
 
 struct SagaAnswer {
     Saga saga;
     bool has_moved = false;  // This move has changed it.
 };
 // Reads the answer to a move. kNotFound: there is no such saga.
-base::Result<SagaAnswer> saga_answer_in(const model::OpReply& reply);
+Result<SagaAnswer> saga_answer_in(const model::OpReply& reply);
 
 // Whether a request has failed because a step of a saga has answered with an error. The saga is
 // compensated for that, so the error must come from a state that has existed.
 bool is_failed_step(const base::Error& error);
 
 struct SagaReader {
-    base::ByteView user;
+    ByteView user;
     bool has_all_rights = false;
     bool wants_replies = true;
 };
 // Writes the map of SAGA SHOW. Replies and errors may quote any key that the saga's user can read,
 // so they go only to that user. Errors also go to a reader with all rights.
-void say_saga(base::ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter& out);
+void say_saga(ByteView id, const Saga& saga, SagaReader reader, wire::RespWriter& out);
 
 }  // namespace distkv::commands

@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto saga = commands::decode_saga({reinterpret_cast<const char*>(data), size});
     if (saga) {
         CHECK(commands::decode_saga(encode(*saga)).value() == *saga);
-        base::Bytes said;
+        Bytes said;
         wire::RespWriter out(said);
         commands::say_saga("id", *saga, {saga->user}, out);
     }

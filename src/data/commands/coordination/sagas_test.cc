@@ -17,7 +17,7 @@ using model::Hidden;
 struct ForgedKeys {
     ForgedKeys() { keys.begin(time::Hlc{1}, {time::Hlc{1}, {model::RegionId{1}, 1}}); }
 
-    void put(Hidden kind, const base::Bytes& value) {
+    void put(Hidden kind, const Bytes& value) {
         EXPECT_TRUE(keys.act(model::hidden_key(kind, "s"), model::Set{.value = value}));
     }
     Saga after(const model::Op& move) {
@@ -33,7 +33,7 @@ struct ForgedKeys {
     }
 
     crdt::KeyState nothing;
-    WholeKeys source{[this](base::ByteView) { return &nothing; }};
+    WholeKeys source{[this](ByteView) { return &nothing; }};
     Workspace keys{source};
 };
 
@@ -45,12 +45,12 @@ model::Op sound_step() {
     return {"n", model::Call{.words = {"incr", "n"}, .writes = true}};
 }
 
-base::Bytes stored_step(const model::Op& op) {
+Bytes stored_step(const model::Op& op) {
     return model::encode(
         model::Request{.context = {.keyspace = {1}}, .ops = {op, {"", model::Look()}}});
 }
 
-std::vector<base::Bytes> forged_steps() {
+std::vector<Bytes> forged_steps() {
     const model::Op itself = saga_move::advance("s", forged_saga());
     const lua::Script impostor{.sha = "of another script", .code = "return 1"};
     return {stored_step(itself),
@@ -62,14 +62,14 @@ std::vector<base::Bytes> forged_steps() {
 }
 
 TEST(ForgedSagas, AreRefusedByACopy) {
-    const auto takes = [](Hidden kind, const base::Bytes& value) {
+    const auto takes = [](Hidden kind, const Bytes& value) {
         const model::Change change{
             .key = model::hidden_key(kind, "s"), .type = 1, .is_whole = true, .value = value};
         return rehearse(change, model::Mode::kPrimary).has_value();
     };
     EXPECT_TRUE(takes(Hidden::kSaga, encode(forged_saga())));
     EXPECT_TRUE(takes(Hidden::kRunningSaga, stored_step(sound_step())));
-    for (const base::Bytes& steps : forged_steps()) {
+    for (const Bytes& steps : forged_steps()) {
         EXPECT_FALSE(takes(Hidden::kRunningSaga, steps)) << steps;
     }
     EXPECT_FALSE(takes(Hidden::kSaga, "junk"));
@@ -78,7 +78,7 @@ TEST(ForgedSagas, AreRefusedByACopy) {
 }
 
 TEST(ForgedSagas, RunNoStepAndCanBeAbandoned) {
-    for (const base::Bytes& steps : forged_steps()) {
+    for (const Bytes& steps : forged_steps()) {
         ForgedKeys forged;
         forged.put(Hidden::kSaga, encode(forged_saga()));
         forged.put(Hidden::kRunningSaga, steps);
@@ -107,9 +107,9 @@ TEST(ForgedRecords, GiveAFinalError) {
         ForgedKeys forged;
         forged.put(Hidden::kStock, "junk");
         forged.put(Hidden::kIdempotency, "junk");
-        const base::Result<model::OpReply> reply = forged.keys.run(op);
+        const Result<model::OpReply> reply = forged.keys.run(op);
         const base::Error error = reply ? std::get<base::Error>(reply->answer) : reply.error();
-        EXPECT_EQ(error.code, base::Errc::kInvalid);
+        EXPECT_EQ(error.code, Errc::kInvalid);
         EXPECT_TRUE(error.detail.contains("damaged")) << error.detail;
     }
 }

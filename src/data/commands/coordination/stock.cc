@@ -7,9 +7,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using model::Hidden;
 using model::hidden_key;
 

@@ -29,8 +29,8 @@ struct Reservation {
 };
 
 struct FailedAttempt {
-    base::Bytes id;
-    base::Bytes error;  // "SOLDOUT" or "EXPIRED".
+    Bytes id;
+    Bytes error;  // "SOLDOUT" or "EXPIRED".
     std::uint64_t units = 0;
     std::uint64_t free = 0;
     std::uint64_t at_ms = 0;
@@ -56,35 +56,35 @@ public:
     };
 
     // The totals count expired units as free. A missing stock has none.
-    static base::Result<Stock> open(Workspace& keys, base::ByteView name);
+    static Result<Stock> open(Workspace& keys, ByteView name);
 
     [[nodiscard]] bool exists() const { return exists_; }
     [[nodiscard]] const Totals& totals() const { return totals_; }
     [[nodiscard]] std::uint64_t held_reservations() const { return held_reservations_; }
-    base::Result<std::optional<Reservation>> find(base::ByteView id);
-    base::Result<Recount> recount();
-    base::Result<std::vector<FailedAttempt>> latest_failures(std::uint64_t count);
+    Result<std::optional<Reservation>> find(ByteView id);
+    Result<Recount> recount();
+    Result<std::vector<FailedAttempt>> latest_failures(std::uint64_t count);
 
     // The caller has checked that there are enough free units, and that the total fits.
     void add(std::int64_t units);
-    base::Result<void> hold(base::ByteView id, std::uint64_t units, std::uint64_t ms);
+    Result<void> hold(ByteView id, std::uint64_t units, std::uint64_t ms);
     // `held` must be held, and `state` is kCommitted or kCancelled.
-    base::Result<void> end(base::ByteView id, Reservation held, Reservation::State state);
-    base::Result<void> note_failure(base::ByteView id, std::uint64_t units, base::ByteView error);
+    Result<void> end(ByteView id, Reservation held, Reservation::State state);
+    Result<void> note_failure(ByteView id, std::uint64_t units, ByteView error);
     // Writes nothing if nothing has changed.
-    base::Result<void> save();
+    Result<void> save();
 
 private:
-    Stock(Workspace& keys, base::ByteView name, Collection reservations, Collection deadlines)
+    Stock(Workspace& keys, ByteView name, Collection reservations, Collection deadlines)
         : keys_(&keys), name_(name), reservations_(reservations), deadlines_(deadlines) {}
 
-    base::Result<void> free_expired();
-    base::Result<void> forget_oldest();
-    base::Result<void> put(base::ByteView id, const Reservation& reservation);
-    [[nodiscard]] base::Result<Reservation> decode(base::ByteView stored) const;
+    Result<void> free_expired();
+    Result<void> forget_oldest();
+    Result<void> put(ByteView id, const Reservation& reservation);
+    [[nodiscard]] Result<Reservation> decode(ByteView stored) const;
 
     Workspace* keys_;
-    base::ByteView name_;
+    ByteView name_;
     Collection reservations_;
     Collection deadlines_;
     Totals totals_;

@@ -19,10 +19,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 void fields(auto& f, base::Like<FillCursor> auto& cursor) {
     f(cursor.run, cursor.position);
 }
@@ -67,10 +63,10 @@ Result<void> run_fill_step(Workspace& keys, const Fill::Step& step) {
     wire::RespWriter out(reply, wire::RespVersion::k2);
     Invocation call{.keys = keys, .words = words, .out = out};
     Result<void> ran = keys.run(row, call);
-    if (ran ? !reply.starts_with('-') : ran.error().code != base::Errc::kInvalid) {
+    if (ran ? !reply.starts_with('-') : ran.error().code != Errc::kInvalid) {
         return ran;
     }
-    return keys.spoil({base::Errc::kInvalid,
+    return keys.spoil({Errc::kInvalid,
                        fmt::format("ERR {} of {} has failed: {}", upper_case(row.name),
                                    in_quotes(row.keys.in(words).front()),
                                    ran ? reply.substr(1, reply.size() - 3) : ran.error().detail)});

@@ -26,7 +26,7 @@ struct Fill {
     // mean the same at any time: PEXPIREAT, not EXPIRE.
     struct Step {
         std::uint64_t position = 0;
-        std::vector<base::Bytes> words;
+        std::vector<Bytes> words;
     };
     std::uint64_t run = 0;
     // These are all steps above `from` and up to `until`. Invariant: their positions ascend.
@@ -35,17 +35,17 @@ struct Fill {
     std::vector<Step> steps = {};
 
     void encode(base::Encoder& out) const;
-    static base::Result<Fill> decode(base::Decoder& in);
+    static Result<Fill> decode(base::Decoder& in);
 };
 
 // Returns the keys of a step, or kInvalid if a fill cannot run it.
-base::Result<std::vector<base::ByteView>> keys_of(const Fill::Step& step);
+Result<std::vector<ByteView>> keys_of(const Fill::Step& step);
 
 // `name` is any key of the partition, and names its cursor. The reply is an error, or means OK.
-base::Result<model::Op> fill_partition(base::ByteView name, const Fill& fill);
+Result<model::Op> fill_partition(ByteView name, const Fill& fill);
 bool is_fill(const model::Op& op);  // The batch of a view counts too.
 
-model::Op read_fill_cursor(base::ByteView name);
-base::Result<FillCursor> fill_cursor_in(const model::OpReply& reply);
+model::Op read_fill_cursor(ByteView name);
+Result<FillCursor> fill_cursor_in(const model::OpReply& reply);
 
 }  // namespace distkv::commands

@@ -20,32 +20,32 @@
 
 namespace distkv::commands {
 
-inline constexpr base::ByteView kFrozenUnits = "frozen";
+inline constexpr ByteView kFrozenUnits = "frozen";
 // The event of a step that writes such elements. The journal does not have them.
-inline constexpr base::ByteView kRestoreStateEvent = "restore-state";
+inline constexpr ByteView kRestoreStateEvent = "restore-state";
 // The event of a step that removes a stream. Unlike after DEL, its versions begin again.
-inline constexpr base::ByteView kStreamResetEvent = "reset";
+inline constexpr ByteView kStreamResetEvent = "reset";
 
 struct Piece {
     std::optional<model::Change> change;  // nullopt if the key is gone. The first piece is whole.
-    base::Bytes next = {};                // Where the next piece begins. Empty: there is none.
+    Bytes next = {};                      // Where the next piece begins. Empty: there is none.
     bool lacks_value = false;             // The string is too long to share a reply; GET it.
 };
 
 // `key` may be hidden. `from` is empty, or Piece::next.
-model::Op read_piece(base::ByteView key, base::ByteView from);
+model::Op read_piece(ByteView key, ByteView from);
 // The change has neither stamp nor event.
-base::Result<Piece> piece_in(const model::OpReply& reply, base::ByteView key);
+Result<Piece> piece_in(const model::OpReply& reply, ByteView key);
 
 [[nodiscard]] bool lacks_siblings(const model::Change& change);
 
 // Returns the words of a step of a fill (fill.h) that applies the change. It must be no flush.
-std::vector<base::Bytes> write_piece(const model::Change& change);
+std::vector<Bytes> write_piece(const model::Change& change);
 // Removes any key, also a hidden one or an event stream.
-model::Op remove_whole(base::ByteView key);
+model::Op remove_whole(ByteView key);
 // Removes the cursor that fills have left in the partition with these slots.
 model::Op remove_fill_cursor(model::SlotRange slots);
 // Runs that step in an empty keyspace in memory. Fails with the error that a fill would get there.
-base::Result<void> rehearse(const model::Change& change, model::Mode mode);
+Result<void> rehearse(const model::Change& change, model::Mode mode);
 
 }  // namespace distkv::commands

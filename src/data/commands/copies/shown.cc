@@ -18,12 +18,12 @@ std::vector<ShownElement> shown_elements(const model::Change& change) {
                            .is_removed = !value,
                            .expires_ms = expires_ms};
         if (type == Type::kStream) {
-            const base::Result<EntryId> id = id_at_end_of(name);
+            const Result<EntryId> id = id_at_end_of(name);
             if (!name.starts_with('x') || !id) {
                 continue;
             }
             shown.name = id->text();
-            if (const auto words = fields_and_values_in(value ? *value : base::ByteView())) {
+            if (const auto words = fields_and_values_in(value ? *value : ByteView())) {
                 shown.values = {words->begin(), words->end()};
             }
         } else if (value && type == Type::kSortedSet) {
@@ -36,7 +36,7 @@ std::vector<ShownElement> shown_elements(const model::Change& change) {
     return all;
 }
 
-base::ByteView shown_type(const model::Change& change) {
+ByteView shown_type(const model::Change& change) {
     return static_cast<Type>(change.type) == Type::kHyperLogLog ? "hyperloglog"
                                                                 : type_name(change.type);
 }

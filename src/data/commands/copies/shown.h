@@ -14,9 +14,9 @@ namespace distkv::commands {
 //     list     sorts as the list      its value
 //     stream   the id of the entry    its fields and values
 struct ShownElement {
-    base::Bytes name;
+    Bytes name;
     bool is_removed = false;
-    std::vector<base::Bytes> values = {};
+    std::vector<Bytes> values = {};
     std::uint64_t expires_ms = 0;  // 0: it stays.
 };
 
@@ -24,6 +24,6 @@ struct ShownElement {
 std::vector<ShownElement> shown_elements(const model::Change& change);
 
 // Returns the type as TYPE says it, or "hyperloglog".
-base::ByteView shown_type(const model::Change& change);
+ByteView shown_type(const model::Change& change);
 
 }  // namespace distkv::commands

@@ -6,9 +6,6 @@
 
 namespace distkv::commands::stream_parts {
 
-using base::Bytes;
-using base::Result;
-
 namespace {
 
 EntryId as_stored(Id id) {
@@ -19,7 +16,7 @@ Id as_part(EntryId id) {
     return {id.ms, id.sequence};
 }
 
-Bytes with_length(base::ByteView name) {
+Bytes with_length(ByteView name) {
     base::Encoder out;
     out.bytes(name);
     return std::move(out).take();
@@ -58,18 +55,18 @@ std::vector<model::Change::Element> elements_of(const Part& part) {
 }
 
 Result<std::optional<Part>> part_in(const model::Change::Element& element) {
-    if (!element.value || element.name.empty() || base::ByteView("ios").contains(element.name[0])) {
+    if (!element.value || element.name.empty() || ByteView("ios").contains(element.name[0])) {
         return std::nullopt;
     }
     const Bytes& value = *element.value;
-    base::Decoder name(base::ByteView(element.name).substr(1));
+    base::Decoder name(ByteView(element.name).substr(1));
     switch (element.name.front()) {
         case 'm': {
             const auto facts = TRY(from_stream_value<StreamFacts>(value));
             return Head{as_part(facts.last_id), as_part(facts.deleted_id_max), facts.removed};
         }
         case 'x': {
-            const std::vector<base::ByteView> words = TRY(fields_and_values_in(value));
+            const std::vector<ByteView> words = TRY(fields_and_values_in(value));
             return Entry{as_part(TRY(id_at_end_of(element.name))), {words.begin(), words.end()}};
         }
         case 'g': {

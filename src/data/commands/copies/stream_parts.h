@@ -26,22 +26,22 @@ struct Head {
 };
 struct Entry {
     Id id;
-    std::vector<base::Bytes> words = {};  // Fields and values.
+    std::vector<Bytes> words = {};  // Fields and values.
 };
 struct Group {
-    base::Bytes name;
+    Bytes name;
     Id last;
     std::optional<std::uint64_t> entries_read = {};
 };
 struct Consumer {
-    base::Bytes group;
-    base::Bytes name;
+    Bytes group;
+    Bytes name;
     std::uint64_t seen_ms = 0;
 };
 struct Pending {
-    base::Bytes group;
+    Bytes group;
     Id id;
-    base::Bytes consumer;
+    Bytes consumer;
     std::uint64_t delivered_ms = 0;
     std::uint64_t deliveries = 0;
 };
@@ -50,6 +50,6 @@ using Part = std::variant<Head, Entry, Group, Consumer, Pending>;
 std::vector<model::Change::Element> elements_of(const Part& part);
 // Returns nullopt if the element is removed, or only an index or a saved state of others. So an
 // event stream gives the parts of a plain one.
-base::Result<std::optional<Part>> part_in(const model::Change::Element& element);
+Result<std::optional<Part>> part_in(const model::Change::Element& element);
 
 }  // namespace distkv::commands::stream_parts

@@ -19,9 +19,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using model::MaybeBytes;
 
 constexpr base::BytesUpTo kViewBytes{base::limits::kRequestBytesMax};

@@ -20,48 +20,48 @@ inline constexpr std::size_t kIndexedKeyBytesMax = 4096;  // A longer key is not
 struct ViewBatch {
     // An event, which is skipped if the partition has had its version. Or a key's new term.
     struct Step {
-        base::Bytes key;  // In the source.
+        Bytes key;  // In the source.
         std::uint64_t version = 0;
-        std::vector<base::Bytes> fields = {};   // Each name is followed by its value.
-        std::vector<base::Bytes> targets = {};  // The keys of this partition that it changes.
-        model::MaybeBytes term = {};            // nullopt: the key leaves the index.
+        std::vector<Bytes> fields = {};   // Each name is followed by its value.
+        std::vector<Bytes> targets = {};  // The keys of this partition that it changes.
+        model::MaybeBytes term = {};      // nullopt: the key leaves the index.
 
         [[nodiscard]] std::size_t bytes() const;
     };
-    base::Bytes from;  // Empty: there is no cursor yet.
-    base::Bytes until;
-    base::Bytes reducer = {};  // Empty for an index.
-    base::Bytes sha = {};
-    base::Bytes code = {};
+    Bytes from;  // Empty: there is no cursor yet.
+    Bytes until;
+    Bytes reducer = {};  // Empty for an index.
+    Bytes sha = {};
+    Bytes code = {};
     bool is_text = false;  // See sort_key_of_term().
     std::vector<Step> steps = {};
 };
 
-model::Op advance_view(base::ByteView name, const ViewBatch& batch);
+model::Op advance_view(ByteView name, const ViewBatch& batch);
 // Returns false if the cursor stood elsewhere. If the reducer fails, nothing has changed.
-base::Result<bool> has_advanced(const model::OpReply& reply);
-inline constexpr base::ByteView kAdvanceViewRow = "advanceview";
+Result<bool> has_advanced(const model::OpReply& reply);
+inline constexpr ByteView kAdvanceViewRow = "advanceview";
 
 // Numbers sort by value and before all texts, unless `is_text`. No result is a prefix of another.
-base::Bytes sort_key_of_term(base::ByteView term, bool is_text);
+Bytes sort_key_of_term(ByteView term, bool is_text);
 
 // An *entry* of an index is the sort key of a term, followed by the key.
 struct EntryRange {
-    base::Bytes from = {};
-    base::Bytes until = "\xff";  // Exclusive.
+    Bytes from = {};
+    Bytes until = "\xff";  // Exclusive.
     std::uint64_t count = 0;
 };
 struct IndexedKey {
-    base::Bytes key;
-    base::Bytes term;  // A number has its shortest form.
+    Bytes key;
+    Bytes term;  // A number has its shortest form.
 };
-IndexedKey indexed_key_in(base::ByteView entry);
+IndexedKey indexed_key_in(ByteView entry);
 
 struct ViewPart {
-    base::Bytes cursor;
-    std::vector<base::Bytes> entries = {};
+    Bytes cursor;
+    std::vector<Bytes> entries = {};
 };
-model::Op read_view_part(base::ByteView name, const EntryRange& range);
-base::Result<ViewPart> view_part_in(const model::OpReply& reply);
+model::Op read_view_part(ByteView name, const EntryRange& range);
+Result<ViewPart> view_part_in(const model::OpReply& reply);
 
 }  // namespace distkv::commands

@@ -13,8 +13,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using namespace flag;
 
 namespace {
@@ -22,7 +20,7 @@ namespace {
 // Writes the names that fit the options, and that the user may read.
 Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOptions& options) {
     const access::Rights rights = access::parse_rights(call.rights).value_or(access::Rights());
-    std::vector<base::Bytes> names;
+    std::vector<Bytes> names;
     for (const auto& [name, type] : listed.keys) {
         TRY(call.keys.count_walked(
             options.pattern ? elements_to_match(*options.pattern, name.size()) : 0));
@@ -80,7 +78,7 @@ Result<void> info_in_request(Invocation& call) {
     }
     if (wants_all || names("KEYSPACE")) {
         const Result<CountedKeys> counted = call.keys.source().count_keys();
-        if (!counted && (names("KEYSPACE") || counted.error().code != base::Errc::kInvalid)) {
+        if (!counted && (names("KEYSPACE") || counted.error().code != Errc::kInvalid)) {
             return std::unexpected(counted.error());
         }
         add("# Keyspace\r\n");

@@ -6,14 +6,14 @@
 namespace distkv::commands {
 
 // sort.cc
-base::Result<void> sort(Invocation& call);
+Result<void> sort(Invocation& call);
 wire::RespArguments key_stored_by_sort(wire::RespArguments words);
 
 // object.cc
-base::Result<void> object_encoding(Invocation& call);
-base::Result<void> object_freq(Invocation& call);
-base::Result<void> object_idletime(Invocation& call);
-base::Result<void> object_refcount(Invocation& call);
-base::Result<void> memory_usage(Invocation& call);
+Result<void> object_encoding(Invocation& call);
+Result<void> object_freq(Invocation& call);
+Result<void> object_idletime(Invocation& call);
+Result<void> object_refcount(Invocation& call);
+Result<void> memory_usage(Invocation& call);
 
 }  // namespace distkv::commands

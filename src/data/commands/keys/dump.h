@@ -15,10 +15,10 @@
 
 namespace distkv::commands {
 
-base::Bytes encode_dump(const WholeValue& value);
+Bytes encode_dump(const WholeValue& value);
 
 // The payload is untrusted. Returns a value that replace_value() takes, or kInvalid with the text
 // for the client. The elements of a stream are checked when its commands read them.
-base::Result<WholeValue> decode_dump(base::ByteView payload);
+Result<WholeValue> decode_dump(ByteView payload);
 
 }  // namespace distkv::commands

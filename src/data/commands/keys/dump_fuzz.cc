@@ -11,7 +11,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     static_cast<void>(commands::decode_dump(bytes));
 
     base::Encoder payload;  // No fuzzer guesses a checksum.
@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         return 0;
     }
     const crdt::KeyState nothing;
-    commands::WholeKeys source([&](base::ByteView) { return &nothing; });
+    commands::WholeKeys source([&](ByteView) { return &nothing; });
     commands::Workspace keys(source);
     keys.begin({1}, {.hlc = {1}, .origin = {model::RegionId{1}, 1}});
     CHECK(commands::replace_value(keys, "key", *value).has_value());

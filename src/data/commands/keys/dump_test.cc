@@ -9,7 +9,6 @@
 namespace distkv::commands {
 namespace {
 
-using base::Bytes;
 using crdt::Type;
 using namespace std::string_literals;
 

@@ -9,8 +9,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using model::Lifetime;
 
 namespace {

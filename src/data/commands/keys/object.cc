@@ -8,8 +8,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using crdt::Type;
 
 namespace {
@@ -27,7 +25,7 @@ Result<ByteView> encoding_of(Invocation& call, Type type) {
     constexpr std::size_t kEmbeddedBytesMax = 44;  // As Redis.
     switch (type) {
         case Type::kString: {
-            const base::Bytes text = *TRY(string_of(call.keys, call.words[2]));
+            const Bytes text = *TRY(string_of(call.keys, call.words[2]));
             return integer_in(text) ? "int" : text.size() <= kEmbeddedBytesMax ? "embstr" : "raw";
         }
         case Type::kMap:

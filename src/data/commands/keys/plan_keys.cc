@@ -5,7 +5,6 @@
 
 namespace distkv::commands::plan {
 
-using base::Result;
 using model::Expire;
 using model::Lifetime;
 
@@ -16,7 +15,7 @@ Result<Expire::When> when_of(Words options) {
     bool has_one = false;
     bool greater = false;
     bool less = false;
-    for (const base::ByteView option : options) {
+    for (const ByteView option : options) {
         if (says(option, "NX")) {
             has_none = true;
         } else if (says(option, "XX")) {
@@ -26,7 +25,7 @@ Result<Expire::When> when_of(Words options) {
         } else if (says(option, "LT")) {
             less = true;
         } else {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "ERR Unsupported option " + std::string(option.substr(0, 128)));
         }
     }
@@ -58,7 +57,7 @@ Result<void> expire_as(Words words, Lifetime::Kind kind, Unit unit, Plan& plan) 
 
 Result<void> getwithttl(Words words, Plan& plan) {
     TRY(one(words, model::Get{}, say::value_and_number, plan));
-    plan.ops.push_back({base::Bytes(words[1]), model::GetTimeLeft{}});
+    plan.ops.push_back({Bytes(words[1]), model::GetTimeLeft{}});
     return {};
 }
 

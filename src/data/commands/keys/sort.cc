@@ -12,9 +12,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using crdt::Type;
 using model::MaybeBytes;
 using wire::RespArguments;

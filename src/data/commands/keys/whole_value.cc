@@ -5,8 +5,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using crdt::Type;
 
 namespace {

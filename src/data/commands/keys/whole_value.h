@@ -10,7 +10,7 @@ namespace distkv::commands {
 
 struct WholeValue {
     crdt::Type type = crdt::Type::kNone;
-    base::Bytes bytes;  // The text of a string, or the encoded crdt::Sketch of a HyperLogLog.
+    Bytes bytes;  // The text of a string, or the encoded crdt::Sketch of a HyperLogLog.
     // The items of a collection. A list's `element`s do not matter: it gets new positions.
     std::vector<Item> items;
 };
@@ -18,16 +18,16 @@ struct WholeValue {
 bool is_collection(crdt::Type type);
 
 // The type is kNone if the key is missing.
-base::Result<WholeValue> whole_value_of(Workspace& keys, base::ByteView key);
+Result<WholeValue> whole_value_of(Workspace& keys, ByteView key);
 // Returns nullopt if the key is missing, and kInvalid (WRONGTYPE) if it is no string.
-base::Result<model::MaybeBytes> string_of(Workspace& keys, base::ByteView key);
+Result<model::MaybeBytes> string_of(Workspace& keys, ByteView key);
 
 // The key has no expiry afterwards.
-base::Result<void> replace_value(Workspace& keys, base::ByteView key, const WholeValue& value);
+Result<void> replace_value(Workspace& keys, ByteView key, const WholeValue& value);
 
 // Ends a command like SINTERSTORE: replaces the key, notifies, and answers the size of the result.
 // An empty result deletes the key.
-base::Result<void> store_result(Invocation& call, base::ByteView key, const WholeValue& result,
-                                char kind, base::ByteView event);
+Result<void> store_result(Invocation& call, ByteView key, const WholeValue& result, char kind,
+                          ByteView event);
 
 }  // namespace distkv::commands

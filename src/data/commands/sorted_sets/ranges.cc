@@ -10,8 +10,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 using namespace flag;
 
@@ -25,7 +23,7 @@ constexpr double kInfinity = std::numeric_limits<double>::infinity();
 struct Cut {
     std::optional<End> end;  // Set for a cut before or after all members.
     double score = 0;        // Else it is before the first with at least this score,
-    base::Bytes name;        // or this name.
+    Bytes name;              // or this name.
 };
 
 // Redis is lax here: it takes blanks, an empty word for 0, and numbers that are out of range.
@@ -52,7 +50,7 @@ Result<Cut> cut_at_name(ByteView word, End side) {
     if (!excluded && !word.starts_with('[')) {
         return refuse("ERR min or max not valid string range item");
     }
-    Cut cut{.name = base::Bytes(word.substr(1))};
+    Cut cut{.name = Bytes(word.substr(1))};
     if (excluded != (side == End::kLast)) {
         cut.name += '\0';
     }

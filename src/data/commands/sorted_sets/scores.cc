@@ -9,9 +9,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 bool allows(const Adding& how, std::optional<double> old, double score) {

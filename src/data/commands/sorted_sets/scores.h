@@ -12,8 +12,7 @@ inline constexpr Ordered kSortedSet{.type = crdt::Type::kSortedSet,
                                     .pop_events = {"zpopmin", "zpopmax"}};
 
 // Reads a double that is no NaN. Any other word is refused with `error`.
-base::Result<double> double_in(base::ByteView word,
-                               base::ByteView error = "ERR value is not a valid float");
+Result<double> double_in(ByteView word, ByteView error = "ERR value is not a valid float");
 
 // The options of ZADD.
 struct Adding {
@@ -25,11 +24,11 @@ struct Adding {
     bool increments = false;  // Allows only one member.
 };
 // Adds to the key of the command, and answers as ZADD does.
-base::Result<void> add_members(Invocation& call, const Adding& how, std::span<const Item> members);
+Result<void> add_members(Invocation& call, const Adding& how, std::span<const Item> members);
 
 // Replaces the key, whatever its type is, and answers the number of members.
-base::Result<void> store_members(Invocation& call, base::ByteView key,
-                                 std::span<const Item> members, base::ByteView event);
+Result<void> store_members(Invocation& call, ByteView key, std::span<const Item> members,
+                           ByteView event);
 
 enum class Scores : std::uint8_t {
     kNone,

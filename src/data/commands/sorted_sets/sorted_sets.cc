@@ -7,9 +7,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 using namespace flag;
 

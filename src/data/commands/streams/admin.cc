@@ -7,8 +7,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 using wire::RespWriter;
 using namespace flag;

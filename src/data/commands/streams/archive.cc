@@ -9,10 +9,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::uint64_t kPackEventsMax = 1000;

@@ -20,10 +20,10 @@ Archived archived_in(const model::Change& change);
 
 struct EventPack {
     Archived before;
-    std::uint64_t last = 0;                // The version of its last event.
-    std::vector<base::Bytes> events = {};  // As the stream stores them.
+    std::uint64_t last = 0;          // The version of its last event.
+    std::vector<Bytes> events = {};  // As the stream stores them.
 };
-base::Result<EventPack> decode_pack(base::ByteView bytes);
-std::string name_of_pack(base::ByteView bytes);  // 64 hexadecimal digits.
+Result<EventPack> decode_pack(ByteView bytes);
+std::string name_of_pack(ByteView bytes);  // 64 hexadecimal digits.
 
 }  // namespace distkv::commands

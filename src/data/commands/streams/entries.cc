@@ -6,8 +6,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 using namespace flag;
 
@@ -136,7 +134,7 @@ Result<WantedId> wanted_id_in(ByteView word) {
         return WantedId{};
     }
     if (word.ends_with("-*")) {
-        return WantedId{.ms = TRY(id_in(base::Bytes(word.substr(0, word.size() - 1)) + "0")).ms};
+        return WantedId{.ms = TRY(id_in(Bytes(word.substr(0, word.size() - 1)) + "0")).ms};
     }
     const EntryId id = TRY(id_in(word));
     return WantedId{id.ms, id.sequence};
@@ -330,7 +328,7 @@ Result<EntryId> id_seen_by_reader(XStream& stream, ByteView word) {
 Result<void> xread(Invocation& call) {
     const StreamReading reading = TRY(reading_in(call.words));
     std::vector<ReadFromStream> found;
-    std::vector<base::Bytes> again(call.words.begin(), call.words.end() - std::ssize(reading.ids));
+    std::vector<Bytes> again(call.words.begin(), call.words.end() - std::ssize(reading.ids));
     for (std::size_t i = 0; i < reading.keys.size(); ++i) {
         if (TRY(waits_on(call, reading.keys[i], crdt::Type::kStream))) {
             again.emplace_back(reading.ids[i]);

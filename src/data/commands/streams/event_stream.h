@@ -20,7 +20,7 @@ inline constexpr std::uint64_t kEventVersionMax = std::uint64_t{1} << 53;
 // The value of an id's element.
 struct KnownId {
     std::uint64_t version = 0;
-    base::Bytes print = {};  // Once its event has been archived, a repeat is compared with this.
+    Bytes print = {};  // Once its event has been archived, a repeat is compared with this.
 };
 
 void fields(auto& f, base::Like<KnownId> auto& known) {
@@ -30,8 +30,8 @@ void fields(auto& f, base::Like<KnownId> auto& known) {
     }
 }
 
-inline base::Bytes print_of_event(base::ByteView type, base::ByteView data) {
-    const base::ByteView both[] = {type, data};
+inline Bytes print_of_event(ByteView type, ByteView data) {
+    const ByteView both[] = {type, data};
     const wire::Digest digest =
         wire::digest_of(to_stream_value(wire::RespArguments(both), kFieldsAndValues));
     return {digest.begin(), digest.begin() + 8};
@@ -41,15 +41,14 @@ inline base::Bytes print_of_event(base::ByteView type, base::ByteView data) {
 struct StoredEvent : lua::Event {
     time::Hlc at;
 
-    [[nodiscard]] base::ByteView id() const { return fields[1]; }
-    [[nodiscard]] base::ByteView type() const { return fields[3]; }
-    [[nodiscard]] base::ByteView data() const { return fields[5]; }
+    [[nodiscard]] ByteView id() const { return fields[1]; }
+    [[nodiscard]] ByteView type() const { return fields[3]; }
+    [[nodiscard]] ByteView data() const { return fields[5]; }
 };
 
-inline base::Result<StoredEvent> event_in(const StreamEntry& entry) {
+inline Result<StoredEvent> event_in(const StreamEntry& entry) {
     StoredEvent event{{entry.id.ms, TRY(fields_and_values_in(entry.stored.value()))}, {}};
-    const base::Result<time::Hlc> at =
-        time::parse_hlc(event.fields.size() == 8 ? event.fields[7] : "");
+    const Result<time::Hlc> at = time::parse_hlc(event.fields.size() == 8 ? event.fields[7] : "");
     if (!at) {
         return damaged_stream();
     }
@@ -63,7 +62,7 @@ struct EventStream {
     StreamFacts facts;
     std::uint64_t usual_bytes = 0;  // Of an event.
 
-    static base::Result<EventStream> open(Workspace& keys, base::ByteView key) {
+    static Result<EventStream> open(Workspace& keys, ByteView key) {
         EventStream events{TRY(XStream::open(keys, key)), {}};
         events.facts = TRY(events.stream.facts());
         if (!events.stream.exists()) {
@@ -87,7 +86,7 @@ struct EventStream {
     }
 
     // Returns up to `most` entries from that version on; fewer if they are large.
-    base::Result<std::vector<StreamEntry>> page(std::uint64_t first, std::uint64_t most) {
+    Result<std::vector<StreamEntry>> page(std::uint64_t first, std::uint64_t most) {
         if (most > 0 && first <= archived().version) {
             return events_are_archived(archived());
         }
@@ -96,7 +95,7 @@ struct EventStream {
     }
 
     // After a loss or a FLUSHDB, the same version is another event. Its stamp tells them apart.
-    base::Result<bool> has_last_event_of(const Fold& fold) {
+    Result<bool> has_last_event_of(const Fold& fold) {
         const StreamEntry entry = TRY(stream.read(EntryId{fold.version, 0}));
         return entry.stored && TRY(event_in(entry)).at == fold.at;
     }

@@ -11,9 +11,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using wire::RespArguments;
 
 void fields(auto& f, base::Like<Fold> auto& fold) {
@@ -308,7 +305,7 @@ Result<bool> is_event_stream(Workspace& keys, ByteView key) {
 }
 
 base::Error keeps_its_events() {
-    return {base::Errc::kInvalid,
+    return {Errc::kInvalid,
             "WRONGTYPE an event stream keeps its events and its version; only EAPPEND adds to it, "
             "and only DEL empties it"};
 }

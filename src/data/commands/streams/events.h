@@ -22,11 +22,11 @@ inline constexpr std::uint64_t kEventsBetweenStates = 1000;
 // ---- What keeps a version from being used twice
 
 // It loads one element of a stream, and nothing of any other key.
-base::Result<bool> is_event_stream(Workspace& keys, base::ByteView key);
+Result<bool> is_event_stream(Workspace& keys, ByteView key);
 // The error for any write that would change events, or take the version away.
 base::Error keeps_its_events();
 // DEL: removes all but the version. Returns whether there was more.
-base::Result<bool> delete_events(Workspace& keys, base::ByteView key);
+Result<bool> delete_events(Workspace& keys, ByteView key);
 
 // The search for orphans has only the cells of a write. The first tells an append or a DEL.
 bool changes_events(const crdt::Effect& effect);
@@ -44,7 +44,7 @@ struct Fold {
     std::uint64_t version_max = UINT64_MAX;  // The first slice fixes it, so every fold ends.
     std::uint64_t version = 0;               // These three are of the last event that is folded.
     time::Hlc at = {};
-    base::Bytes state = {};    // Empty if there is no such event.
+    Bytes state = {};          // Empty if there is no such event.
     std::uint64_t events = 0;  // How many the last slice has folded.
 
     [[nodiscard]] bool is_done() const { return version >= version_max; }
@@ -54,9 +54,9 @@ struct Fold {
 };
 
 // Only reads. It folds up to the next state that is to be saved, or less.
-model::Op fold_slice(base::ByteView key, const lua::Script& reducer, const Fold& fold);
-base::Result<Fold> fold_in(const model::OpReply& reply);
+model::Op fold_slice(ByteView key, const lua::Script& reducer, const Fold& fold);
+Result<Fold> fold_in(const model::OpReply& reply);
 // Does nothing unless the stream still has the fold's last event.
-model::Op save_state(base::ByteView key, const lua::Script& reducer, const Fold& fold);
+model::Op save_state(ByteView key, const lua::Script& reducer, const Fold& fold);
 
 }  // namespace distkv::commands

@@ -62,13 +62,13 @@ auto versioned(auto each) {
 }
 
 template <class Each = base::ByType>
-base::Bytes to_stream_value(const auto& value, Each each = {}) {
+Bytes to_stream_value(const auto& value, Each each = {}) {
     return base::to_bytes(value, versioned(each));
 }
 
 template <class T, class Each = base::ByType>
-base::Result<T> from_stream_value(base::ByteView stored, Each each = {}) {
-    base::Result<T> value = base::from_bytes<T>(stored, {}, versioned(each));
+Result<T> from_stream_value(ByteView stored, Each each = {}) {
+    Result<T> value = base::from_bytes<T>(stored, {}, versioned(each));
     return value ? std::move(value) : damaged_stream();
 }
 

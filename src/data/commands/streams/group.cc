@@ -7,10 +7,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr char kConsumer = 'c';

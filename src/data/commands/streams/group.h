@@ -19,14 +19,14 @@ struct GroupFacts {
 };
 
 struct Consumer {
-    base::Bytes name;
+    Bytes name;
     std::uint64_t seen_ms = 0;
 };
 
 // An entry that was delivered, and is not acknowledged yet.
 struct PendingEntry {
     EntryId id;
-    base::Bytes consumer;
+    Bytes consumer;
     std::uint64_t delivered_ms = 0;
     std::uint64_t deliveries = 1;
 };
@@ -36,7 +36,7 @@ std::uint64_t delivery_ms(const Workspace& keys);
 // Returns 0 if that moment is still to come.
 std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms);
 // Checks the name of a group or a consumer that may be created.
-base::Result<void> check_name(base::ByteView name);
+Result<void> check_name(ByteView name);
 
 // The facts that tell how far a group has read. Deletions among the entries can make that unknown.
 struct StreamHistory {
@@ -44,7 +44,7 @@ struct StreamHistory {
     std::uint64_t length = 0;
     EntryId first_id;
 
-    static base::Result<StreamHistory> of(XStream& stream);
+    static Result<StreamHistory> of(XStream& stream);
 
     [[nodiscard]] std::uint64_t added() const { return facts.removed + length; }
     // Records that the group was given this entry, which is its next one.
@@ -59,43 +59,43 @@ private:
 // A group that may exist. It holds no state.
 class StreamGroup {
 public:
-    StreamGroup(XStream stream, base::ByteView name);
-    static base::Result<Ranks> all_in(XStream& stream);
-    static base::Result<std::vector<StreamGroup>> read_all(XStream& stream);
+    StreamGroup(XStream stream, ByteView name);
+    static Result<Ranks> all_in(XStream& stream);
+    static Result<std::vector<StreamGroup>> read_all(XStream& stream);
 
-    [[nodiscard]] const base::Bytes& name() const { return name_; }
-    base::Result<std::optional<GroupFacts>> facts();
-    base::Result<void> put(const GroupFacts& facts);
+    [[nodiscard]] const Bytes& name() const { return name_; }
+    Result<std::optional<GroupFacts>> facts();
+    Result<void> put(const GroupFacts& facts);
     // Also removes its consumers and pending entries. Returns whether the group existed.
-    base::Result<bool> remove();
+    Result<bool> remove();
 
-    base::Result<Ranks> consumers();
-    base::Result<std::vector<Consumer>> read_consumers();
-    base::Result<bool> has_consumer(base::ByteView consumer);
+    Result<Ranks> consumers();
+    Result<std::vector<Consumer>> read_consumers();
+    Result<bool> has_consumer(ByteView consumer);
     // Notes that the consumer is seen now. If it is new, that is an event of the key.
-    base::Result<void> see(Workspace& keys, base::ByteView key, base::ByteView consumer);
+    Result<void> see(Workspace& keys, ByteView key, ByteView consumer);
     // Returns how many pending entries went with it.
-    base::Result<std::uint64_t> remove_consumer(base::ByteView consumer);
+    Result<std::uint64_t> remove_consumer(ByteView consumer);
 
     // Return where the pending entries are, of all consumers and of one.
-    base::Result<Ranks> pending(IdRange range = {});
-    base::Result<Ranks> pending_of(base::ByteView consumer, IdRange range = {});
-    base::Result<std::vector<PendingEntry>> read(Ranks pending);
-    base::Result<std::optional<PendingEntry>> read(EntryId id);
+    Result<Ranks> pending(IdRange range = {});
+    Result<Ranks> pending_of(ByteView consumer, IdRange range = {});
+    Result<std::vector<PendingEntry>> read(Ranks pending);
+    Result<std::optional<PendingEntry>> read(EntryId id);
     void want(EntryId id);
     // Takes the entry away from the consumer that had it.
-    base::Result<void> put(const PendingEntry& entry);
-    base::Result<void> remove(const PendingEntry& entry);
-    base::Result<bool> acknowledge(EntryId id);  // Returns whether it was pending.
+    Result<void> put(const PendingEntry& entry);
+    Result<void> remove(const PendingEntry& entry);
+    Result<bool> acknowledge(EntryId id);  // Returns whether it was pending.
     // Whether the group has yet to read that entry, or to acknowledge it.
-    base::Result<bool> needs(EntryId id);
+    Result<bool> needs(EntryId id);
 
 private:
-    [[nodiscard]] base::Bytes prefix(char kind) const;
-    [[nodiscard]] base::Bytes prefix_of_owner(base::ByteView consumer) const;
+    [[nodiscard]] Bytes prefix(char kind) const;
+    [[nodiscard]] Bytes prefix_of_owner(ByteView consumer) const;
 
     XStream stream_;
-    base::Bytes name_;
+    Bytes name_;
 };
 
 }  // namespace distkv::commands

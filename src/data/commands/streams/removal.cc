@@ -6,7 +6,6 @@
 
 namespace distkv::commands {
 
-using base::Result;
 using wire::RespArguments;
 using namespace flag;
 

@@ -32,7 +32,7 @@ struct EntryId {
     }
     [[nodiscard]] EntryId previous() const { return {ms - (sequence == 0 ? 1 : 0), sequence - 1}; }
     [[nodiscard]] std::string text() const;
-    [[nodiscard]] base::Bytes bytes() const;
+    [[nodiscard]] Bytes bytes() const;
 };
 inline constexpr EntryId kLowestId{};
 inline constexpr EntryId kHighestId{UINT64_MAX, UINT64_MAX};
@@ -61,46 +61,45 @@ struct StreamFacts {
     std::uint64_t removed = 0;  // With the length, it tells how many entries were ever added.
     std::optional<StreamStart> start = {};
 };
-bool are_facts_of_events(base::ByteView element, base::ByteView stored);
+bool are_facts_of_events(ByteView element, ByteView stored);
 
 std::unexpected<base::Error> damaged_stream();
 std::unexpected<base::Error> events_are_archived(const Archived& archived);
 // Returns the id with which an element ends.
-base::Result<EntryId> id_at_end_of(base::ByteView element);
-base::Result<std::vector<base::ByteView>> fields_and_values_in(base::ByteView stored);
+Result<EntryId> id_at_end_of(ByteView element);
+Result<std::vector<ByteView>> fields_and_values_in(ByteView stored);
 
 // Like a Collection, it holds no state.
 class XStream {
 public:
-    static base::Result<XStream> open(Workspace& keys, base::ByteView key);
+    static Result<XStream> open(Workspace& keys, ByteView key);
     // Refuses an event stream, whose entries only EAPPEND and DEL may change.
-    static base::Result<XStream> open_to_change(Workspace& keys, base::ByteView key);
+    static Result<XStream> open_to_change(Workspace& keys, ByteView key);
 
     [[nodiscard]] bool exists() const { return !all_.empty(); }
     [[nodiscard]] Collection& all() { return all_; }
     // Return the ranks of elements with that prefix; and of those where an id in the range follows.
-    base::Result<Ranks> ranks_of(base::ByteView prefix);
-    base::Result<Ranks> ranks_of(const base::Bytes& prefix, IdRange range);
+    Result<Ranks> ranks_of(ByteView prefix);
+    Result<Ranks> ranks_of(const Bytes& prefix, IdRange range);
 
-    base::Result<StreamFacts> facts();
-    base::Result<void> put(const StreamFacts& facts);
-    base::Result<bool> has_events();  // Whether it is an event stream. Corrupt facts say no.
+    Result<StreamFacts> facts();
+    Result<void> put(const StreamFacts& facts);
+    Result<bool> has_events();  // Whether it is an event stream. Corrupt facts say no.
 
     // Return where all entries are, and those of a range.
-    base::Result<Ranks> entries();
-    base::Result<Ranks> entries(IdRange range);
+    Result<Ranks> entries();
+    Result<Ranks> entries(IdRange range);
     // It fails if some of them are archived, so that no reader skips them unawares.
-    base::Result<Ranks> entries_after(EntryId id);
-    base::Result<std::vector<EntryId>> ids(Ranks ranks);
-    base::Result<std::vector<StreamEntry>> read(Ranks ranks);
-    base::Result<StreamEntry> read(EntryId id);
+    Result<Ranks> entries_after(EntryId id);
+    Result<std::vector<EntryId>> ids(Ranks ranks);
+    Result<std::vector<StreamEntry>> read(Ranks ranks);
+    Result<StreamEntry> read(EntryId id);
     void want(EntryId id);
 
     // The id must be above the last one, unless it `is_fresh`: not even a hidden value has it.
-    base::Result<void> add(EntryId id, wire::RespArguments fields_and_values,
-                           bool is_fresh = false);
+    Result<void> add(EntryId id, wire::RespArguments fields_and_values, bool is_fresh = false);
     // The caller counts it in the facts. Returns whether it was there.
-    base::Result<bool> remove(EntryId id);
+    Result<bool> remove(EntryId id);
 
 private:
     explicit XStream(Collection all) : all_(all) {}

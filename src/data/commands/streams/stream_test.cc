@@ -7,7 +7,6 @@
 namespace distkv::commands {
 namespace {
 
-using base::Bytes;
 using namespace std::string_literals;
 
 // One workspace over an empty store, at 1,000 ms.
@@ -20,11 +19,11 @@ protected:
     }
 
     std::string ask(const std::vector<std::string>& line) {
-        const std::vector<base::ByteView> words(line.begin(), line.end());
+        const std::vector<ByteView> words(line.begin(), line.end());
         Bytes reply;
         wire::RespWriter out(reply);
         Invocation call{keys_, words, out};
-        const base::Result<void> ran = keys_.run(*row_for(words), call);
+        const Result<void> ran = keys_.run(*row_for(words), call);
         wait_ = call.wait;
         wire::RespReplyDecoder decoder;
         decoder.feed(reply);
@@ -49,7 +48,7 @@ protected:
     }
 
     crdt::KeyState nothing_;
-    WholeKeys source_{[this](base::ByteView) { return &nothing_; }};
+    WholeKeys source_{[this](ByteView) { return &nothing_; }};
     Workspace keys_{source_};
     std::optional<Wait> wait_;
 };
@@ -123,9 +122,9 @@ TEST_F(XStreamTest, ReadersWaitForWhatFollowsTheLastIdOfNow) {
 }
 
 TEST_F(XStreamTest, KeysAreTheFirstHalfAfterTheOptions) {
-    const std::vector<base::ByteView> words{"XREADGROUP", "GROUP", "streams", "streams", "STREAMS",
-                                            "a",          "b",     ">",       ">"};
-    EXPECT_EQ(row_for(words)->keys.in(words), (std::vector<base::ByteView>{"a", "b"}));
+    const std::vector<ByteView> words{"XREADGROUP", "GROUP", "streams", "streams", "STREAMS",
+                                      "a",          "b",     ">",       ">"};
+    EXPECT_EQ(row_for(words)->keys.in(words), (std::vector<ByteView>{"a", "b"}));
 }
 
 TEST_F(XStreamTest, ALongNameIsRefusedBeforeAnyWrite) {

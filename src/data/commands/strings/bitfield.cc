@@ -4,9 +4,6 @@
 
 namespace distkv::commands {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 __extension__ using Wide = __int128;  // Holds the sum of any two fields.

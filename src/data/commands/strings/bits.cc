@@ -11,9 +11,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using namespace flag;
 
 Result<Bits> Bits::open(Invocation& call) {

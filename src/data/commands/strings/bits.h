@@ -7,28 +7,28 @@ namespace distkv::commands {
 
 // Redis takes offsets up to its own limit for strings. Only writes are held to our limit.
 inline constexpr std::int64_t kBitOffsetMax = (std::int64_t{1} << 32) - 1;
-inline constexpr base::ByteView kBadBitOffset = "ERR bit offset is not an integer or out of range";
+inline constexpr ByteView kBadBitOffset = "ERR bit offset is not an integer or out of range";
 
 // The string of a command's first key, while it is read and changed.
 class Bits {
 public:
-    static base::Result<Bits> open(Invocation& call);
+    static Result<Bits> open(Invocation& call);
 
     [[nodiscard]] bool get(std::uint64_t offset) const;
     // Makes the string long enough for that bit. Returns kInvalid if no string may be so long.
-    base::Result<void> reach(std::uint64_t offset);
+    Result<void> reach(std::uint64_t offset);
     void set(std::uint64_t offset, bool bit);  // Call reach() first.
     // Writes the string if it has changed. The key keeps its expiry.
-    base::Result<void> store(Invocation& call) &&;
+    Result<void> store(Invocation& call) &&;
 
 private:
-    base::Bytes bytes_;
+    Bytes bytes_;
     bool changed_ = false;
 };
 
 // bitfield.cc: BITFIELD and BITFIELD_RO.
-base::Result<void> bitfield(Invocation& call);
+Result<void> bitfield(Invocation& call);
 // lcs.cc
-base::Result<void> lcs(Invocation& call);
+Result<void> lcs(Invocation& call);
 
 }  // namespace distkv::commands

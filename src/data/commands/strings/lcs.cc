@@ -6,10 +6,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 // Time and memory grow with the product of the lengths: some 50 ms and 32 MiB at this limit.

@@ -5,8 +5,6 @@
 
 namespace distkv::commands::plan {
 
-using base::Bytes;
-using base::Result;
 using model::Lifetime;
 using model::Set;
 
@@ -15,7 +13,7 @@ namespace {
 // What the options of SET have said so far.
 struct SetOptions {
     Set::When when = Set::When::kAlways;
-    base::ByteView equals;
+    ByteView equals;
     bool wants_old = false;
     LifetimeOptions lifetime;
 
@@ -58,7 +56,7 @@ struct SetOptions {
     }
 };
 
-Result<void> set_for(Words words, Unit unit, base::ByteView command, Plan& plan) {
+Result<void> set_for(Words words, Unit unit, ByteView command, Plan& plan) {
     const Lifetime lasts = TRY(positive_lifetime(Lifetime::Kind::kFor, unit, words[2], command));
     return one(words, Set{.value = Bytes(words[3]), .lifetime = lasts}, say::ok, plan);
 }

@@ -7,9 +7,6 @@
 
 namespace distkv::commands::plan {
 
-using base::Bytes;
-using base::Result;
-
 Result<void> get(Words words, Plan& plan) {
     return one(words, model::Get{}, say::value, plan);
 }

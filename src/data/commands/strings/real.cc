@@ -18,12 +18,12 @@ constexpr int kDigits = 17;
 static_assert(std::numeric_limits<long double>::max_exponent10 + kDigits + 3 < kBufferBytes,
               "the largest number can be printed");
 
-bool starts_as_hex(base::ByteView digits) {
+bool starts_as_hex(ByteView digits) {
     return digits.starts_with("0x") || digits.starts_with("0X");
 }
 
 // Parses a text that has no sign, with from_chars.
-std::optional<long double> parse_magnitude(base::ByteView digits) {
+std::optional<long double> parse_magnitude(ByteView digits) {
     auto format = std::chars_format::general;
     if (starts_as_hex(digits)) {
         digits.remove_prefix(2);
@@ -46,7 +46,7 @@ std::optional<long double> parse_magnitude(base::ByteView digits) {
 
 }  // namespace
 
-std::optional<long double> parse_real(base::ByteView text) {
+std::optional<long double> parse_real(ByteView text) {
     if (text.size() >= kBufferBytes) {
         return std::nullopt;
     }
@@ -58,13 +58,13 @@ std::optional<long double> parse_real(base::ByteView text) {
     return magnitude && negative ? -*magnitude : magnitude;
 }
 
-base::Bytes print_real(long double number) {
+Bytes print_real(long double number) {
     CHECK(std::isfinite(number));
     std::array<char, kBufferBytes> buffer;
     const auto [end, problem] = std::to_chars(buffer.data(), buffer.data() + buffer.size(), number,
                                               std::chars_format::fixed, kDigits);
     CHECK(problem == std::errc{});
-    base::Bytes text(buffer.data(), end);
+    Bytes text(buffer.data(), end);
     text.erase(text.find_last_not_of('0') + 1);
     if (text.ends_with('.')) {
         text.pop_back();

@@ -14,9 +14,9 @@ namespace distkv::commands {
 // Parses what strtold does, without surrounding blanks: "1", "+.5e3", "0x1p-2", "inf". Returns
 // nullopt if the text is no number, or is out of range. (Redis takes numbers between 1e-4950 and
 // 3e-4932, which it then prints as 0.)
-std::optional<long double> parse_real(base::ByteView text);
+std::optional<long double> parse_real(ByteView text);
 
 // Prints at most 17 decimals, with no exponent and no trailing zeros. The number must be finite.
-base::Bytes print_real(long double number);
+Bytes print_real(long double number);
 
 }  // namespace distkv::commands

@@ -8,7 +8,6 @@
 
 namespace distkv::commands {
 
-using base::Bytes;
 using base::limits::kValueBytesMax;
 using model::Lifetime;
 using model::MaybeBytes;

@@ -167,7 +167,7 @@ TEST(Strings, SetRange) {
 }
 
 TEST(Strings, NothingGrowsBeyondTheLimit) {
-    const base::Bytes longest(base::limits::kValueBytesMax, 'v');
+    const Bytes longest(base::limits::kValueBytesMax, 'v');
     expect_story({
         {Set{.value = longest + "v"}, kTooLongText},
         {SetRange{.offset = UINT64_MAX, .part = "x"}, kTooLongText},

@@ -7,9 +7,7 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using wire::Json;
 
 namespace {

@@ -29,7 +29,7 @@ namespace distkv::admin {
 // What can be done with a value of one type. Only this much is compiled for each type.
 struct Shape {
     wire::Json (*write)(const void* value);
-    base::Result<void> (*read)(const wire::Json& json, void* value);
+    Result<void> (*read)(const wire::Json& json, void* value);
     wire::Json (*schema)();
     bool (*is_absent)(const void* value);  // Whether it is an empty optional.
 };
@@ -65,20 +65,20 @@ Field in_query(Field field, std::string_view example);
 Field inlined(Field field);
 
 wire::Json write_object(const Fields& fields);
-base::Result<void> read_object(const wire::Json& json, const Fields& fields);
+Result<void> read_object(const wire::Json& json, const Fields& fields);
 wire::Json object_schema(const Fields& fields);
 // The same with the name of the struct as its title. `signature` is that of schema_of<T>().
 wire::Json struct_schema(const Fields& fields, std::string_view signature);
 
 using Choices = std::span<const std::string_view>;  // The names of an enum, in its order.
-base::Result<std::size_t> read_choice(const wire::Json& json, Choices choices);
+Result<std::size_t> read_choice(const wire::Json& json, Choices choices);
 wire::Json choice_schema(Choices choices);
 
-base::Result<void> read_plain(const wire::Json& json, bool& value);
-base::Result<void> read_plain(const wire::Json& json, std::uint64_t& value);
-base::Result<void> read_plain(const wire::Json& json, std::int64_t& value);
-base::Result<void> read_plain(const wire::Json& json, double& value);
-base::Result<void> read_plain(const wire::Json& json, std::string& value);
+Result<void> read_plain(const wire::Json& json, bool& value);
+Result<void> read_plain(const wire::Json& json, std::uint64_t& value);
+Result<void> read_plain(const wire::Json& json, std::int64_t& value);
+Result<void> read_plain(const wire::Json& json, double& value);
+Result<void> read_plain(const wire::Json& json, std::string& value);
 wire::Json type_schema(std::string_view type);
 wire::Json list_schema(wire::Json item);
 wire::Json either_schema(wire::Json one, wire::Json other);
@@ -118,15 +118,15 @@ wire::Json to_json(const T& value) {
 }
 
 template <class T>
-base::Result<void> read_json(const wire::Json& json, T& value) {
+Result<void> read_json(const wire::Json& json, T& value) {
     if constexpr (Optional<T>) {
         // Of two nested optionals, the outer one means "missing" and the inner one "null".
         const bool is_empty = !Optional<typename T::value_type> && is_null(json);
         value.reset();
-        return is_empty ? base::Result<void>() : read_json(json, value.emplace());
+        return is_empty ? Result<void>() : read_json(json, value.emplace());
     } else if constexpr (Vector<T>) {
         if (json.items() == nullptr) {
-            return base::fail(base::Errc::kInvalid, "must be a list");
+            return base::fail(Errc::kInvalid, "must be a list");
         }
         value.clear();
         for (const wire::Json& item : *json.items()) {
@@ -146,7 +146,7 @@ base::Result<void> read_json(const wire::Json& json, T& value) {
 }
 
 template <class T>
-base::Result<T> from_json(std::string_view text) {
+Result<T> from_json(std::string_view text) {
     T value{};
     TRY(read_json(TRY(wire::parse_json(text)), value));
     return value;

@@ -7,13 +7,10 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
 using http::HttpReply;
 using http::HttpRoute;
 using http::HttpTurn;
 using wire::Json;
-using world::Task;
 
 namespace {
 
@@ -30,7 +27,7 @@ struct RequestParts {
     Fields body;
 };
 
-std::vector<base::Bytes> segments_of(const Endpoint& endpoint) {
+std::vector<Bytes> segments_of(const Endpoint& endpoint) {
     return wire::parse_http_target(endpoint.path)->segments;
 }
 
@@ -79,7 +76,7 @@ Result<void> Call::authorize(const Fields& request, std::optional<access::KeyUse
     const Json* const named = all.find("name") != nullptr ? all.find("name") : all.find("keyspace");
     const std::string* const name = named == nullptr ? nullptr : named->text();
     const Result<void> allowed = turn.caller->check_keyspace(
-        name == nullptr ? std::nullopt : std::optional<base::ByteView>(*name), all_keys);
+        name == nullptr ? std::nullopt : std::optional<ByteView>(*name), all_keys);
     return allowed ? allowed : fail(http::Problem::kForbidden, allowed.error().detail);
 }
 
@@ -111,7 +108,7 @@ HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
 
 Result<void> read_request(const Endpoint& endpoint, const HttpTurn& turn, const Fields& request) {
     RequestParts parts(endpoint, request);
-    const std::vector<base::Bytes> segments = segments_of(endpoint);
+    const std::vector<Bytes> segments = segments_of(endpoint);
     for (std::size_t i = 0; i < segments.size(); ++i) {
         const auto field =
             std::ranges::find(parts.parameters, name_in_braces(segments[i]), &Field::name);
@@ -139,7 +136,7 @@ HttpQuestion write_request(const Endpoint& endpoint, const Fields& request, std:
     const RequestParts parts(endpoint, request);
     const Json parameters = write_object(parts.parameters);
     std::string target;
-    for (const base::Bytes& segment : segments_of(endpoint)) {
+    for (const Bytes& segment : segments_of(endpoint)) {
         const Json* const value = parameters.find(name_in_braces(segment));
         wire::append_path_segment(target, value == nullptr ? segment : plain_text(*value));
     }

@@ -56,23 +56,22 @@ struct Call {
     // Fails with a kind of problem that the error's code does not imply.
     std::unexpected<base::Error> fail(http::Problem kind, std::string detail) {
         problem = kind;
-        return base::fail(base::Errc::kInvalid, std::move(detail));
+        return base::fail(Errc::kInvalid, std::move(detail));
     }
     // Fails unless the caller may manage the keyspace in the request's field `name` or `keyspace`;
     // without one, all keyspaces. See http::HttpCaller::check_keyspace().
-    base::Result<void> authorize(const Fields& request,
-                                 std::optional<access::KeyUse> all_keys = {});
+    Result<void> authorize(const Fields& request, std::optional<access::KeyUse> all_keys = {});
     [[nodiscard]] http::HttpReply refusal(const base::Error& error) const;
 };
 
 // Every admin route is made here. Only those with binary bodies call it directly, and they name the
 // schemas of their bodies themselves.
-using Respond = std::function<world::Task<base::Result<http::HttpReply>>(Call&)>;
+using Respond = std::function<Task<Result<http::HttpReply>>(Call&)>;
 http::HttpRoute raw_route(const Endpoint& endpoint, Respond respond);
 
 // For route(). Unknown and repeated members are refused: a misspelt "keyspace" would mean all.
-base::Result<void> read_request(const Endpoint& endpoint, const http::HttpTurn& turn,
-                                const Fields& request);
+Result<void> read_request(const Endpoint& endpoint, const http::HttpTurn& turn,
+                          const Fields& request);
 http::HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
                            wire::Json (*answer_schema)(), Respond respond);
 
@@ -81,7 +80,7 @@ http::HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> req
 template <class Request, class Answer>
 http::HttpRoute route(const Operation<Request, Answer>& operation, auto context, auto handle,
                       Request blank = {}) {
-    const auto respond = [=](Call& call) -> world::Task<base::Result<http::HttpReply>> {
+    const auto respond = [=](Call& call) -> Task<Result<http::HttpReply>> {
         Request request = blank;
         CO_TRY(read_request(operation, call.turn, request.fields()));
         if (operation.permission == Permission::kKeyspaceAdmin) {
@@ -106,12 +105,11 @@ HttpQuestion question_for(const Operation<Request, Answer>& operation,
 }
 
 // Returns kInvalid if the node refuses the request or the answer has another shape, else kRetry.
-base::Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said,
-                               const Shape& shape, void* answer);
+Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said, const Shape& shape,
+                         void* answer);
 
 template <class Request, class Answer>
-base::Result<Answer> answer_in(const Operation<Request, Answer>& operation,
-                               const HttpCallResult& said) {
+Result<Answer> answer_in(const Operation<Request, Answer>& operation, const HttpCallResult& said) {
     Answer answer{};
     TRY(read_answer(operation, said, shape_of<Answer>(), &answer));
     return answer;

@@ -20,7 +20,7 @@ constexpr std::array kUnits{Unit{"d", 86'400'000}, Unit{"h", 3'600'000}, Unit{"m
 
 }  // namespace
 
-base::Result<std::uint64_t> parse_history(std::string_view text) {
+Result<std::uint64_t> parse_history(std::string_view text) {
     if (text == kForEverText) {
         return directory::kForEver;
     }
@@ -29,7 +29,7 @@ base::Result<std::uint64_t> parse_history(std::string_view text) {
     const auto [end, error] = std::from_chars(text.data(), behind, number);
     const auto* unit = std::ranges::find(kUnits, std::string_view(end, behind), &Unit::name);
     if (error != std::errc() || unit == kUnits.end() || number > directory::kForEver / unit->ms) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           base::quoted(text.substr(0, 40)) +
                               " is not a duration; use 90s, 15m, 24h or 30d, or forever");
     }

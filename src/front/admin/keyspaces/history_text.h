@@ -10,7 +10,7 @@
 namespace distkv::admin {
 
 // Returns milliseconds, or directory::kForEver.
-base::Result<std::uint64_t> parse_history(std::string_view text);
+Result<std::uint64_t> parse_history(std::string_view text);
 
 // Uses the largest unit that leaves no remainder.
 std::string history_text(std::uint64_t history_ms);

@@ -79,8 +79,7 @@ bool may_get_standbys(const directory::State& directory, const control::Probes& 
 
 }  // namespace
 
-base::Result<void> check_keyspace_name(std::string_view name) {
-    using base::Errc;
+Result<void> check_keyspace_name(std::string_view name) {
     if (!name.empty() && name.find_first_not_of("0123456789") == std::string::npos) {
         return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
     }
@@ -96,25 +95,22 @@ base::Result<void> check_keyspace_name(std::string_view name) {
     return {};
 }
 
-world::Task<base::Result<void>> await_living_home(world::World& world,
-                                                  control::DirectoryClient& directory,
-                                                  const control::Probes& probes,
-                                                  time::Budget budget) {
+Task<Result<void>> await_living_home(world::World& world, control::DirectoryClient& directory,
+                                     const control::Probes& probes, time::Budget budget) {
     for (; !budget.spent(world.mono_now()); co_await world.sleep_for(kAskHomeAgainAfter)) {
         const auto regions = every_region(directory.state(), probes, {});
         const auto node =
             regions.empty() ? std::nullopt : taker_in(directory.state(), probes, regions.front());
         if (!node || node == probes.here() || co_await directory.is_answering(*node, budget)) {
-            co_return base::Result<void>();
+            co_return Result<void>();
         }
     }
-    co_return fail(base::Errc::kRetry,
-                   "the region that would be the home does not answer; try again");
+    co_return fail(Errc::kRetry, "the region that would be the home does not answer; try again");
 }
 
-base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
-                                                const directory::State& directory,
-                                                const control::Probes& probes) {
+Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
+                                          const directory::State& directory,
+                                          const control::Probes& probes) {
     const bool spreads = wanted.regions.empty();
     if (spreads) {
         wanted.regions = every_region(directory, probes, wanted.home);
@@ -148,7 +144,7 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
     if (there.members.empty() || !std::ranges::all_of(there.members, runs_ahead)) {
         std::erase_if(there.members, runs_ahead);
     } else if (check_keyspace_name(create.name)) {  // Orphans and views stay with their source.
-        return fail(base::Errc::kInvalid,
+        return fail(Errc::kInvalid,
                     "the stamps of the home region are ahead of the time; name another region "
                     "first, or see `distkv cluster status`");
     }
@@ -162,9 +158,8 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
 }
 
 // Half of the budget is left for what the caller has to do.
-world::Task<void> await_standbys(world::World& world, const directory::State& directory,
-                                 const control::Probes& probes, std::string name,
-                                 time::Budget budget) {
+Task<void> await_standbys(world::World& world, const directory::State& directory,
+                          const control::Probes& probes, std::string name, time::Budget budget) {
     const time::MonoTime due =
         world.mono_now() + std::min(kStandbysWithin, budget.left(world.mono_now()) / 2);
     for (; world.mono_now() < due; co_await world.sleep_for(kLookForStandbysEvery)) {

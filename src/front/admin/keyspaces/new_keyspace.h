@@ -24,23 +24,20 @@ struct NewKeyspace {
 };
 
 // Refuses the names that the directory would take, but that a user must not give.
-base::Result<void> check_keyspace_name(std::string_view name);
+Result<void> check_keyspace_name(std::string_view name);
 
 // A keyspace whose first home is dead has no copy that could take over. So call this before
 // planned() chooses a home. It waits until that region answers, or the probes show that it is dead.
-world::Task<base::Result<void>> await_living_home(world::World& world,
-                                                  control::DirectoryClient& directory,
-                                                  const control::Probes& probes,
-                                                  time::Budget budget);
+Task<Result<void>> await_living_home(world::World& world, control::DirectoryClient& directory,
+                                     const control::Probes& probes, time::Budget budget);
 
-base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
-                                                const directory::State& directory,
-                                                const control::Probes& probes);
+Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
+                                          const directory::State& directory,
+                                          const control::Probes& probes);
 
 // Waits until a new keyspace would survive the loss of its home, so that its first writes do. Gives
 // up after a few seconds, as semi-sync does, and at once if no other region is up.
-world::Task<void> await_standbys(world::World& world, const directory::State& directory,
-                                 const control::Probes& probes, std::string name,
-                                 time::Budget budget);
+Task<void> await_standbys(world::World& world, const directory::State& directory,
+                          const control::Probes& probes, std::string name, time::Budget budget);
 
 }  // namespace distkv::admin

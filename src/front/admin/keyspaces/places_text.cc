@@ -12,9 +12,7 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using directory::Policy;
 using directory::RegionId;
 using directory::State;

@@ -5,20 +5,20 @@
 
 namespace distkv::admin {
 
-base::Result<void> parse_allow(const wire::Json& value, KeyspaceDraft& draft);
+Result<void> parse_allow(const wire::Json& value, KeyspaceDraft& draft);
 wire::Json show_allow(const directory::Policy& policy, const directory::State& state);
 
 // "acme/eu-west,globex/us-east", or "none".
-base::Result<void> parse_tags(const wire::Json& value, KeyspaceDraft& draft);
+Result<void> parse_tags(const wire::Json& value, KeyspaceDraft& draft);
 wire::Json show_tags(const directory::Policy& policy, const directory::State& state);
 
 // "08:00/eu-west,14:00/us-east", "load" or "off".
-base::Result<void> parse_sun(const wire::Json& value, KeyspaceDraft& draft);
+Result<void> parse_sun(const wire::Json& value, KeyspaceDraft& draft);
 wire::Json show_sun(const directory::Policy& policy, const directory::State& state);
-base::Result<void> parse_sun_patience(const wire::Json& value, KeyspaceDraft& draft);
+Result<void> parse_sun_patience(const wire::Json& value, KeyspaceDraft& draft);
 
-base::Result<void> parse_parent(const wire::Json& value, KeyspaceDraft& draft);
+Result<void> parse_parent(const wire::Json& value, KeyspaceDraft& draft);
 wire::Json show_parent(const directory::Policy& policy, const directory::State& state);
-base::Result<void> parse_prefix(const wire::Json& value, KeyspaceDraft& draft);
+Result<void> parse_prefix(const wire::Json& value, KeyspaceDraft& draft);
 
 }  // namespace distkv::admin

@@ -15,9 +15,7 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using directory::KeyspaceId;
 using directory::Mode;
 using directory::RegionId;

@@ -6,8 +6,7 @@
 
 namespace distkv::admin {
 
-base::Result<directory::CreateKeyspace> command_for(const Parts& parts,
-                                                    const CreateKeyspace& request);
-base::Result<directory::Command> command_for(const Parts& parts, const ChangeSetting& request);
+Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKeyspace& request);
+Result<directory::Command> command_for(const Parts& parts, const ChangeSetting& request);
 
 }  // namespace distkv::admin

@@ -4,9 +4,8 @@
 
 namespace distkv::admin {
 
-world::Task<base::Result<bool>> has_key_with(world::World& world,
-                                             coordinator::Coordinator& coordinator,
-                                             model::KeyspaceId keyspace, base::Bytes prefix) {
+Task<Result<bool>> has_key_with(world::World& world, coordinator::Coordinator& coordinator,
+                                model::KeyspaceId keyspace, Bytes prefix) {
     const auto context = [&] {
         return model::Context{
             .keyspace = keyspace,

@@ -15,9 +15,7 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using directory::Policy;
 using directory::State;
 using wire::Json;

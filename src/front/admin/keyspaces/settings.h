@@ -39,12 +39,12 @@ struct Setting {
     bool is_fixed = false;  // Only a new keyspace can be given it.
 
     // Checks a value of that type, and stores it.
-    base::Result<void> (*parse)(const wire::Json& value, KeyspaceDraft& draft);
+    Result<void> (*parse)(const wire::Json& value, KeyspaceDraft& draft);
     // Null unless it is a part of the policy.
     wire::Json (*show)(const directory::Policy& policy, const directory::State& state) = nullptr;
 
     // Returns the JSON for a value on the command line.
-    [[nodiscard]] base::Result<wire::Json> json_of(const std::string& text) const;
+    [[nodiscard]] Result<wire::Json> json_of(const std::string& text) const;
 };
 
 std::span<const Setting> keyspace_settings();
@@ -54,9 +54,9 @@ struct SettingValues {
     static SettingValues of(const directory::Policy& policy, const directory::State& state);
 
     // Takes "history=24h", and returns its row.
-    base::Result<const Setting*> take(const std::string& word, bool is_new_keyspace);
+    Result<const Setting*> take(const std::string& word, bool is_new_keyspace);
     [[nodiscard]] std::string text(std::string_view name) const;
-    base::Result<void> apply_to(KeyspaceDraft& draft) const;
+    Result<void> apply_to(KeyspaceDraft& draft) const;
 
     Field field(const Setting& setting);
     Fields fields();  // Those of the policy.

@@ -13,8 +13,7 @@ using service::AuditEntry;
 
 namespace {
 
-world::Task<base::Result<AuditList>> list_audit(const Parts& parts, NoFields /*request*/,
-                                                Call& /*call*/) {
+Task<Result<AuditList>> list_audit(const Parts& parts, NoFields /*request*/, Call& /*call*/) {
     std::vector<const AuditEntry*> all;
     for (const auto kind : {AuditEntry::kLogin, AuditEntry::kRefusal, AuditEntry::kAct}) {
         for (const AuditEntry& entry : parts.service.audit().latest(kind)) {

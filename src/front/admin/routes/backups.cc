@@ -15,9 +15,7 @@
 
 namespace distkv::admin {
 
-using base::Result;
 using model::SettingChange;
-using world::Task;
 
 namespace {
 
@@ -71,7 +69,7 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
     static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
     const directory::KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
     if (parts.state().find(id)->state != directory::KeyspaceState::kActive) {
-        co_return base::fail(base::Errc::kNotFound, "'" + request.name + "' is being dropped");
+        co_return base::fail(Errc::kNotFound, "'" + request.name + "' is being dropped");
     }
     const directory::State& state = parts.state();
     std::vector<ChildWords> children;

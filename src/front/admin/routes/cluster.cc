@@ -11,10 +11,7 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 

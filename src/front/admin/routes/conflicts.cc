@@ -11,16 +11,13 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
 using commands::Conflict;
-using world::Task;
 
 namespace {
 
 constexpr time::Duration kConflictLogTimeout = std::chrono::seconds(2);
 
-TextOrBase64 text_or_base64(const base::Bytes& bytes) {
+TextOrBase64 text_or_base64(const Bytes& bytes) {
     return wire::is_text(bytes) ? TextOrBase64{.text = bytes}
                                 : TextOrBase64{.base64 = wire::to_base64(bytes)};
 }
@@ -161,7 +158,7 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
             Errc::kInvalid,
             "no region that answers has such a conflict; see `distkv conflicts list`");
     }
-    const base::ByteView words[] = {"set", row->key, ""};
+    const ByteView words[] = {"set", row->key, ""};
     if (call.turn.caller->check_command(keyspace.name, words)) {
         co_return call.fail(http::Problem::kForbidden, "this user may not write that key");
     }

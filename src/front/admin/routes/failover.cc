@@ -8,10 +8,6 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
-using world::Task;
-
 namespace {
 
 struct RegionPlan {

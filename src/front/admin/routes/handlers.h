@@ -27,30 +27,29 @@ Routes backup_routes(const Parts& parts);
 
 // Catches up with the directory, and then submits the commands that `decide` returns.
 using Commands = std::vector<directory::Command>;
-world::Task<base::Result<Changed>> submit(const Parts& parts, Call& call,
-                                          std::function<base::Result<Commands>()> decide);
+Task<Result<Changed>> submit(const Parts& parts, Call& call,
+                             std::function<Result<Commands>()> decide);
 
 // The route of an operation that does nothing else.
 template <class Request>
 http::HttpRoute change_route(const Operation<Request, Changed>& operation, const Parts& parts,
-                             base::Result<Commands> (*decide)(const Parts&, const Request&)) {
+                             Result<Commands> (*decide)(const Parts&, const Request&)) {
     return route(operation, parts, [decide](const Parts& its, const Request& request, Call& call) {
         return submit(its, call, [decide, &its, &request] { return decide(its, request); });
     });
 }
 
 // Fails until this node has a copy of the directory.
-base::Result<void> check_ready(const Parts& parts, Call& call);
+Result<void> check_ready(const Parts& parts, Call& call);
 // The part of that check which refuses a copy of the directory that a full disk keeps out of date.
-base::Result<void> check_current(const Parts& parts, Call& call);
+Result<void> check_current(const Parts& parts, Call& call);
 
 // Returns sentences for the verdict that name parked views, sagas and libraries; mostly none.
-world::Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
+Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
 
 std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace);
 
 // Returns kNotFound, with a suggestion, if there is no such keyspace.
-base::Result<directory::KeyspaceId> find_keyspace(const directory::State& state,
-                                                  std::string_view name);
+Result<directory::KeyspaceId> find_keyspace(const directory::State& state, std::string_view name);
 
 }  // namespace distkv::admin

@@ -11,9 +11,6 @@
 
 namespace distkv::admin {
 
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

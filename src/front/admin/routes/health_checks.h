@@ -26,10 +26,10 @@ public:
     std::vector<http::HttpRoute> routes();
 
 private:
-    world::Task<base::Result<std::vector<Bdb>>> list(Call& call) const;
-    world::Task<base::Result<Availability>> await_available(const AvailabilityRequest& request);
-    world::Task<base::Result<void>> check(const AvailabilityRequest& request);
-    world::Task<void> ask_nodes();
+    Task<Result<std::vector<Bdb>>> list(Call& call) const;
+    Task<Result<Availability>> await_available(const AvailabilityRequest& request);
+    Task<Result<void>> check(const AvailabilityRequest& request);
+    Task<void> ask_nodes();
 
     world::World& world_;
     const control::DirectoryCopy& copy_;

@@ -37,8 +37,7 @@ void rank(std::vector<HotSpot>& spots, std::uint64_t limit) {
     spots.resize(std::min(spots.size(), limit));
 }
 
-world::Task<base::Result<HotList>> list_hot(const Parts& parts, const ListHot& request,
-                                            Call& call) {
+Task<Result<HotList>> list_hot(const Parts& parts, const ListHot& request, Call& call) {
     CO_TRY(check_ready(parts, call));
     if (request.keyspace) {
         static_cast<void>(CO_TRY(find_keyspace(parts.state(), *request.keyspace)));

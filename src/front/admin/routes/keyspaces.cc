@@ -19,12 +19,9 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 using directory::KeyspaceId;
 using directory::State;
-using world::Task;
 
 namespace {
 

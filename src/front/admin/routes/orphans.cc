@@ -13,15 +13,12 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 
 // For a hidden key, the name that the client has given.
-base::ByteView name_of_key(const orphans::Orphan& one) {
+ByteView name_of_key(const orphans::Orphan& one) {
     return model::is_hidden(one.key) ? model::name_in(one.key) : one.key;
 }
 
@@ -87,7 +84,7 @@ void join_transactions(std::vector<orphans::Listed>& oldest_first) {
     std::ranges::sort(oldest_first, {}, [&latest](const orphans::Listed& one) {
         const bool is_alone = one.part == orphans::Part::kNone;
         return std::tuple(is_alone ? one.write.at : latest.at(one.transaction), one.transaction,
-                          one.write.at, one.slot, base::ByteView(one.key), one.number, one.kind);
+                          one.write.at, one.slot, ByteView(one.key), one.number, one.kind);
     });
 }
 

@@ -17,8 +17,7 @@ namespace {
 
 constexpr time::Duration kParkedViewsAnswerWithin = std::chrono::seconds(1);
 
-world::Task<base::Result<ParkedSagas>> list_parked_sagas(const Parts& parts, NoFields /*request*/,
-                                                         Call& call) {
+Task<Result<ParkedSagas>> list_parked_sagas(const Parts& parts, NoFields /*request*/, Call& call) {
     CO_TRY(check_ready(parts, call));
     ParkedSagas list = co_await parts.watch.ask_for_parked(call.turn.budget);
     for (ParkedSaga& one : list.sagas) {
@@ -36,8 +35,8 @@ bool may_have_parked(const Parts& parts, base::NodeId node, control::Condition w
            parts.probes.reports(node, what);
 }
 
-world::Task<std::string> verdict_on_view(const Parts& parts, directory::KeyspaceId id,
-                                         time::Budget budget) {
+Task<std::string> verdict_on_view(const Parts& parts, directory::KeyspaceId id,
+                                  time::Budget budget) {
     using enum control::Condition;
     const auto first = parts.state().branch_of(id, {});
     if (!first) {
@@ -63,7 +62,7 @@ world::Task<std::string> verdict_on_view(const Parts& parts, directory::Keyspace
                           state ? "has" : "may have");
 }
 
-world::Task<std::string> verdict_on_sagas(const Parts& parts, Call& call) {
+Task<std::string> verdict_on_sagas(const Parts& parts, Call& call) {
     if (std::ranges::none_of(parts.state().contents().members, [&](const auto& at) {
             return may_have_parked(parts, at.first, control::Condition::kSagaIsParked);
         })) {
@@ -82,7 +81,7 @@ world::Task<std::string> verdict_on_sagas(const Parts& parts, Call& call) {
 }  // namespace
 
 // A view that is being rebuilt has stopped on purpose.
-world::Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
+Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
     std::vector<directory::KeyspaceId> views;
     for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
         if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kActive &&

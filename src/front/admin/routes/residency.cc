@@ -9,8 +9,8 @@ namespace distkv::admin {
 
 namespace {
 
-world::Task<base::Result<Residency>> get_residency(const Parts& parts,
-                                                   const KeyspaceRequest& request, Call& call) {
+Task<Result<Residency>> get_residency(const Parts& parts, const KeyspaceRequest& request,
+                                      Call& call) {
     CO_TRY(check_ready(parts, call));
     const directory::State& state = parts.state();
     const directory::KeyspaceId id = CO_TRY(find_keyspace(state, request.name));

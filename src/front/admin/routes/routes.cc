@@ -8,10 +8,7 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::fail;
-using base::Result;
-using world::Task;
 
 namespace {
 

@@ -36,7 +36,7 @@ std::vector<http::HttpRoute> routes(const Parts& parts);
 
 // Catches up with the directory, and fails unless the caller has kept its rights there: this node
 // may have been cut off. Returns the budget that is left for a change of the directory.
-world::Task<base::Result<time::Budget>> confirm_caller(control::DirectoryClient& directory,
-                                                       service::Service& service, Call& call);
+Task<Result<time::Budget>> confirm_caller(control::DirectoryClient& directory,
+                                          service::Service& service, Call& call);
 
 }  // namespace distkv::admin

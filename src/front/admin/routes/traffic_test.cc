@@ -4,7 +4,6 @@
 namespace distkv::admin {
 namespace {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

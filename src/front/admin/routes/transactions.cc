@@ -9,9 +9,8 @@ namespace distkv::admin {
 
 namespace {
 
-world::Task<base::Result<TransactionList>> list_transactions(const Parts& parts,
-                                                             const ListTransactions& request,
-                                                             Call& call) {
+Task<Result<TransactionList>> list_transactions(const Parts& parts, const ListTransactions& request,
+                                                Call& call) {
     CO_TRY(check_ready(parts, call));
     if (request.keyspace) {
         static_cast<void>(CO_TRY(find_keyspace(parts.state(), *request.keyspace)));

@@ -9,10 +9,8 @@
 
 namespace distkv::admin {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using directory::State;
 
 namespace {
@@ -128,13 +126,13 @@ Result<void> check_lag(const State& directory, const raft::Membership& group,
     return {};
 }
 
-base::Result<void> check_access(const directory::Keyspace& keyspace) {
+Result<void> check_access(const directory::Keyspace& keyspace) {
     if (keyspace.access == model::Access::kReadWrite || !keyspace.view.empty() ||
         keyspace.state != directory::KeyspaceState::kActive) {
         return {};
     }
     return base::fail(
-        base::Errc::kRetry,
+        Errc::kRetry,
         fmt::format("keyspace '{0}' takes no writes: it is {1}: distkv keyspace set {0} "
                     "access=readwrite",
                     keyspace.name,

@@ -19,23 +19,23 @@ struct KeyspaceInRegion {
 // Returns kRetry if a majority of the directory's voters, or of a partition's replicas, is silent.
 // The region's own replicas count; the home's count if the region has none. `group` is the
 // directory's own group. Only replicas that really vote count, not those that are wanted to.
-base::Result<void> check_majorities(const directory::State& directory,
-                                    const raft::Membership& group, KeyspaceInRegion asked,
-                                    const std::function<bool(base::NodeId)>& is_up);
+Result<void> check_majorities(const directory::State& directory, const raft::Membership& group,
+                              KeyspaceInRegion asked,
+                              const std::function<bool(base::NodeId)>& is_up);
 
 // Returns kRetry if its setting `access` keeps clients from writing. A view is made that way.
-base::Result<void> check_access(const directory::Keyspace& keyspace);
+Result<void> check_access(const directory::Keyspace& keyspace);
 
 // Returns kRetry if the keyspace needs another home or standby, and the directory cannot commit.
 // `appends` says whether a node is up, and its log takes the directory's entries.
-base::Result<void> check_steering(const directory::State& directory, const raft::Membership& group,
-                                  directory::KeyspaceId keyspace,
-                                  const std::function<bool(base::NodeId)>& appends);
+Result<void> check_steering(const directory::State& directory, const raft::Membership& group,
+                            directory::KeyspaceId keyspace,
+                            const std::function<bool(base::NodeId)>& appends);
 
 // Returns kRedirect if the region's copy is older than tolerated. If a majority has reported and
 // the home has not, the copy is measured against the freshest one that is left.
-base::Result<void> check_lag(const directory::State& directory, const raft::Membership& group,
-                             KeyspaceInRegion asked, const RegionReports& reports,
-                             std::chrono::milliseconds tolerated);
+Result<void> check_lag(const directory::State& directory, const raft::Membership& group,
+                       KeyspaceInRegion asked, const RegionReports& reports,
+                       std::chrono::milliseconds tolerated);
 
 }  // namespace distkv::admin

@@ -33,9 +33,7 @@ protected:
     }
 
 private:
-    static std::string text(const base::Result<void>& said) {
-        return said ? "yes" : said.error().detail;
-    }
+    static std::string text(const Result<void>& said) { return said ? "yes" : said.error().detail; }
 
     directory::State state_ = test::planet();
     raft::Membership group_ = test::first_voters(state_, 3);

@@ -446,7 +446,7 @@ Verdict verdict_on_the_present(const ClusterStatus& status) {
     }
     // This may last for days, so it hides nothing else.
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
-        if (const base::Result<void> open = check_access(keyspace); !open) {
+        if (const Result<void> open = check_access(keyspace); !open) {
             return {.healthy = false, .text = capital(open.error().detail)};
         }
     }

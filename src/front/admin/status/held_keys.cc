@@ -25,7 +25,7 @@ struct Holding {
     AttemptId attempt;
     base::GroupId group;
     TransactionState state = {};
-    std::map<base::ByteView, std::uint64_t> keys;  // Each with the number of its waiters.
+    std::map<ByteView, std::uint64_t> keys;  // Each with the number of its waiters.
     std::uint64_t waiters = 0;
     std::optional<AttemptId> waits_for;
 };
@@ -35,7 +35,7 @@ std::map<AttemptId, Holding> holdings_in(const partition::Locks& locks,
     std::map<AttemptId, Holding> all;
     for (const auto& [attempt, holder] : locks.holders()) {
         Holding& holding = all[attempt];
-        for (const base::Bytes& key : holder.keys) {
+        for (const Bytes& key : holder.keys) {
             holding.keys.emplace(key, 0);
         }
     }
@@ -54,9 +54,9 @@ std::map<AttemptId, Holding> holdings_in(const partition::Locks& locks,
 // A waiter is known only by its age. An attempt that waits is a holder of that age.
 void count_waiters(const partition::KeyWaits& waits, base::GroupId group,
                    const partition::Locks& locks, std::map<AttemptId, Holding>& all) {
-    std::map<base::ByteView, AttemptId> by_key;
+    std::map<ByteView, AttemptId> by_key;
     for (const auto& [attempt, holding] : all) {
-        for (const base::ByteView key : std::views::keys(holding.keys)) {
+        for (const ByteView key : std::views::keys(holding.keys)) {
             by_key[key] = attempt;
         }
     }
@@ -64,9 +64,9 @@ void count_waiters(const partition::KeyWaits& waits, base::GroupId group,
     for (const auto& [attempt, holder] : locks.holders()) {
         by_age[holder.age] = attempt;
     }
-    for (auto each = waits.all().lower_bound({group, base::Bytes(), time::Hlc{}});
+    for (auto each = waits.all().lower_bound({group, Bytes(), time::Hlc{}});
          each != waits.all().end() && std::get<base::GroupId>(each->first) == group; ++each) {
-        const auto holder = by_key.find(std::get<base::Bytes>(each->first));
+        const auto holder = by_key.find(std::get<Bytes>(each->first));
         if (holder == by_key.end()) {
             continue;
         }
@@ -82,7 +82,7 @@ void count_waiters(const partition::KeyWaits& waits, base::GroupId group,
 
 std::vector<HeldKey> keys_to_tell(const Holding& holding, std::size_t count_max,
                                   std::size_t& bytes_left) {
-    using Key = std::pair<base::ByteView, std::uint64_t>;
+    using Key = std::pair<ByteView, std::uint64_t>;
     std::vector<Key> keys(holding.keys.begin(), holding.keys.end());
     std::ranges::sort(keys, {},
                       [](const Key& one) { return std::pair(UINT64_MAX - one.second, one.first); });
@@ -104,7 +104,7 @@ std::string id_text(const model::ProposalId& id) {
     return fmt::format("{}-{}-{}", id.coordinator, id.incarnation, id.sequence);
 }
 
-void show_bytes(base::ByteView bytes, std::optional<std::string>& text,
+void show_bytes(ByteView bytes, std::optional<std::string>& text,
                 std::optional<std::string>& base64) {
     if (wire::is_text(bytes)) {
         text = bytes;
@@ -117,7 +117,7 @@ const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, base::
     if (!replicas.store().find(group)->now().state.is_home()) {
         return nullptr;
     }
-    const base::Result<partition::Leading*> leading = replicas.lead_now(group);
+    const Result<partition::Leading*> leading = replicas.lead_now(group);
     return leading ? &(*leading)->locks : nullptr;
 }
 
@@ -193,7 +193,7 @@ TransactionList joined(std::vector<TransactionList> lists, std::uint64_t limit) 
     }
     std::ranges::sort(all.transactions, std::greater(), [](const TransactionInfo& one) {
         const bool is_busy = one.state != TransactionState::kDecided || one.partitions.size() > 1;
-        return std::tuple(one.waiters, is_busy, one.age_ms, base::ByteView(one.attempt));
+        return std::tuple(one.waiters, is_busy, one.age_ms, ByteView(one.attempt));
     });
     if (all.transactions.size() > limit) {
         all.transactions.resize(limit);

@@ -11,7 +11,7 @@ namespace distkv::admin {
 std::string id_text(const model::ProposalId& id);
 
 // Sets `text` if JSON can carry the bytes as they are, else `base64`.
-void show_bytes(base::ByteView bytes, std::optional<std::string>& text,
+void show_bytes(ByteView bytes, std::optional<std::string>& text,
                 std::optional<std::string>& base64);
 
 // Returns null unless the group is a home that is led here. Valid until the caller waits.

@@ -6,8 +6,6 @@
 
 namespace distkv::admin {
 
-using world::Task;
-
 Task<RegionReport> RegionWatch::node_report() {
     co_return joined(co_await reactors_.ask_all(std::mem_fn(&RegionWatch::own)));
 }
@@ -64,7 +62,7 @@ Task<NodeLedger> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
     co_return all;
 }
 
-Task<base::Result<std::uint64_t>> RegionWatch::own_journal_bytes(model::KeyspaceId id) {
+Task<Result<std::uint64_t>> RegionWatch::own_journal_bytes(model::KeyspaceId id) {
     std::vector<storage::Range> ranges;
     for (const auto& [group, machine] : parts_.store.machines()) {
         if (const partition::GroupState& state = machine->now().state; state.keyspace == id) {
@@ -86,7 +84,7 @@ Task<std::uint64_t> RegionWatch::journal_bytes(model::KeyspaceId id) {
 
 // The question arrives behind the changes of the directory.
 Task<void> RegionWatch::await_reactors() {
-    const auto ask_all = [](RegionWatch& first) -> Task<base::Result<bool>> {
+    const auto ask_all = [](RegionWatch& first) -> Task<Result<bool>> {
         co_return (co_await first.reactors_.ask_all([](RegionWatch&) { return true; })).front();
     };
     static_cast<void>(co_await reactors_.ask(world::kFirstReactor, ask_all));

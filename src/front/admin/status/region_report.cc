@@ -47,11 +47,11 @@ RegionReport joined(std::vector<RegionReport> reports) {
     return all;
 }
 
-base::Bytes encode(const RegionReport& report) {
+Bytes encode(const RegionReport& report) {
     return base::to_bytes(report);
 }
 
-base::Result<RegionReport> decode_region_report(base::ByteView bytes) {
+Result<RegionReport> decode_region_report(ByteView bytes) {
     return base::from_bytes<RegionReport>(bytes);
 }
 

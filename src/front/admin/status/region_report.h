@@ -63,7 +63,7 @@ using RegionReports = std::map<base::NodeId, RegionReport>;
 // Joins the reports of the reactors of one node.
 RegionReport joined(std::vector<RegionReport> reports);
 
-base::Bytes encode(const RegionReport& report);
-base::Result<RegionReport> decode_region_report(base::ByteView bytes);
+Bytes encode(const RegionReport& report);
+Result<RegionReport> decode_region_report(ByteView bytes);
 
 }  // namespace distkv::admin

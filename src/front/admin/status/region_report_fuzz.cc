@@ -8,7 +8,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     if (const auto report = admin::decode_region_report(bytes)) {
         CHECK(admin::decode_region_report(admin::encode(*report)).value() == *report);
     }

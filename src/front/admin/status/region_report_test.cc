@@ -6,8 +6,6 @@
 namespace distkv::admin {
 namespace {
 
-using base::Bytes;
-
 const RegionReport kReport{
     .round_trips_us = {{{2}, 300}, {{7}, 5}},
     .branches = {{{4}, {.is_whole = true, .age_us = 0}}, {{5}, {.is_whole = false, .age_us = {}}}},

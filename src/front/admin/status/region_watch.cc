@@ -11,8 +11,6 @@
 namespace distkv::admin {
 
 using base::NodeId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -82,8 +80,7 @@ std::string way_of(peer::Service service) {
 RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(
         peer::Service::kRegions,
-        [this](world::Address from, base::Bytes question,
-               time::Budget) -> Task<Result<base::Bytes>> {
+        [this](world::Address from, Bytes question, time::Budget) -> Task<Result<Bytes>> {
             if (question.starts_with(kLocksQuestion)) {
                 const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
                 co_return to_json(co_await node_transactions(asked, from.node)).line();
@@ -107,7 +104,7 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
                     co_await parts_.world.sleep_for(5ms);
                 }
                 co_await await_reactors();
-                co_return base::Bytes();
+                co_return Bytes();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
@@ -297,7 +294,7 @@ TransactionList RegionWatch::own_transactions(const ListTransactions& asked, Nod
 Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
                                                         time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, base::Bytes> answers =
+    std::map<NodeId, Bytes> answers =
         co_await answers_of(nodes, kLocksQuestion + to_json(asked).line(),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     std::vector<TransactionList> lists;
@@ -342,7 +339,7 @@ HotList RegionWatch::own_heat(NodeId asker) const {
 
 Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, base::Bytes> answers = co_await answers_of(
+    std::map<NodeId, Bytes> answers = co_await answers_of(
         nodes, kHeatQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     const HotList here = co_await node_heat(parts_.world.node());
     HotList all;
@@ -359,7 +356,7 @@ Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
 
 Task<ParkedSagas> RegionWatch::ask_for_parked(time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, base::Bytes> answers = co_await answers_of(
+    std::map<NodeId, Bytes> answers = co_await answers_of(
         nodes, kParkedQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     ParkedSagas all;
     all.sagas = co_await node_parked(parts_.world.node());
@@ -390,7 +387,7 @@ std::vector<RoundTrip> RegionWatch::own_links() const {
 
 Task<std::vector<RoundTrip>> RegionWatch::ask_for_links(time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    const std::map<NodeId, base::Bytes> answers = co_await answers_of(
+    const std::map<NodeId, Bytes> answers = co_await answers_of(
         nodes, kLinksQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     std::vector<RoundTrip> links = own_links();
     for (const auto& [node, answer] : answers) {
@@ -435,7 +432,7 @@ NodeLedger RegionWatch::own_ledger(model::KeyspaceId keyspace) const {
 Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
                                         time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, base::Bytes> answers =
+    std::map<NodeId, Bytes> answers =
         co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
     const NodeLedger here = co_await node_ledger(keyspace);
@@ -448,10 +445,9 @@ Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& i
     }
 }
 
-Task<std::map<NodeId, base::Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes,
-                                                            base::Bytes question,
-                                                            time::Duration timeout) {
-    std::map<NodeId, base::Bytes> answers;
+Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Bytes question,
+                                                      time::Duration timeout) {
+    std::map<NodeId, Bytes> answers;
     // A detour might lead these keys out of their pin.
     const bool names_keys =
         (question.starts_with(kLocksQuestion) || question == kHeatQuestion ||

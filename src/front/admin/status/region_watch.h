@@ -43,34 +43,33 @@ public:
     explicit RegionWatch(const Parts& parts);
 
     // Returns the reports of all nodes that answer within a second.
-    world::Task<RegionReports> ask_all(time::Budget budget);
+    Task<RegionReports> ask_all(time::Budget budget);
 
     // Like ask_all(), with exposed homes. Lags and ages include the time that the asking took.
-    world::Task<RegionReports> ask_for_rpo(time::Budget budget);
+    Task<RegionReports> ask_for_rpo(time::Budget budget);
     // Returns this node's report, with the exposed homes that it leads.
-    world::Task<RegionReport> own_for_rpo();
+    Task<RegionReport> own_for_rpo();
 
     // Joins what the leaders on all nodes that answer within a second know of transactions.
-    world::Task<TransactionList> ask_for_transactions(ListTransactions asked, time::Budget budget);
+    Task<TransactionList> ask_for_transactions(ListTransactions asked, time::Budget budget);
 
     // Returns the spots of all nodes that answer within a second, side by side.
-    world::Task<HotList> ask_for_heat(time::Budget budget);
+    Task<HotList> ask_for_heat(time::Budget budget);
 
     // Returns the parked sagas of all nodes that answer within a second.
-    world::Task<ParkedSagas> ask_for_parked(time::Budget budget);
+    Task<ParkedSagas> ask_for_parked(time::Budget budget);
 
     // Adds the nodes that answer within a second, and names the others.
-    world::Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
-                                      time::Budget budget);
+    Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into, time::Budget budget);
 
     // Returns the percentiles from each node that answers within a second to each other node.
-    world::Task<std::vector<RoundTrip>> ask_for_links(time::Budget budget);
+    Task<std::vector<RoundTrip>> ask_for_links(time::Budget budget);
 
     // Returns roughly the disk space of a keyspace's journal on this node.
-    world::Task<std::uint64_t> journal_bytes(model::KeyspaceId id);
+    Task<std::uint64_t> journal_bytes(model::KeyspaceId id);
 
     // Waits some seconds at most until all nodes that are up have this node's directory.
-    world::Task<void> await_directory_everywhere(time::Budget budget);
+    Task<void> await_directory_everywhere(time::Budget budget);
 
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
@@ -79,33 +78,32 @@ public:
     [[nodiscard]] bool are_voters_settled() const;
 
 private:
-    world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
-    world::Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
-                                   time::Duration timeout);
+    Task<RegionReports> ask_others(const char* question, time::Budget budget);
+    Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
+                            time::Duration timeout);
     // Asks neither this node nor silent ones.
-    world::Task<std::map<base::NodeId, base::Bytes>> answers_of(std::set<base::NodeId> nodes,
-                                                                base::Bytes question,
-                                                                time::Duration timeout);
+    Task<std::map<base::NodeId, Bytes>> answers_of(std::set<base::NodeId> nodes, Bytes question,
+                                                   time::Duration timeout);
     [[nodiscard]] std::vector<RoundTrip> own_links() const;
     [[nodiscard]] HotList own_heat(base::NodeId asker) const;
     [[nodiscard]] std::vector<ParkedSaga> own_parked(base::NodeId asker) const;
     TransactionList own_transactions(const ListTransactions& asked, base::NodeId asker);
     [[nodiscard]] NodeLedger own_ledger(model::KeyspaceId keyspace) const;
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
-    world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
-                                                            partition::Progress progress,
-                                                            std::size_t& bytes_left);
+    Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
+                                                     partition::Progress progress,
+                                                     std::size_t& bytes_left);
     [[nodiscard]] RegionReport own() const;
-    world::Task<base::Result<RegionReport>> own_exposed(RegionReports reports);
-    world::Task<base::Result<std::uint64_t>> own_journal_bytes(model::KeyspaceId id);
+    Task<Result<RegionReport>> own_exposed(RegionReports reports);
+    Task<Result<std::uint64_t>> own_journal_bytes(model::KeyspaceId id);
 
     // The functions named "own" above are about this reactor. These join those of all.
-    world::Task<RegionReport> node_report();
-    world::Task<HotList> node_heat(base::NodeId asker);
-    world::Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
-    world::Task<std::vector<ParkedSaga>> node_parked(base::NodeId asker);
-    world::Task<NodeLedger> node_ledger(model::KeyspaceId keyspace);
-    world::Task<void> await_reactors();
+    Task<RegionReport> node_report();
+    Task<HotList> node_heat(base::NodeId asker);
+    Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
+    Task<std::vector<ParkedSaga>> node_parked(base::NodeId asker);
+    Task<NodeLedger> node_ledger(model::KeyspaceId keyspace);
+    Task<void> await_reactors();
 
     Parts parts_;
     world::Counterparts<RegionWatch> reactors_{parts_.world, *this};

@@ -5,8 +5,6 @@
 
 namespace distkv::admin {
 
-using world::Task;
-
 namespace {
 
 // The requests of a transaction count once, by their answers in the entry of its decision.
@@ -34,7 +32,7 @@ std::optional<std::uint64_t> writes_in(const partition::Changes& changes) {
     return writes;
 }
 
-std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
+std::optional<std::uint64_t> writes_in(ByteView bytes, model::SpaceId space) {
     using namespace partition;
     using Count = std::optional<std::uint64_t>;
     const base::Overloaded by_kind{
@@ -53,7 +51,7 @@ std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId sp
         return std::nullopt;
     }
     std::uint64_t sum = 0;
-    for (const base::ByteView bytes : *bundled) {
+    for (const ByteView bytes : *bundled) {
         const auto writes = writes_in(bytes, space);
         if (!writes) {
             return std::nullopt;

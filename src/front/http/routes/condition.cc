@@ -3,7 +3,7 @@
 namespace distkv::http {
 
 HttpCondition::Verdict HttpCondition::judge(const model::Version& now) const {
-    const base::Bytes text = to_string(now);
+    const Bytes text = to_string(now);
     const wire::EntityTag tag{.opaque = text};
     const bool exists = now != model::Version();
     if (match && !(exists && match->match_strongly(tag))) {
@@ -15,7 +15,7 @@ HttpCondition::Verdict HttpCondition::judge(const model::Version& now) const {
     return Verdict::kHolds;
 }
 
-base::Result<HttpCondition> http_condition(wire::HttpFields fields) {
+Result<HttpCondition> http_condition(wire::HttpFields fields) {
     HttpCondition condition;
     condition.match = TRY(wire::find_entity_tags(fields, "If-Match"));
     condition.none_match = TRY(wire::find_entity_tags(fields, "If-None-Match"));

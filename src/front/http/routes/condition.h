@@ -21,6 +21,6 @@ struct HttpCondition {
     [[nodiscard]] Verdict judge(const model::Version& now) const;
 };
 
-base::Result<HttpCondition> http_condition(wire::HttpFields fields);
+Result<HttpCondition> http_condition(wire::HttpFields fields);
 
 }  // namespace distkv::http

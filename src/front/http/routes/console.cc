@@ -10,49 +10,48 @@ namespace distkv::http {
 namespace {
 
 struct PageFile {
-    base::ByteView name;
-    base::ByteView text;
+    ByteView name;
+    ByteView text;
 };
 #include "http/console_files.h"
 
-base::Bytes type_of(base::ByteView name) {
+Bytes type_of(ByteView name) {
     return name.ends_with(".html")  ? "text/html; charset=utf-8"
            : name.ends_with(".css") ? "text/css; charset=utf-8"
                                     : "text/javascript; charset=utf-8";
 }
 
-constexpr base::ByteView kPolicy =
+constexpr ByteView kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-HttpReply page_file(base::ByteView name) {
+HttpReply page_file(ByteView name) {
     const auto* const file = std::ranges::find(kPageFiles, name, &PageFile::name);
     if (file == std::end(kPageFiles)) {
         return http_problem(Problem::kNoSuchPath, "the console has no such file");
     }
     return {.fields = {{"Content-Type", type_of(name)},
-                       {"Content-Security-Policy", base::Bytes(kPolicy)},
+                       {"Content-Security-Policy", Bytes(kPolicy)},
                        {"X-Content-Type-Options", "nosniff"},
                        {"Referrer-Policy", "no-referrer"}},
-            .body = base::Bytes(file->text)};
+            .body = Bytes(file->text)};
 }
 
 }  // namespace
 
 HttpAnswer for_browsers(HttpAnswer for_programs) {
-    return
-        [for_programs = std::move(for_programs)](const HttpTurn& turn) -> world::Task<HttpReply> {
-            const auto accepted = wire::find_field(turn.request.fields, "Accept").value_or("");
-            co_return accepted.contains("text/html") ? page_file("index.html")
-                                                     : co_await for_programs(turn);
-        };
+    return [for_programs = std::move(for_programs)](const HttpTurn& turn) -> Task<HttpReply> {
+        const auto accepted = wire::find_field(turn.request.fields, "Accept").value_or("");
+        co_return accepted.contains("text/html") ? page_file("index.html")
+                                                 : co_await for_programs(turn);
+    };
 }
 
 HttpRoute page_files_route() {
     return {.method = "GET",
             .path = "/page/{file}",
             .what = "Returns a file of the console.",
-            .answer = [](const HttpTurn& turn) -> world::Task<HttpReply> {
+            .answer = [](const HttpTurn& turn) -> Task<HttpReply> {
                 co_return page_file(turn.target.segments[1]);
             },
             .permission = Permission::kAnyone,

@@ -9,7 +9,7 @@
 
 namespace distkv::http {
 
-using HttpAnswer = std::function<world::Task<HttpReply>(const HttpTurn& turn)>;
+using HttpAnswer = std::function<Task<HttpReply>(const HttpTurn& turn)>;
 
 // Serves the page to clients that ask for one, as browsers do; `for_programs` answers all others.
 HttpAnswer for_browsers(HttpAnswer for_programs);

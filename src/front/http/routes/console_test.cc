@@ -12,8 +12,6 @@
 namespace distkv::http {
 namespace {
 
-using world::Task;
-
 constexpr const char* kBrowser = "Accept: text/html,application/xhtml+xml,*/*;q=0.8\r\n";
 
 TEST(Console, BrowsersGetThePageAndProgramsTheList) {

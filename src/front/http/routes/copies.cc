@@ -10,18 +10,16 @@
 namespace distkv::http {
 
 using access::KeyUse;
-using base::Result;
 using service::Service;
-using world::Task;
 
 namespace {
 
 Task<Result<HttpReply>> tell_copy(Service& service, const HttpTurn& turn, model::Context context) {
     const auto wait = CO_TRY(http_number(turn.target, "wait_ms", {0, service::kFeedWaitMsMax}));
-    const service::CopyPage page = CO_TRY(
-        co_await service::read_copy(service.world(), service.cluster(), std::move(context),
-                                    base::Bytes(turn.target.find("from").value_or("snapshot")),
-                                    std::chrono::milliseconds(wait.value_or(0))));
+    const service::CopyPage page =
+        CO_TRY(co_await service::read_copy(service.world(), service.cluster(), std::move(context),
+                                           Bytes(turn.target.find("from").value_or("snapshot")),
+                                           std::chrono::milliseconds(wait.value_or(0))));
     co_return HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
                         .body = base::to_bytes(page, base::ByType{})};
 }
@@ -40,8 +38,7 @@ Task<Result<HttpReply>> tell_named(Service& service, const HttpTurn& turn, model
 
 Task<Result<HttpReply>> take_note(Service& service, const HttpTurn& turn, model::Context context) {
     CO_TRY(co_await service::put_note(service.cluster(), std::move(context),
-                                      base::Bytes(turn.target.segments.at(4)),
-                                      base::Bytes(turn.request.body)));
+                                      Bytes(turn.target.segments.at(4)), Bytes(turn.request.body)));
     co_return http_json("{}\n");
 }
 
@@ -52,8 +49,8 @@ Task<Result<HttpReply>> take_fill(Service& service, const HttpTurn& turn, model:
     }
     const Result<void> filled =
         co_await service::fill(service.world(), service.cluster(), context, *std::move(batch));
-    if (!filled && filled.error().code == base::Errc::kRetry) {
-        co_return base::fail(base::Errc::kUnknown, filled.error().detail);  // A part may be done.
+    if (!filled && filled.error().code == Errc::kRetry) {
+        co_return base::fail(Errc::kUnknown, filled.error().detail);  // A part may be done.
     }
     CO_TRY(filled);
     co_return http_json("{}\n");

@@ -15,15 +15,12 @@
 
 namespace distkv::http {
 
-using base::Bytes;
-using base::Result;
 using service::Feed;
 using wire::Json;
-using world::Task;
 
 namespace {
 
-constexpr base::ByteView kEventStream = "text/event-stream";
+constexpr ByteView kEventStream = "text/event-stream";
 constexpr time::Duration kMarkEvery = std::chrono::seconds(1);
 
 Json json_of_changed(const commands::ShownElement& element) {
@@ -74,7 +71,7 @@ Json json_of_item(const Feed::Item& item) {
     return json;
 }
 
-Bytes server_event(base::ByteView name, const service::FeedCursor& cursor, const Json& data) {
+Bytes server_event(ByteView name, const service::FeedCursor& cursor, const Json& data) {
     return fmt::format("event: {}\nid: {}\ndata: {}\n\n", name, cursor.text(), data.line());
 }
 
@@ -85,7 +82,7 @@ std::optional<Bytes> events_of(const Feed& feed, const Result<std::vector<Feed::
         return server_event("lost", feed.cursor(), mark);
     }
     if (!items) {
-        const bool passes = items.error().code == base::Errc::kRetry;
+        const bool passes = items.error().code == Errc::kRetry;
         return passes ? ": " + Json(items.error().detail).line() + "\n\n" : std::optional<Bytes>();
     }
     Bytes events;
@@ -122,7 +119,7 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
     const auto text = std::make_shared<const Bytes>(turn.target.find("match").value_or("*"));
     const base::Glob pattern = CO_TRY(base::Glob::parse(*text));
     auto shows = [&caller = *turn.caller, name = context.keyspace_name, text,
-                  pattern](base::ByteView key) {
+                  pattern](ByteView key) {
         return pattern.matches(key) && caller.may_see("feed", name, key);
     };
     const auto feed = std::make_shared<Feed>(service.world(), service.cluster(),

@@ -7,9 +7,7 @@
 
 namespace distkv::http {
 
-using base::Result;
 using wire::Json;
-using world::Task;
 
 namespace {
 

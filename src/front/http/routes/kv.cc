@@ -15,16 +15,14 @@
 
 namespace distkv::http {
 
-using base::Bytes;
 using model::KeyInfo;
 using model::Op;
 using model::Reply;
 using service::Service;
-using world::Task;
 
 namespace {
 
-constexpr base::ByteView kPath = "/v1/kv/{keyspace}/{key}";
+constexpr ByteView kPath = "/v1/kv/{keyspace}/{key}";
 
 // What a request says about its key.
 struct Asked {
@@ -36,12 +34,12 @@ struct Asked {
     bool removes = false;
     HttpView view = {};  // A write has only `certificate`.
     // For PUT:
-    base::ByteView value = {};
+    ByteView value = {};
     model::Lifetime lifetime = {};
 };
 
 // Parses the parts of the request that depend on its method.
-base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
+Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     if (turn.request.method == "DELETE") {
         asked.removes = true;
         asked.view.certificate = TRY(http_write_options(turn, asked.context));
@@ -55,8 +53,7 @@ base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& aske
     asked.view.certificate = TRY(http_write_options(turn, asked.context));
     asked.lifetime = TRY(http_ttl(turn.target));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
-        return base::fail(base::Errc::kInvalid,
-                          "Content-Range is not supported; send the whole value");
+        return base::fail(Errc::kInvalid, "Content-Range is not supported; send the whole value");
     }
     return {};
 }
@@ -68,8 +65,8 @@ OrProblem<Asked> asked_of(Service& service, const HttpTurn& turn) {
             Problem::kTargetTooLong,
             "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes"));
     }
-    const base::ByteView keyspace = turn.target.segments[2];
-    const base::ByteView method = turn.request.method;
+    const ByteView keyspace = turn.target.segments[2];
+    const ByteView method = turn.request.method;
     Asked asked{
         .context = TRY(method == "PUT" ? http_context(service, turn, keyspace, {"set", key, ""})
                        : method == "DELETE" ? http_context(service, turn, keyspace, {"del", key})
@@ -223,7 +220,7 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
         co_return done;
     }
     co_return std::unexpected(
-        http_problem({.code = base::Errc::kRetry,
+        http_problem({.code = Errc::kRetry,
                       .detail = "the conditional write conflicted with other writes too often"},
                      true));
 }
@@ -231,7 +228,7 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
 // Returns the condition as text: it belongs to the body that an idempotency key stands for.
 Bytes condition_text(wire::HttpFields fields) {
     Bytes text;
-    for (const base::ByteView name : {"If-Match", "If-None-Match"}) {
+    for (const ByteView name : {"If-Match", "If-None-Match"}) {
         text.append(wire::find_field(fields, name).value_or("")).append("\n");
     }
     return text;
@@ -301,7 +298,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
         const auto asked = asked_of(service, turn);
         return asked ? std::nullopt : std::optional<HttpReply>(asked.error());
     };
-    const std::vector<base::ByteView> certified = {
+    const std::vector<ByteView> certified = {
         "ETag",          "X-DistKV-Version", "X-DistKV-Expires",
         "X-DistKV-Time", "X-DistKV-Session", "X-DistKV-Certificate"};
     return {

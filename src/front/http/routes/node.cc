@@ -8,9 +8,6 @@
 
 namespace distkv::http {
 
-using base::Bytes;
-using world::Task;
-
 namespace {
 
 Bytes ready(service::Service& service, const std::string& warning) {

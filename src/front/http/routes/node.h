@@ -18,7 +18,7 @@ struct NodeHooks {
     // Says what operators should look at although the node serves; empty if nothing.
     std::function<std::string()> warning = nullptr;
     // Adds families to those of the server.
-    std::function<world::Task<void>(metrics::MetricsText& text)> add_metrics = nullptr;
+    std::function<Task<void>(metrics::MetricsText& text)> add_metrics = nullptr;
 };
 
 // The service must outlive the routes.

@@ -9,7 +9,7 @@ namespace distkv::http {
 
 using wire::Json;
 
-void add_bytes(Json::Object& into, std::string name, base::ByteView bytes) {
+void add_bytes(Json::Object& into, std::string name, ByteView bytes) {
     const bool text = wire::is_text(bytes);
     into.emplace_back(text ? std::move(name) : name + "_base64",
                       text ? std::string(bytes) : wire::to_base64(bytes));
@@ -35,7 +35,7 @@ Json json_of(const model::PastVersion& version) {
 
 }  // namespace
 
-HttpReply say_past(base::ByteView key, const model::PastPage& page) {
+HttpReply say_past(ByteView key, const model::PastPage& page) {
     Json::Object json;
     add_bytes(json, "key", key);
     if (page.kept_from != time::Hlc{}) {

@@ -8,8 +8,8 @@
 namespace distkv::http {
 
 // Adds the bytes under `name` if they are text, else in base64: "key" or "key_base64".
-void add_bytes(wire::Json::Object& into, std::string name, base::ByteView bytes);
+void add_bytes(wire::Json::Object& into, std::string name, ByteView bytes);
 
-HttpReply say_past(base::ByteView key, const model::PastPage& page);
+HttpReply say_past(ByteView key, const model::PastPage& page);
 
 }  // namespace distkv::http

@@ -17,11 +17,8 @@
 
 namespace distkv::http {
 
-using base::Bytes;
-using base::Result;
 using model::Reply;
 using wire::Json;
-using world::Task;
 
 namespace {
 
@@ -46,7 +43,7 @@ Json millis(time::Duration span) {
            1000;
 }
 
-base::ByteView keyspace_asked_in(const HttpTurn& turn) {
+ByteView keyspace_asked_in(const HttpTurn& turn) {
     return turn.target.find("keyspace").value_or(service::kDefaultKeyspace);
 }
 
@@ -54,24 +51,24 @@ struct Write {
     Bytes key;
     Bytes value;
 };
-Result<Write> parse_write(base::ByteView body) {
+Result<Write> parse_write(ByteView body) {
     constexpr const char* kRight = R"(; for example: {"key":"user:123","value":"data"})";
     const auto json = wire::parse_json(body);
     if (!json) {
-        return base::fail(base::Errc::kInvalid, json.error().detail + kRight);
+        return base::fail(Errc::kInvalid, json.error().detail + kRight);
     }
     const Json* const key = json->find("key");
     const Json* const value = json->find("value");
     if (key == nullptr || key->text() == nullptr || value == nullptr || value->text() == nullptr ||
         json->members()->size() != 2) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             std::string("the body must have exactly two members, the strings key and value") +
                 kRight);
     }
     if (key->text()->size() > base::limits::kKeyBytesMax) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes");
     }
     return Write{*key->text(), *value->text()};
@@ -130,7 +127,7 @@ public:
     [[nodiscard]] Task<OrProblem<HttpReply>> write(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const Write asked = CO_TRY(parse_write(turn.request.body));
-        const base::ByteView keyspace = keyspace_asked_in(turn);
+        const ByteView keyspace = keyspace_asked_in(turn);
         HttpContext context =
             CO_TRY(http_context(service_, turn, keyspace, {"set", asked.key, ""}));
         const bool is_certified = CO_TRY(http_write_options(turn, context));

@@ -7,8 +7,8 @@
 
 namespace distkv::http {
 
-world::Task<base::Result<model::Reply>> http_read(service::Service& service, model::Context context,
-                                                  std::vector<model::Op> ops) {
+Task<Result<model::Reply>> http_read(service::Service& service, model::Context context,
+                                     std::vector<model::Op> ops) {
     service::Cluster& cluster = service.cluster();
     if (consistency::need_of(context).needs_home()) {
         co_return co_await cluster.run(std::move(context), std::move(ops), {});
@@ -28,8 +28,8 @@ HttpReply no_single_string(const model::KeyInfo& info, const model::OpReply& got
     if (error != nullptr && error->detail.starts_with("SIBLINGS ")) {
         return http_problem(Problem::kSiblings, error->detail);
     }
-    return http_problem(Problem::kWrongType, "the key holds a value of type " +
-                                                 base::Bytes(commands::type_name(info.type)));
+    return http_problem(Problem::kWrongType,
+                        "the key holds a value of type " + Bytes(commands::type_name(info.type)));
 }
 
 }  // namespace distkv::http

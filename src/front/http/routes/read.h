@@ -9,8 +9,8 @@
 namespace distkv::http {
 
 // All answers are of one moment. The service must outlive the task.
-world::Task<base::Result<model::Reply>> http_read(service::Service& service, model::Context context,
-                                                  std::vector<model::Op> ops);
+Task<Result<model::Reply>> http_read(service::Service& service, model::Context context,
+                                     std::vector<model::Op> ops);
 
 // The answer for a key that exists, if its model::Get has failed.
 HttpReply no_single_string(const model::KeyInfo& info, const model::OpReply& got);

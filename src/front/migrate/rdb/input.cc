@@ -7,11 +7,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
-using base::Result;
-
 namespace {
 
 constexpr auto kCrc64OfByte = [] {

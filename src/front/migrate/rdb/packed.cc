@@ -7,10 +7,6 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 // Redis packs some hundred items, unless it is told otherwise.
@@ -103,7 +99,7 @@ Result<std::vector<Bytes>> items_until(ByteView end, RdbInput& in,
     std::vector<Bytes> items;
     while (in.rest() != end) {
         if (items.size() == kPackedItemsMax) {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "it has over 262,144 items in one compact string; lower the "
                               "source's settings like hash-max-listpack-entries, and restart it");
         }
@@ -141,7 +137,7 @@ Result<std::vector<Bytes>> items_after_header(Packing packing, RdbInput in) {
 
 Result<std::vector<Bytes>> unpack_items(Packing packing, ByteView bytes) {
     Result<std::vector<Bytes>> items = items_after_header(packing, RdbInput(bytes));
-    if (!items && items.error().code == base::Errc::kRetry) {
+    if (!items && items.error().code == Errc::kRetry) {
         return damaged_rdb("a compact collection ends too early");
     }
     return items;

@@ -12,6 +12,6 @@ namespace distkv::migrate {
 enum class Packing : std::uint8_t { kListpack, kZiplist, kIntset, kZipmap };
 
 // Returns the items, integers as their digits. The bytes are untrusted.
-base::Result<std::vector<base::Bytes>> unpack_items(Packing packing, base::ByteView bytes);
+Result<std::vector<Bytes>> unpack_items(Packing packing, ByteView bytes);
 
 }  // namespace distkv::migrate

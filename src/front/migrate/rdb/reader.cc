@@ -12,11 +12,7 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 using base::limits::kElementBytesMax;
 
 namespace {

@@ -22,27 +22,27 @@ namespace distkv::migrate {
 inline constexpr std::size_t kPendingEntriesMax = 1'000'000;
 
 // Makes a HyperLogLog of a string that is one.
-model::Change change_of_string(base::Bytes key, base::Bytes value);
+model::Change change_of_string(Bytes key, Bytes value);
 
 class RdbReader {
 public:
     RdbReader() = default;
-    static RdbReader of_dump(base::Bytes key, std::optional<std::uint64_t> expires_ms);
+    static RdbReader of_dump(Bytes key, std::optional<std::uint64_t> expires_ms);
 
-    void feed(base::ByteView bytes) { buffer_.feed(bytes); }
+    void feed(ByteView bytes) { buffer_.feed(bytes); }
     // Returns nullopt if it needs more bytes, or is done. kCorrupt: the bytes are damaged.
     // kInvalid: they have what DistKV cannot hold. Do not go on after an error.
-    base::Result<std::optional<model::Change>> next();
+    Result<std::optional<model::Change>> next();
 
     [[nodiscard]] bool is_done() const { return step_ == nullptr && ready_.empty(); }
-    [[nodiscard]] base::ByteView rest() const { return buffer_.view(); }  // What follows the end.
-    [[nodiscard]] std::uint64_t database() const { return database_; }    // Of the last change.
-    [[nodiscard]] const std::vector<base::Bytes>& libraries() const { return libraries_; }
+    [[nodiscard]] ByteView rest() const { return buffer_.view(); }      // What follows the end.
+    [[nodiscard]] std::uint64_t database() const { return database_; }  // Of the last change.
+    [[nodiscard]] const std::vector<Bytes>& libraries() const { return libraries_; }
     // The database of the commands that follow the RDB on a replica's connection.
     [[nodiscard]] std::uint64_t selected() const { return selected_; }
 
 private:
-    using Done = base::Result<void>;
+    using Done = Result<void>;
     // A step reads a bounded part, and names the next step. It reads all before it changes
     // anything, so after kRetry it runs again when more bytes have come.
     using Step = Done (RdbReader::*)(RdbInput& in);
@@ -60,7 +60,7 @@ private:
     Done read_dump_type(RdbInput& in);
     Done read_dump_version(RdbInput& in);
     Done read_checksum(RdbInput& in);
-    Done begin_key(std::uint64_t form, base::Bytes key);
+    Done begin_key(std::uint64_t form, Bytes key);
     Done add(model::Change::Element element);
     void end_piece();
     Done end_key();
@@ -71,8 +71,8 @@ private:
     Done read_expiring_field(RdbInput& in);
     Done read_node(RdbInput& in);
     Done read_packed(RdbInput& in, Packing packing);
-    Done add_item(base::Bytes first, base::Bytes second = {});
-    Done add_score(base::Bytes member, double score);
+    Done add_item(Bytes first, Bytes second = {});
+    Done add_score(Bytes member, double score);
 
     // streams.cc
     Done read_stream_node(RdbInput& in);
@@ -92,7 +92,7 @@ private:
     std::uint64_t crc_ = 0;
     std::uint64_t database_ = 0;
     std::uint64_t selected_ = 0;
-    std::vector<base::Bytes> libraries_;
+    std::vector<Bytes> libraries_;
     std::size_t library_bytes_ = 0;
     std::deque<model::Change> ready_;
     std::size_t ready_bytes_ = 0;
@@ -107,8 +107,8 @@ private:
     std::uint64_t left_ = 0;  // Elements, nodes or pending entries.
     std::uint64_t groups_left_ = 0;
     std::uint64_t consumers_left_ = 0;
-    base::Bytes group_;
-    base::Bytes consumer_;
+    Bytes group_;
+    Bytes consumer_;
     std::vector<Unowned> pending_;  // By id.
 };
 

@@ -18,7 +18,7 @@ struct Outcome {
     bool operator==(const Outcome&) const = default;
 };
 
-Outcome read_in_pieces(migrate::RdbReader reader, base::ByteView bytes, std::size_t piece) {
+Outcome read_in_pieces(migrate::RdbReader reader, ByteView bytes, std::size_t piece) {
     Outcome outcome;
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
         reader.feed(bytes.substr(at, piece));
@@ -37,7 +37,7 @@ Outcome read_in_pieces(migrate::RdbReader reader, base::ByteView bytes, std::siz
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    const ByteView bytes(reinterpret_cast<const char*>(data), size);
     CHECK(read_in_pieces({}, bytes, size) == read_in_pieces({}, bytes, 7));
     read_in_pieces(migrate::RdbReader::of_dump("key", {}), bytes, size);
     return 0;

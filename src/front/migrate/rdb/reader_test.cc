@@ -9,7 +9,6 @@
 namespace distkv::migrate {
 namespace {
 
-using base::Bytes;
 using namespace std::string_literals;
 
 Bytes sized(const Bytes& text) {

@@ -10,10 +10,7 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Errc;
 using base::fail;
-using base::Result;
 namespace parts = commands::stream_parts;
 
 namespace {

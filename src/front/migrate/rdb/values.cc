@@ -13,10 +13,7 @@
 
 namespace distkv::migrate {
 
-using base::Bytes;
-using base::Errc;
 using base::fail;
-using base::Result;
 using crdt::Type;
 
 namespace {
@@ -52,7 +49,7 @@ constexpr Form kForms[] = {
     {form::kStreamWithReleased, Type::kStream},
 };
 
-double score_of(base::ByteView text) {
+double score_of(ByteView text) {
     return base::to_number<double>(text).value_or(std::nan(""));
 }
 

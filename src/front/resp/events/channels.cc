@@ -9,8 +9,6 @@
 
 namespace distkv::resp {
 
-using base::Bytes;
-using base::ByteView;
 using model::KeyspaceId;
 using service::Keyspace;
 using Kind = Subscriptions::Kind;
@@ -58,7 +56,7 @@ KeyspaceId Channels::space_of(const Keyspace& keyspace) {
     return service::database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
 }
 
-world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
+Task<Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
     const KeyspaceId space = space_of(keyspace);
     if (space != KeyspaceId{}) {
         heard_[space] = {space, keyspace.name, keyspace.name};

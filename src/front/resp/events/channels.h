@@ -19,7 +19,7 @@ class Channels final : service::EventWatch::Listener {
 public:
     using Kind = Subscriptions::Kind;
     // A client of another reactor is null here, and is only counted.
-    using Subscribers = std::map<base::Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
+    using Subscribers = std::map<Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
 
     Channels(world::World& world, service::Cluster& cluster)
         : cluster_(cluster),
@@ -30,18 +30,18 @@ public:
     static model::KeyspaceId space_of(const service::Keyspace& keyspace);
 
     // Returns when every later message for clients of that keyspace will be heard.
-    world::Task<base::Result<void>> prepare(const service::Keyspace& keyspace, time::Budget budget);
+    Task<Result<void>> prepare(const service::Keyspace& keyspace, time::Budget budget);
 
     // The client must have chosen its keyspace, and prepare() must have succeeded for it.
-    void subscribe(Connection& client, Kind kind, base::ByteView name);
-    void unsubscribe(Connection& client, Kind kind, base::ByteView name);
+    void subscribe(Connection& client, Kind kind, ByteView name);
+    void unsubscribe(Connection& client, Kind kind, ByteView name);
     void unsubscribe_all(Connection& client);
 
     [[nodiscard]] const Subscribers& subscribers(const service::Keyspace& keyspace,
                                                  Kind kind) const;
     // Returns how many pushes a message would cause on this node.
     [[nodiscard]] std::size_t receivers(const service::Keyspace& keyspace, bool is_sharded,
-                                        base::ByteView channel) const;
+                                        ByteView channel) const;
     // Returns the subscriptions of this node, for a script. If they are too many to travel with it,
     // the channels among `named` come first, then the patterns.
     [[nodiscard]] std::vector<model::Audience> audiences(const service::Keyspace& keyspace,
@@ -49,7 +49,7 @@ public:
     [[nodiscard]] bool has_subscribers(const service::Keyspace& keyspace) const;
 
     // A read is in no log, so only this node's subscribers hear of it.
-    void notify_of_miss(const service::Keyspace& keyspace, base::ByteView key);
+    void notify_of_miss(const service::Keyspace& keyspace, ByteView key);
 
 private:
     struct Heard {
@@ -59,7 +59,7 @@ private:
     };
     using Space = std::array<Subscribers, Subscriptions::kKinds>;
 
-    void hear_of_miss(const service::Keyspace& keyspace, base::ByteView key);
+    void hear_of_miss(const service::Keyspace& keyspace, ByteView key);
     [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
     void hear(model::KeyspaceId keyspace, const model::Event& event) override;
     void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;

@@ -7,8 +7,6 @@
 
 namespace distkv::resp {
 
-using world::Task;
-
 void Departure::announce(std::vector<std::string> successors, std::chrono::seconds within) {
     successors_ = std::move(successors);
     within_ = within;
@@ -16,11 +14,11 @@ void Departure::announce(std::vector<std::string> successors, std::chrono::secon
     announced_.wake_all();
 }
 
-Task<base::Result<void>> Departure::all_moved() {
+Task<Result<void>> Departure::all_moved() {
     while (listeners_ > 0 && !successors_.empty()) {
         co_await left_.wait();
     }
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
 Departure::Listener::Listener(Departure& departure, const Connection& client)
@@ -33,13 +31,13 @@ Departure::Listener::~Listener() {
     departure_.left_.wake_all();
 }
 
-Task<base::Bytes> Departure::Listener::next() {
+Task<Bytes> Departure::Listener::next() {
     const std::vector<std::string>& successors = departure_.successors_;
     while (told_ == departure_.number_ || successors.empty()) {
         co_await departure_.announced_.wait();
     }
     told_ = departure_.number_;
-    base::Bytes push;
+    Bytes push;
     wire::RespWriter out(push, wire::RespVersion::k3);
     out.push(4);
     out.simple("MOVING");

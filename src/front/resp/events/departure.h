@@ -27,7 +27,7 @@ public:
     void announce(std::vector<std::string> successors, std::chrono::seconds within);
 
     // Waits until every connection that got the notice has closed. Never fails.
-    world::Task<base::Result<void>> all_moved();
+    Task<Result<void>> all_moved();
 
     // Registers a connection for as long as it wants notices.
     class Listener {
@@ -38,7 +38,7 @@ public:
         Listener& operator=(const Listener&) = delete;
 
         // Waits for a notice that the client has not had, and returns its push.
-        world::Task<base::Bytes> next();
+        Task<Bytes> next();
 
     private:
         Departure& departure_;

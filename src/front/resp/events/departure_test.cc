@@ -8,7 +8,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 Task<Client> listening(Stage& stage, std::string type = "internal-ip") {

@@ -7,7 +7,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 using Two = std::function<Task<void>(Stage& stage, Client& listener, Client& writer)>;
 
@@ -105,7 +104,7 @@ TEST(Channels, ASubscriberOfANodeThatHearsNothingIsSentAway) {
     with_two_clients([](Stage& stage, Client& listener, Client& writer) -> Task<void> {
         static_cast<void>(co_await listener.ask("SUBSCRIBE c"));
         static_cast<void>(co_await writer.ask("PUBLISH other wakes"));
-        stage.cluster.fails = {base::Errc::kRetry, "cut off"};
+        stage.cluster.fails = {Errc::kRetry, "cut off"};
         co_await stage.world.sleep_for(10s);
         EXPECT_EQ(co_await listener.ask("PING"), R"(["pong", ""])");
         co_await stage.world.sleep_for(6s);

@@ -11,7 +11,6 @@
 
 namespace distkv::resp {
 
-using base::ByteView;
 using model::KeyspaceId;
 
 namespace {
@@ -22,7 +21,7 @@ constexpr std::size_t kBytesOfReader = 128;
 
 void push_invalidation(Connection& told, std::optional<ByteView> key) {
     const bool is_resp3 = told.version == wire::RespVersion::k3;
-    base::Bytes push;
+    Bytes push;
     wire::RespWriter out(push, told.version);
     out.push(is_resp3 ? 2 : 3);
     out.bulk(is_resp3 ? "invalidate" : "message");
@@ -117,7 +116,7 @@ void Tracking::note_write(Watch& watch, const Connection& client, ByteView key) 
 }
 
 void Tracking::note_read(Watch& watch, std::uint64_t client, ByteView key) {
-    if (watch.readers[base::Bytes(key)].insert(client).second) {
+    if (watch.readers[Bytes(key)].insert(client).second) {
         watch.bytes += kBytesOfReader + key.size();
     }
     while (watch.bytes > kTrackedBytesMax) {
@@ -201,8 +200,9 @@ void Tracking::invalidate(std::uint64_t id, std::optional<ByteView> key, ByteVie
     }
     if (how.redirect != 0) {
         reactors_.tell(sessions_.reactor_of(how.redirect),
-                       [id, to = how.redirect, key = std::optional<base::Bytes>(key)](
-                           Tracking& there) { there.redirect(id, to, key); });
+                       [id, to = how.redirect, key = std::optional<Bytes>(key)](Tracking& there) {
+                           there.redirect(id, to, key);
+                       });
     } else if (client.version == wire::RespVersion::k3) {
         push_invalidation(client, key);
     }
@@ -227,7 +227,7 @@ void Tracking::tell_of_broken_redirect(std::uint64_t id) {
     Connection& client = *found->second;
     client.tracked->is_broken = true;
     if (client.version == wire::RespVersion::k3) {
-        base::Bytes push;
+        Bytes push;
         wire::RespWriter out(push, client.version);
         out.push(2);
         out.bulk("tracking-redir-broken");

@@ -25,7 +25,7 @@ public:
           watch_(world, cluster, model::Topic::kChanges, *this),
           reactors_(world, *this) {}
 
-    world::Task<base::Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
+    Task<Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
         return watch_.begun({keyspace}, budget);
     }
     // The client's `tracked` and keyspace must be set.
@@ -48,7 +48,7 @@ public:
 
 private:
     // Clients that have stopped stay among the readers until the key changes.
-    using Readers = std::map<base::Bytes, std::set<std::uint64_t>, std::less<>>;
+    using Readers = std::map<Bytes, std::set<std::uint64_t>, std::less<>>;
     struct Watch {
         std::string keyspace;
         std::set<std::uint64_t> clients;
@@ -63,11 +63,11 @@ private:
 
     Watch& join(const Connection& client);
     void note_tracked_reads(const Connection& client, std::span<const model::Op> ops);
-    void note_read(Watch& watch, std::uint64_t client, base::ByteView key);
-    void note_write(Watch& watch, const Connection& client, base::ByteView key);
-    void forget(Watch& watch, Readers::iterator key, base::ByteView writer);
-    void invalidate(std::uint64_t id, std::optional<base::ByteView> key, base::ByteView writer);
-    void redirect(std::uint64_t from, std::uint64_t to, std::optional<base::ByteView> key);
+    void note_read(Watch& watch, std::uint64_t client, ByteView key);
+    void note_write(Watch& watch, const Connection& client, ByteView key);
+    void forget(Watch& watch, Readers::iterator key, ByteView writer);
+    void invalidate(std::uint64_t id, std::optional<ByteView> key, ByteView writer);
+    void redirect(std::uint64_t from, std::uint64_t to, std::optional<ByteView> key);
     void tell_of_broken_redirect(std::uint64_t id);
 
     service::Cluster& cluster_;

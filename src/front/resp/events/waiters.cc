@@ -7,10 +7,7 @@
 
 namespace distkv::resp {
 
-using base::ByteView;
-using base::Result;
 using model::KeyspaceId;
-using world::Task;
 
 namespace {
 
@@ -24,9 +21,9 @@ Waiters::Waiter* Waiters::find(std::uint64_t client) const {
 }
 
 void Waiters::find_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
-                           std::vector<base::Bytes>& keys) const {
+                           std::vector<Bytes>& keys) const {
     const auto note = [&](ByteView key) {
-        if (awaited_.contains({keyspace, base::Bytes(key)})) {
+        if (awaited_.contains({keyspace, Bytes(key)})) {
             keys.emplace_back(key);
         }
     };
@@ -40,7 +37,7 @@ void Waiters::find_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
     }
 }
 
-Task<void> Waiters::offer(KeyspaceId keyspace, std::vector<base::Bytes> keys) {
+Task<void> Waiters::offer(KeyspaceId keyspace, std::vector<Bytes> keys) {
     if (awaited_.empty()) {
         co_return;
     }
@@ -94,7 +91,7 @@ void Waiters::Waiter::set_awaits(bool awaits) {
         return;
     }
     all_.reactors_.tell_all([awaits, wanted = options_.wanted](Waiters& there) {
-        for (const base::Bytes& key : wanted.keys) {
+        for (const Bytes& key : wanted.keys) {
             if (awaits) {
                 there.awaited_.emplace(wanted.keyspace, key);
             } else {
@@ -123,7 +120,7 @@ Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
         heard = answer.value_or(std::nullopt);
     }
     if (!heard) {
-        co_return base::fail(base::Errc::kRetry, "the first reactor of this node does not answer");
+        co_return base::fail(Errc::kRetry, "the first reactor of this node does not answer");
     }
     consistency::catch_up(context, *heard);
     co_return Result<void>();

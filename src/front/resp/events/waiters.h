@@ -26,24 +26,24 @@ public:
 
     // Adds to `keys` those that the operations may add to, and that a client waits to take from.
     void note_awaited(model::KeyspaceId keyspace, std::span<const model::Op> ops,
-                      std::vector<base::Bytes>& keys) const {
+                      std::vector<Bytes>& keys) const {
         if (!awaited_.empty()) {
             find_awaited(keyspace, ops, keys);
         }
     }
     // Returns when the waiters have had their turn, or after a second. A key that is named several
     // times wakes as many waiters at once.
-    world::Task<void> offer(model::KeyspaceId keyspace, std::vector<base::Bytes> keys);
+    Task<void> offer(model::KeyspaceId keyspace, std::vector<Bytes> keys);
 
 private:
     void find_awaited(model::KeyspaceId keyspace, std::span<const model::Op> ops,
-                      std::vector<base::Bytes>& keys) const;
+                      std::vector<Bytes>& keys) const;
 
     world::World& world_;
     std::map<std::uint64_t, Waiter*> waiters_;  // By their clients.
     std::uint64_t last_attempt_ = 0;
-    std::multiset<std::pair<model::KeyspaceId, base::Bytes>> awaited_;  // On all reactors.
-    WaitingLines lines_;                                   // Empty but on the first reactor.
+    std::multiset<std::pair<model::KeyspaceId, Bytes>> awaited_;  // On all reactors.
+    WaitingLines lines_;                                          // Empty but on the first reactor.
     std::map<std::uint64_t, WaitingLines::Place> places_;  // In those lines, by their clients.
     world::Counterparts<Waiters> reactors_{world_, *this};
 };
@@ -62,12 +62,12 @@ public:
     Waiter& operator=(const Waiter&) = delete;
 
     // Makes the attempt see every change that has been heard. kRetry: the first reactor is stuck.
-    world::Task<base::Result<void>> begin_attempt(model::Context& context);
+    Task<Result<void>> begin_attempt(model::Context& context);
     void found_nothing();
     void served(bool took_the_last);  // As WaitingLines::Place::served().
 
     // Returns when a key may have changed, or the waiter is released. Never fails.
-    world::Task<base::Result<void>> wait();
+    Task<Result<void>> wait();
 
     enum class Release : std::uint8_t { kNo, kAsTimeout, kAsError, kClientIsGone };
     void release(Release how);

@@ -7,7 +7,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 Task<Client> blocked_in(Stage& stage, std::string line) {

@@ -8,7 +8,6 @@
 
 namespace distkv::resp {
 
-using base::ByteView;
 using model::KeyspaceId;
 
 class WaitingLines::Offer {
@@ -28,11 +27,11 @@ public:
             returned_.wake_all();
         }
     }
-    world::Task<base::Result<void>> wait() {
+    Task<Result<void>> wait() {
         while (holders_ > 0) {
             co_await returned_.wait();
         }
-        co_return base::Result<void>();
+        co_return Result<void>();
     }
 
 private:
@@ -85,10 +84,9 @@ void WaitingLines::miss(KeyspaceId keyspace, model::SlotRange slots) {
 
 // ---- Offers
 
-world::Task<base::Result<bool>> WaitingLines::offer(KeyspaceId keyspace,
-                                                    std::vector<base::Bytes> keys) {
+Task<Result<bool>> WaitingLines::offer(KeyspaceId keyspace, std::vector<Bytes> keys) {
     Offer offer(*this);
-    for (const base::Bytes& key : keys) {
+    for (const Bytes& key : keys) {
         for (const Line& line : lines_of(keyspace, key)) {
             hand_on(line, offer.number());
         }
@@ -129,7 +127,7 @@ void WaitingLines::give_back(std::set<std::uint64_t>& offers) {
 
 WaitingLines::Place::Place(WaitingLines& all, const Wanted& wanted, Call call)
     : all_(all), call_(std::move(call)), keyspace_(wanted.keyspace), kind_(wanted.kind) {
-    for (const base::Bytes& key : wanted.keys) {
+    for (const Bytes& key : wanted.keys) {
         slots_.insert(model::slot_of(key));
         const auto lines = all_.lines_[keyspace_].try_emplace(key).first;
         Line& line = lines->second[std::to_underlying(kind_)];

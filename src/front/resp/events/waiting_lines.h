@@ -29,7 +29,7 @@ public:
     enum class Kind : std::uint8_t { kList, kSortedSet, kStream };
     struct Wanted {
         model::KeyspaceId keyspace;
-        std::vector<base::Bytes> keys;
+        std::vector<Bytes> keys;
         Kind kind = Kind::kList;
     };
 
@@ -40,19 +40,17 @@ public:
         : world_(world), watch_(world, cluster, model::Topic::kChanges, *this) {}
 
     // Returns false if the waiters have not all had their turn within kOfferedFor.
-    world::Task<base::Result<bool>> offer(model::KeyspaceId keyspace,
-                                          std::vector<base::Bytes> keys);
+    Task<Result<bool>> offer(model::KeyspaceId keyspace, std::vector<Bytes> keys);
 
 private:
     class Offer;
     using Line = std::list<Place*>;
-    using Lines = std::map<base::Bytes, std::array<Line, 3>, std::less<>>;  // One for each Kind.
+    using Lines = std::map<Bytes, std::array<Line, 3>, std::less<>>;  // One for each Kind.
 
     [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
     void hear(model::KeyspaceId keyspace, const model::Event& event) override;
     void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
-    [[nodiscard]] std::span<const Line> lines_of(model::KeyspaceId keyspace,
-                                                 base::ByteView key) const;
+    [[nodiscard]] std::span<const Line> lines_of(model::KeyspaceId keyspace, ByteView key) const;
     static void wake_next(const Line& line);
     void hand_on(const Line& line, std::uint64_t offer);
     void give_back(std::set<std::uint64_t>& offers);

@@ -12,8 +12,6 @@
 namespace distkv::resp::answer {
 
 using access::User;
-using base::ByteView;
-using base::Result;
 using service::AuditEntry;
 
 namespace {
@@ -61,7 +59,7 @@ Task<Result<void>> set_user(Turn& turn) {
     const Result<void> done = co_await turn.service.users().set(
         turn.client.login, name, std::move(rules), turn.service.budget());
     // Words that are no rules stay out of the log: one may be a password that lacks its '>'.
-    const bool were_rules = done || done.error().code == base::Errc::kUnknown;
+    const bool were_rules = done || done.error().code == Errc::kUnknown;
     turn.service.audit().note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer,
                                "acl|setuser", were_rules ? act : name + " (failed)"});
     co_return done;

@@ -7,7 +7,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
 using Kind = Subscriptions::Kind;
 
 namespace {
@@ -19,7 +18,7 @@ constexpr std::size_t kSubscribedPatternBytesMax = base::Glob::kPiecesAfterStarM
 // A confirmation is a push, so CLIENT REPLY does not silence it.
 void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
     const auto& names = turn.client.subscribed.names;
-    base::Bytes push;
+    Bytes push;
     wire::RespWriter out(push, turn.out.version());
     out.push(3);
     out.bulk(lower_case(turn.words[0]));
@@ -67,7 +66,7 @@ Task<Result<void>> subscribe(Turn& turn) {
         CO_TRY(
             co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget()));
     } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
-        co_return base::fail(base::Errc::kInvalid,
+        co_return base::fail(Errc::kInvalid,
                              "this connection has subscriptions in another keyspace; unsubscribe "
                              "first, or use another connection");
     }
@@ -81,14 +80,14 @@ Task<Result<void>> subscribe(Turn& turn) {
 void unsubscribe(Turn& turn) {
     const Kind kind = kind_of_subscription(turn.command);
     const auto& own = turn.client.subscribed.names[kind];
-    std::vector<base::Bytes> names(turn.words.begin() + 1, turn.words.end());
+    std::vector<Bytes> names(turn.words.begin() + 1, turn.words.end());
     if (names.empty()) {
         names.assign(own.begin(), own.end());
     }
     if (names.empty()) {
         confirm(turn, kind, std::nullopt);
     }
-    for (const base::Bytes& name : names) {
+    for (const Bytes& name : names) {
         turn.service.channels().unsubscribe(turn.client, kind, name);
         confirm(turn, kind, name);
     }
@@ -127,7 +126,7 @@ void pubsub_numpat(Turn& turn) {
 }
 
 // PUBLISH has no key, so all of a keyspace's go through one partition and keep their order.
-base::Result<void> publish(const Turn& turn, Plan& plan) {
+Result<void> publish(const Turn& turn, Plan& plan) {
     if (const auto keyspace = keyspace_of(turn); !keyspace) {
         return refuse(error_text(keyspace.error(), false));
     }
@@ -135,7 +134,7 @@ base::Result<void> publish(const Turn& turn, Plan& plan) {
     const std::string receivers = std::to_string(
         turn.service.channels().receivers(*turn.client.keyspace, is_sharded, turn.words[1]));
     plan.ops.push_back(
-        {.key = base::Bytes(is_sharded ? turn.words[1] : ""),
+        {.key = Bytes(is_sharded ? turn.words[1] : ""),
          .action = model::Call{.words = {turn.words[0], turn.words[1], turn.words[2], receivers},
                                .writes = true}});
     plan.say = commands::say::encoded;

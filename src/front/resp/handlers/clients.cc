@@ -11,9 +11,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 using namespace std::chrono_literals;

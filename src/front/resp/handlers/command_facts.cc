@@ -7,7 +7,6 @@
 
 namespace distkv::resp {
 
-using base::ByteView;
 using wire::RespWriter;
 
 std::vector<ByteView> flag_names(const Command& command) {

@@ -12,9 +12,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 // What one CONFIG SET asks for. Nothing is done unless all its words are right.

@@ -19,15 +19,15 @@ void say_report(const std::vector<service::Divergence>& groups, wire::RespWriter
 
 }  // namespace
 
-Task<base::Result<void>> conflicts_list(Turn& turn) {
-    std::optional<base::ByteView> key;
+Task<Result<void>> conflicts_list(Turn& turn) {
+    std::optional<ByteView> key;
     service::ConflictSearch search{[&](const commands::Conflict& row) {
         return key.value_or(row.key) == row.key &&
                turn.client.may_see(turn.command, turn.client.keyspace_name(), row.key);
     }};
     search.is_report = says(turn.words[1], "REPORT");
     for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {
-        const base::ByteView name = rest.size() > 1 ? rest[0] : "";
+        const ByteView name = rest.size() > 1 ? rest[0] : "";
         if (says(name, "KEY")) {
             key = rest[1];
         } else if (says(name, "FROM")) {
@@ -47,7 +47,7 @@ Task<base::Result<void>> conflicts_list(Turn& turn) {
     turn.out.bulk(search.next.empty() ? "0" : search.next);
     if (search.is_report) {
         say_report(search.report(), turn.out);
-        co_return base::Result<void>();
+        co_return Result<void>();
     }
     turn.out.array(search.found.size());
     for (const auto& [id, row] : search.found) {
@@ -55,7 +55,7 @@ Task<base::Result<void>> conflicts_list(Turn& turn) {
                 row.rule_name(), "loser", row.loser.value, "loser_vector", row.loser.vector(),
                 "winner", row.winner.value, "winner_vector", row.winner.vector());
     }
-    co_return base::Result<void>();
+    co_return Result<void>();
 }
 
 }  // namespace distkv::resp::answer

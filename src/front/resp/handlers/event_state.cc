@@ -11,7 +11,6 @@
 
 namespace distkv::resp::answer {
 
-using base::Result;
 using commands::Fold;
 
 namespace {
@@ -86,11 +85,11 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
                                      commands::in_quotes(turn.words[2])));
     }
     // The library may be replaced during the fold.
-    const base::Bytes sha = found->library->sha;
-    const base::Bytes code = found->library->code;
-    const base::Bytes function = found->function->name;
+    const Bytes sha = found->library->sha;
+    const Bytes code = found->library->code;
+    const Bytes function = found->function->name;
     const lua::Script reducer{.sha = sha, .code = code, .function = function};
-    const base::ByteView key = turn.words[1];
+    const ByteView key = turn.words[1];
     std::vector<model::Op> slice(1, commands::fold_slice(key, reducer, fold));
     turn.service.tracking().note_reads(turn.client, slice);
     const model::Context context = CO_TRY(context_of(turn, slice));
@@ -109,7 +108,7 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
             co_return fold;
         }
         if (context.budget.spent(world.mono_now())) {
-            co_return base::fail(base::Errc::kUnknown,
+            co_return base::fail(Errc::kUnknown,
                                  fmt::format("the time was up at version {} of {}; ask again",
                                              fold.version, fold.version_max));
         }

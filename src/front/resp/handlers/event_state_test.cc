@@ -7,7 +7,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 Task<void> load_reducer(Client& client, std::string body) {

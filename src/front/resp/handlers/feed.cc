@@ -10,9 +10,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr ByteView kFeedSyntax =
@@ -64,7 +61,7 @@ void say_changed(const commands::ShownElement& element, wire::RespWriter& out) {
     out.array(element.expires_ms == 0 ? 2 : 3);
     out.bulk(element.name);
     element.is_removed ? out.null() : out.array(element.values.size());
-    for (const base::Bytes& value : element.values) {
+    for (const Bytes& value : element.values) {
         out.bulk(value);
     }
     if (element.expires_ms != 0) {

@@ -73,7 +73,7 @@ Result<void> session(Turn& turn) {
         return refuse("ERR SESSION takes at most one argument, a token");
     }
     if (cluster.id() == base::ClusterId{}) {  // A token names its cluster.
-        return base::fail(base::Errc::kRetry, "this node does not know its cluster yet");
+        return base::fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     if (turn.words.size() == 1) {
         turn.out.bulk(access::to_token(cluster.signer(), turn.client.token()));

@@ -8,7 +8,6 @@ namespace distkv::resp {
 namespace {
 
 using service::Consistency;
-using world::Task;
 using namespace std::chrono_literals;
 
 TEST(Consistency, WritesHaveALevelOfTheirOwn) {

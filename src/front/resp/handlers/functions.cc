@@ -12,8 +12,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
 using model::SettingChange;
 
 namespace {
@@ -233,7 +231,7 @@ Result<void> function_list(Turn& turn) {
             pattern = lower_case(turn.words[i]);
         }
     }
-    const auto glob = TRY(base::Glob::parse(pattern ? base::ByteView(*pattern) : "*"));
+    const auto glob = TRY(base::Glob::parse(pattern ? ByteView(*pattern) : "*"));
     std::vector<const Library*> listed;
     for (const auto& [name, library] : turn.service.libraries().all()) {
         if (glob.matches(lower_case(name))) {

@@ -14,7 +14,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
 using wire::RespVersion;
 
 namespace {
@@ -35,9 +34,8 @@ Task<bool> fails_to_log_in(Turn& turn, Credentials given) {
     auto login = co_await turn.service.logins().by_password(std::move(given), turn.client.peer,
                                                             turn.service.budget());
     if (!login) {
-        turn.out.error(login.error().code == base::Errc::kNotFound
-                           ? "WRONGPASS " + login.error().detail
-                           : error_text(login.error(), false));
+        turn.out.error(login.error().code == Errc::kNotFound ? "WRONGPASS " + login.error().detail
+                                                             : error_text(login.error(), false));
         co_return true;
     }
     log_in(turn.service, turn.client, *std::move(login));
@@ -49,7 +47,7 @@ bool is_name(ByteView name) {
     return std::ranges::all_of(name, [](char each) { return each >= '!' && each <= '~'; });
 }
 
-base::Result<void> check_name(ByteView name, ByteView what) {
+Result<void> check_name(ByteView name, ByteView what) {
     if (name.size() > base::limits::kErrorTextBytesMax) {
         return refuse("ERR " + std::string(what) + " is too long");
     }
@@ -67,7 +65,7 @@ struct Hello {
     std::optional<Credentials> credentials = {};
 };
 
-base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
+Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
     Hello hello{.version = now, .name = {}};
     if (words.size() > 1) {
         const auto version = integer_in(words[1]);
@@ -96,7 +94,7 @@ base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
 }
 
 // A node advertises one endpoint, which stands for all four types.
-base::Result<Notices> notices_in(wire::RespArguments words) {
+Result<Notices> notices_in(wire::RespArguments words) {
     constexpr ByteView kTypes[] = {"INTERNAL-IP", "INTERNAL-FQDN", "EXTERNAL-IP", "EXTERNAL-FQDN",
                                    "NONE"};
     const bool has_type =
@@ -193,7 +191,7 @@ void select(Turn& turn) {
     if (!found) {
         turn.out.error(error_text(found.error(), false));
         // Commands that are already on their way must not run in the keyspace from before.
-        turn.client.closing = found.error().code == base::Errc::kRetry;
+        turn.client.closing = found.error().code == Errc::kRetry;
         return;
     }
     const auto now = keyspace_of(turn);

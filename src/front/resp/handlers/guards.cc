@@ -15,8 +15,6 @@
 
 namespace distkv::resp {
 
-using base::Result;
-
 namespace {
 
 struct BehindGuards {

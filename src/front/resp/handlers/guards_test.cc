@@ -6,7 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 // Each reply must contain the text.

@@ -7,8 +7,6 @@
 namespace distkv::resp {
 
 namespace answer {
-using base::Result;
-using world::Task;
 
 // A handler that returns a result has written nothing if it fails. These two answer with its error,
 // and take an unknown outcome for that of a read. So a handler tells of a failed write itself.

@@ -11,7 +11,7 @@ namespace {
 
 // The client has no number or id, so for it nothing has happened.
 void say_no_number(Turn& turn, base::Error why) {
-    why.code = why.code == base::Errc::kUnknown ? base::Errc::kRetry : why.code;
+    why.code = why.code == Errc::kUnknown ? Errc::kRetry : why.code;
     say_failure(turn, std::move(why), true);
 }
 

@@ -13,7 +13,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
 using distkv::time::Duration;
 
 using namespace std::chrono_literals;
@@ -108,8 +107,8 @@ std::string memory(const Facts& facts) {
 // Clients wait until a server that is loading has its data.
 std::string persistence(const Facts& facts) {
     const auto found = facts.turn.service.cluster().find_keyspace(service::kDefaultKeyspace);
-    const base::Result<std::int64_t> backup = last_backup_of(facts.turn);
-    return line("loading", !found && found.error().code == base::Errc::kRetry ? 1 : 0) +
+    const Result<std::int64_t> backup = last_backup_of(facts.turn);
+    return line("loading", !found && found.error().code == Errc::kRetry ? 1 : 0) +
            line("rdb_bgsave_in_progress", 0) + (backup ? line("rdb_last_save_time", *backup) : "") +
            line("aof_enabled", 1) + line("aof_rewrite_in_progress", 0);
 }

@@ -16,9 +16,6 @@
 
 namespace distkv::resp::answer {
 
-using base::Bytes;
-using base::Result;
-
 namespace {
 
 // What SCAN was asked.
@@ -75,8 +72,7 @@ Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
         context.keyspace = CO_TRY(cluster.find_keyspace(service::database_name(number))).id;
         const Result<void> done = co_await flush_selected(turn, context);
         if (!done && number != databases.front()) {
-            co_return base::fail(base::Errc::kUnknown,
-                                 "some keys were deleted; " + done.error().detail);
+            co_return base::fail(Errc::kUnknown, "some keys were deleted; " + done.error().detail);
         }
         CO_TRY(done);
     }
@@ -101,14 +97,14 @@ Task<Result<void>> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Co
 }  // namespace
 
 Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
-    const base::ByteView from_start[] = {"list", "0"};
+    const ByteView from_start[] = {"list", "0"};
     ScanWords scan = CO_TRY(scan_words(turn.words.size() > 2 ? turn.words.subspan(1) : from_start));
     scan.from.hidden = kind;
     const model::Context context = CO_TRY(context_of(turn));
     const service::ScanPage page = CO_TRY(co_await turn.service.cluster().scan(context, scan.from));
     std::vector<model::Op> shows;
     for (const service::ScannedKey& each : page.keys) {
-        const base::ByteView words[] = {turn.words[0], "show", model::name_in(each.key)};
+        const ByteView words[] = {turn.words[0], "show", model::name_in(each.key)};
         if (fits(scan.options, {Bytes(words[2])}) &&
             !turn.client.permit.check(command_table(), *command_table().row_for(words), words)) {
             shows.push_back(commands::call_of(words, flag::kReadonly, commands::kKeyOfSubcommand,

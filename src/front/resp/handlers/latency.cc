@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr base::ByteView kLatencyEvent = "command";
+constexpr ByteView kLatencyEvent = "command";
 
 // Redis's buckets end at 2^n times 1,024 ns. So does every fourth of ours.
 void say_histogram(const metrics::Histogram& histogram, wire::RespWriter& out) {
@@ -92,14 +92,14 @@ void latency_doctor(Turn& turn) {
 Task<void> latency_histogram(Turn& turn) {
     const Totals totals = co_await totals_of_node(turn.service);
     std::set<const Command*> named;
-    for (const base::ByteView word : turn.words.subspan(2)) {
+    for (const ByteView word : turn.words.subspan(2)) {
         named.insert(command_table().find(word));
     }
-    std::map<base::ByteView, const metrics::Histogram*> found;
+    std::map<ByteView, const metrics::Histogram*> found;
     for (const auto& [i, calls] : totals.calls) {
         const Command& command = all_commands()[i];
         const auto& histogram = calls.latencies;
-        const base::ByteView container = command.name.substr(0, command.name.find('|'));
+        const ByteView container = command.name.substr(0, command.name.find('|'));
         if (histogram && (named.empty() || named.contains(&command) ||
                           named.contains(command_table().find(container)))) {
             found[command.name] = &*histogram;

@@ -13,11 +13,11 @@ namespace {
 constexpr std::size_t kMonitoredBytesMax = std::size_t{64} << 10;
 
 // Escapes as redis-cli does.
-void append_escaped(std::string& line, base::ByteView word) {
-    constexpr base::ByteView kSpecial = "\\\"\n\r\t\a\b";
-    constexpr base::ByteView kLetters = "\\\"nrtab";
+void append_escaped(std::string& line, ByteView word) {
+    constexpr ByteView kSpecial = "\\\"\n\r\t\a\b";
+    constexpr ByteView kLetters = "\\\"nrtab";
     for (const char byte : word) {
-        if (const std::size_t at = kSpecial.find(byte); at != base::ByteView::npos) {
+        if (const std::size_t at = kSpecial.find(byte); at != ByteView::npos) {
             line += {'\\', kLetters[at]};
         } else if (byte >= ' ' && byte <= '~') {
             line += byte;
@@ -35,7 +35,7 @@ std::string line_for_monitors(const Turn& turn) {
         fmt::format("+{}.{:06} [{} {}]", us / 1'000'000, us % 1'000'000,
                     database ? std::to_string(*database) : keyspace, turn.client.peer);
     bool may_be_secret = false;
-    for (const base::ByteView word : turn.words) {
+    for (const ByteView word : turn.words) {
         if (may_be_secret || line.size() + word.size() > kMonitoredBytesMax) {
             line += may_be_secret ? " \"(redacted)\"" : " \"(too long)\"";
             break;

@@ -13,8 +13,6 @@
 
 namespace distkv::resp::answer {
 
-using base::Result;
-
 namespace {
 
 // The command behind a prefix.
@@ -135,7 +133,7 @@ Task<Result<void>> explain(Turn& turn) {
     CO_TRY(inner.plan.writes() ? service::check_for_write(wanted) : Result<void>());
     wanted.apply(context);
     context.explanation = &recording.how;
-    base::Bytes answer;
+    Bytes answer;
     wire::RespWriter unsaid(answer, turn.client.version);
     Turn quiet{turn.service, turn.client, inner.turn.command, words, unsaid};
     co_await answer_plan(quiet, inner.plan, std::move(context));

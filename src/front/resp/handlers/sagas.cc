@@ -13,8 +13,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
 using commands::Saga;
 
 namespace {
@@ -110,7 +108,7 @@ Task<void> answer_after_move(Turn& turn, Result<model::Op> move) {
     Result<Saga> saga = first ? Result<Saga>(std::move(first->saga))
                               : Result<Saga>(std::unexpected(std::move(first).error()));
     if (saga) {
-        const service::SagaName name{base::Bytes(turn.words[2]),
+        const service::SagaName name{Bytes(turn.words[2]),
                                      {std::string(turn.client.keyspace_name())}};
         saga = co_await sagas.run(*context, name, *std::move(saga));
     }
@@ -118,7 +116,7 @@ Task<void> answer_after_move(Turn& turn, Result<model::Op> move) {
     if (saga) {
         commands::say_saga(turn.words[2], *saga, {user, turn.client.permit.is_unlimited()},
                            turn.out);
-    } else if (saga.error().code == base::Errc::kNotFound) {
+    } else if (saga.error().code == Errc::kNotFound) {
         turn.out.error("NOTFOUND " + saga.error().detail);
     } else {
         say_failure(turn, std::move(saga).error(), true);

@@ -12,7 +12,6 @@ namespace distkv::resp {
 namespace {
 
 using commands::Saga;
-using world::Task;
 using namespace std::chrono_literals;
 namespace saga_move = commands::saga_move;
 
@@ -33,7 +32,7 @@ model::Context saga_context(Stage& stage) {
 }
 
 model::Op two_increments() {
-    const base::ByteView words[] = {"incr", "n"};
+    const ByteView words[] = {"incr", "n"};
     const model::Op incr =
         commands::call_of(words, commands::flag::kWrite, commands::kOneKey, wire::RespVersion::k2);
     return saga_move::begin("s", "digest", "default", {{incr, {}}, {incr, {}}});
@@ -153,7 +152,7 @@ TEST(Sagas, IgnoreLateMoves) {
 }
 
 TEST(Sagas, TakeNoTransientErrorForAFailure) {
-    for (const base::Errc code : {base::Errc::kRetry, base::Errc::kUnknown, base::Errc::kFull}) {
+    for (const Errc code : {Errc::kRetry, Errc::kUnknown, Errc::kFull}) {
         talk([code](Stage& stage, Client& client) -> Task<void> {
             co_await client.send("SAGA RUN s STEP 2 INCR n UNDO 2 DECR n STEP 2 INCR n\r\n");
             while (stage.cluster.requests < 3) {
@@ -302,7 +301,7 @@ TEST(Sagas, ObeyTheRightsOfTheirUser) {
 
 TEST(Sagas, ShowKeptRepliesInTheClientsVersion) {
     const Saga saga{.steps = 1, .user = "ann", .replies = {"*1\r\n$-1\r\n"}};
-    base::Bytes said;
+    Bytes said;
     wire::RespWriter out(said, wire::RespVersion::k3);
     commands::say_saga("s", saga, {"ann"}, out);
     EXPECT_TRUE(said.ends_with("*1\r\n*1\r\n_\r\n")) << said;

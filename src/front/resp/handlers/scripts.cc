@@ -7,9 +7,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr ByteView kNoSuchScript = "NOSCRIPT No matching script. Please use EVAL.";

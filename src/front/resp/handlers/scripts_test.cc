@@ -8,8 +8,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
-
 std::string load_of(const std::string& library, const std::string& function) {
     return "FUNCTION LOAD \"#!lua name=" + library + "\\nredis.register_function('" + function +
            "', function() return 7 end)\"";
@@ -57,8 +55,8 @@ TEST(Scripts, WithoutKeysAreNotSentElsewhere) {
 TEST(ScriptCache, ForgetsWhatIsNotUsed) {
     lua::Interpreter interpreter;
     ScriptCache cache;
-    const base::Bytes used = (*cache.load("return 1", interpreter))->sha;
-    const base::Bytes unused = (*cache.load("return 2", interpreter))->sha;
+    const Bytes used = (*cache.load("return 1", interpreter))->sha;
+    const Bytes unused = (*cache.load("return 2", interpreter))->sha;
     for (std::size_t i = 0; i < 40; ++i) {
         EXPECT_TRUE(cache.load(std::string(kScriptBytesMax - i, ' '), interpreter).has_value());
         EXPECT_NE(cache.find(used), nullptr);

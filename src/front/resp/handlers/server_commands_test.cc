@@ -6,7 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 Task<void> expect_in(Client& client, std::string line, std::string part) {

@@ -36,7 +36,7 @@ Task<std::vector<SlowLog::Entry>> newest_slow_commands(Statistics& here, std::in
 
 // A majority had synced each write before it was acknowledged. Nothing is known of the other
 // replicas, so waiting would not change the answer. The last word is the timeout.
-base::Result<std::int64_t> other_synced_replicas(const Turn& turn) {
+Result<std::int64_t> other_synced_replicas(const Turn& turn) {
     const auto timeout = integer_in(turn.words.back());
     if (!timeout || *timeout < 0) {
         return refuse(timeout ? "ERR timeout is negative"
@@ -51,7 +51,7 @@ base::Result<std::int64_t> other_synced_replicas(const Turn& turn) {
     return static_cast<std::int64_t>(copies) - 1;
 }
 
-base::Result<std::int64_t> replicas_for_waitaof(const Turn& turn) {
+Result<std::int64_t> replicas_for_waitaof(const Turn& turn) {
     if (const std::int64_t local = TRY(integer_in(turn.words[1])); local != 0 && local != 1) {
         return refuse("ERR value is out of range, value must between 0 and 1");
     }
@@ -80,18 +80,18 @@ void role(Turn& turn) {
 }
 
 // The id of a database may stand in for that of its keyspace.
-base::Result<std::int64_t> last_backup_of(const Turn& turn) {
+Result<std::int64_t> last_backup_of(const Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     const model::KeyspaceId selected = TRY(keyspace_of(turn));
-    const base::Result<service::Journal> known = cluster.journal_of(selected);
-    if (!known && known.error().code == base::Errc::kRetry) {
+    const Result<service::Journal> known = cluster.journal_of(selected);
+    if (!known && known.error().code == Errc::kRetry) {
         return std::unexpected(known.error());
     }
     return service::last_backup(cluster.settings(), known ? known->keyspace : selected);
 }
 
 void lastsave(Turn& turn) {
-    const base::Result<std::int64_t> last = last_backup_of(turn);
+    const Result<std::int64_t> last = last_backup_of(turn);
     last ? turn.out.integer(*last) : turn.out.error(error_text(last.error(), false));
 }
 
@@ -104,7 +104,7 @@ void save(Turn& turn) {
 
 // The options have no effect: the node always hands over its groups, and has nothing to save.
 void shutdown(Turn& turn) {
-    for (const base::ByteView word : turn.words.subspan(1)) {
+    for (const ByteView word : turn.words.subspan(1)) {
         if (!says(word, "NOSAVE") && !says(word, "SAVE") && !says(word, "NOW") &&
             !says(word, "FORCE")) {
             turn.out.error(says(word, "ABORT") ? "ERR a shutdown cannot be aborted" : kSyntaxError);

@@ -12,9 +12,6 @@
 
 namespace distkv::resp {
 
-using base::Result;
-using world::Task;
-
 namespace {
 
 // Those that would read or write past the snapshot, or change its keyspace, are not allowed.
@@ -55,7 +52,7 @@ Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
 }
 
 Task<Result<void>> begin_snapshot(Turn& turn, OpenSnapshot& open) {
-    for (const base::ByteView word : turn.words.subspan(1)) {
+    for (const ByteView word : turn.words.subspan(1)) {
         if (says(word, "READONLY")) {
             open.only_reads = true;
         } else if (says(word, "SNAPSHOT") || says(word, "SERIALIZABLE")) {
@@ -76,7 +73,7 @@ Task<Result<void>> begin_snapshot(Turn& turn, OpenSnapshot& open) {
 }  // namespace
 
 bool belongs_in_snapshot(const Command& command) {
-    constexpr base::ByteView kBeside[] = {"commit", "rollback", "ping", "echo", "quit", "reset"};
+    constexpr ByteView kBeside[] = {"commit", "rollback", "ping", "echo", "quit", "reset"};
     return std::ranges::count(kBeside, command.name) == 0;
 }
 

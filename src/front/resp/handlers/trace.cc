@@ -5,7 +5,6 @@
 
 namespace distkv::resp::answer {
 
-using base::Result;
 using wire::Json;
 
 namespace {
@@ -34,7 +33,7 @@ void say_json(const Json& value, wire::RespWriter& out) {
 }  // namespace
 
 Task<Result<void>> trace(Turn& turn) {
-    service::TraceQuery query{CO_TRY(keyspace_of(turn)), base::Bytes(turn.words[1])};
+    service::TraceQuery query{CO_TRY(keyspace_of(turn)), Bytes(turn.words[1])};
     for (auto rest = turn.words.subspan(2); !rest.empty(); rest = rest.subspan(2)) {
         const std::int64_t number = rest.size() > 1 ? integer_in(rest[1]).value_or(0) : 0;
         if (says(rest[0], "SINCE") && rest.size() > 1) {

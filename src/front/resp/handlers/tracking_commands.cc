@@ -7,8 +7,6 @@
 
 namespace distkv::resp::answer {
 
-using base::ByteView;
-using base::Result;
 using Opt = Tracked::Opt;
 
 namespace {
@@ -60,14 +58,13 @@ Result<Tracked> options_in(const Turn& turn) {
 }
 
 // Returns the prefixes that the client has afterwards.
-Result<std::vector<base::Bytes>> joined(std::vector<base::Bytes> prefixes,
-                                        const std::vector<base::Bytes>& more) {
-    for (const base::Bytes& prefix : more) {
+Result<std::vector<Bytes>> joined(std::vector<Bytes> prefixes, const std::vector<Bytes>& more) {
+    for (const Bytes& prefix : more) {
         if (prefixes.size() >= kPrefixesMax || prefix.size() > kPrefixBytesMax) {
             return refuse(fmt::format("ERR a client can track at most {} prefixes of {} bytes",
                                       kPrefixesMax, kPrefixBytesMax));
         }
-        for (const base::Bytes& other : prefixes) {
+        for (const Bytes& other : prefixes) {
             if (other.starts_with(prefix) || prefix.starts_with(other)) {
                 return refuse("ERR Prefix " + commands::in_quotes(prefix) +
                               " overlaps with an existing prefix " + commands::in_quotes(other) +

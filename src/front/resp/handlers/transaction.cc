@@ -20,11 +20,9 @@
 
 namespace distkv::resp {
 
-using base::Bytes;
 using base::limits::kCommandElementsMax;
 using base::limits::kRequestBytesMax;
 using model::Reply;
-using world::Task;
 
 namespace {
 
@@ -33,7 +31,7 @@ constexpr std::size_t kShortReplyBytes = 256;
 
 std::size_t bytes_of(wire::RespArguments words) {
     std::size_t bytes = 0;
-    for (const base::ByteView word : words) {
+    for (const ByteView word : words) {
         bytes += word.size();
     }
     return bytes;
@@ -99,7 +97,7 @@ std::optional<std::string> refusal_of_replies(Turn& turn, std::size_t bytes) {
 Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     turn.out.array(transaction.queue.size());
     std::span<const model::OpReply> answers = reply.answers;
-    std::vector<base::ByteView> words;
+    std::vector<ByteView> words;
     const std::size_t began = turn.out.bytes();
     std::map<const Command*, std::string> dropped;
     for (const Queued& queued : transaction.queue) {
@@ -136,7 +134,7 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
 }
 
 // Plans KEYS, SCAN, DBSIZE or INFO, which run at the partition as they do for a script.
-base::Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
+Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
     const bool is_info = turn.command.name == "info";
     const auto keyspace = keyspace_of(turn);
     service::Cluster& cluster = turn.service.cluster();
@@ -168,7 +166,7 @@ Task<void> say_guarded_replies(Turn& turn, const Transaction& transaction, const
 
 void queue(Turn& turn) {
     Transaction& transaction = *turn.client.transaction;
-    const auto refuse_because = [&](base::ByteView why) {
+    const auto refuse_because = [&](ByteView why) {
         transaction = {.refused = true};  // It will not be executed, so its memory is freed.
         turn.out.error(why);
     };
@@ -253,8 +251,7 @@ Task<void> exec(Turn& turn) {
     std::vector<model::Op> ops = ops_of(transaction);
     place_keyless(ops, watched);
     const bool has_guard = turn.words.size() > 1;
-    if (const auto made =
-            has_guard ? guard_transaction(turn, transaction, ops) : base::Result<void>();
+    if (const auto made = has_guard ? guard_transaction(turn, transaction, ops) : Result<void>();
         !made) {
         turn.out.error(error_text(made.error(), false));
         co_return;
@@ -314,13 +311,13 @@ Task<Result<void>> watch(Turn& turn) {
     auto context = CO_TRY(context_of(turn));
     consistency::make_strong(context);
     std::vector<model::Op> looks;
-    for (const base::ByteView key : keys) {
+    for (const ByteView key : keys) {
         looks.push_back({Bytes(key), model::Look{}});
     }
     // A missing key needs the stamp of its own partition. Another's may be ahead of its next write.
     const auto seen = co_await turn.service.cluster().run_each(context, looks);
     CHECK(seen.size() == keys.size());
-    for (const base::Result<model::Done>& each : seen) {
+    for (const Result<model::Done>& each : seen) {
         static_cast<void>(CO_TRY(each));
     }
     turn.client.watched_bytes = bytes;

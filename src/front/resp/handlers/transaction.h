@@ -10,6 +10,6 @@ void queue(Turn& turn);
 
 // Between BEGIN and COMMIT, all but a few commands go to the transaction, which may refuse them.
 bool belongs_in_snapshot(const Command& command);
-world::Task<void> answer_in_snapshot(Turn& turn);
+Task<void> answer_in_snapshot(Turn& turn);
 
 }  // namespace distkv::resp

@@ -7,8 +7,6 @@
 namespace distkv::resp {
 namespace {
 
-using world::Task;
-
 TEST(Transaction, IsExecutedAtOnce) {
     expect_dialogue({
         {"MULTI", "OK"},
@@ -155,7 +153,7 @@ TEST(Transaction, MsetIsOneInAnAtomicKeyspace) {
 TEST(Transaction, AnUnknownOutcomeIsSaid) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
-        stage.cluster.fails = base::Error{base::Errc::kUnknown, "why"};
+        stage.cluster.fails = base::Error{Errc::kUnknown, "why"};
         co_await speak(client,
                        {{"EXEC", "(error) UNKNOWN the outcome of the write is unknown: why"},
                         {"MULTI", "OK"},
@@ -167,7 +165,7 @@ TEST(Transaction, AnUnknownOutcomeIsSaid) {
 TEST(Transaction, IsBounded) {
     talk([](Stage&, Client& client) -> Task<void> {
         EXPECT_EQ(co_await client.ask("MULTI"), "OK");
-        base::Bytes pipeline;
+        Bytes pipeline;
         for (std::size_t i = 0; i < base::limits::kCommandElementsMax + 1; ++i) {
             pipeline += "PING\r\n";
         }

@@ -11,9 +11,6 @@
 
 namespace distkv::resp::answer {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
 using commands::EntryRange;
 using service::View;
 using service::ViewState;
@@ -27,7 +24,7 @@ constexpr std::int64_t kIndexCountMax = 1000;
 // by the id: a new keyspace may have the name of a source that was dropped.
 Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
     const auto selected = turn.service.cluster().journal_of(TRY(keyspace_of(turn)));
-    if (!selected && selected.error().code == base::Errc::kRetry) {
+    if (!selected && selected.error().code == Errc::kRetry) {
         return std::unexpected(selected.error());
     }
     if (!selected || (selected->keyspace != view.start.keyspace && selected->name != name)) {

@@ -9,10 +9,6 @@
 
 namespace distkv::resp {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 Result<std::string> name_of_library(ByteView code) {
     if (code.size() > kScriptBytesMax) {
         return refuse("ERR a library has at most " + std::to_string(kScriptBytesMax) + " bytes");

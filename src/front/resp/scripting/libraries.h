@@ -14,18 +14,18 @@
 namespace distkv::resp {
 
 // The name of a library's setting is this prefix, then the library's name.
-inline constexpr base::ByteView kLibrarySetting = "library:";
+inline constexpr ByteView kLibrarySetting = "library:";
 
 struct Library {
     std::string name;
-    base::Bytes code;
-    base::Bytes sha;
+    Bytes code;
+    Bytes sha;
     std::vector<lua::Function> functions;
 };
 
 // Reads the name in "#!lua name=mine". kInvalid has the text for the client.
-base::Result<std::string> name_of_library(base::ByteView code);
-base::Result<Library> examine_library(base::ByteView code, lua::Interpreter& interpreter);
+Result<std::string> name_of_library(ByteView code);
+Result<Library> examine_library(ByteView code, lua::Interpreter& interpreter);
 
 class Libraries {
 public:
@@ -38,7 +38,7 @@ public:
     // A stored library that does not load. A restore may have brought a hostile one, or the node
     // may only have stalled. So it is tried again, and each failure doubles the pause.
     struct Parked {
-        base::Bytes code;
+        Bytes code;
         time::Duration pause = std::chrono::seconds(1);
         time::MonoTime until{};
     };
@@ -50,7 +50,7 @@ public:
     };
     // Ignores case. If two libraries with the same function were loaded concurrently, the first by
     // name wins.
-    [[nodiscard]] std::optional<Found> find_function(base::ByteView name) const;
+    [[nodiscard]] std::optional<Found> find_function(ByteView name) const;
 
 private:
     std::optional<std::uint64_t> version_;

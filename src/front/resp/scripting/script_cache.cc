@@ -8,10 +8,6 @@
 
 namespace distkv::resp {
 
-using base::Bytes;
-using base::ByteView;
-using base::Result;
-
 namespace {
 
 constexpr std::size_t kRecentBytesMax = 16 * kScriptBytesMax;

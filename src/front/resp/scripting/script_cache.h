@@ -15,8 +15,8 @@ namespace distkv::resp {
 inline constexpr std::size_t kScriptBytesMax = std::size_t{1} << 20;
 
 struct KnownScript {
-    base::Bytes sha;
-    base::Bytes code;
+    Bytes sha;
+    Bytes code;
     std::optional<unsigned> flags;  // nullopt if it does not begin with #!.
 };
 
@@ -24,9 +24,9 @@ struct KnownScript {
 class ScriptCache {
 public:
     // Returns null if the script is not known.
-    const KnownScript* find(base::ByteView sha);
+    const KnownScript* find(ByteView sha);
     // kInvalid tells the client what is wrong with the code.
-    base::Result<const KnownScript*> load(base::ByteView code, lua::Interpreter& interpreter);
+    Result<const KnownScript*> load(ByteView code, lua::Interpreter& interpreter);
 
     void add(const KnownScript& script) {
         if (find(script.sha) == nullptr) {
@@ -39,15 +39,15 @@ private:
     const KnownScript* keep(KnownScript script);
 
     // When `recent_` is full it becomes `older_`. A script that is used moves back.
-    using Scripts = std::map<base::Bytes, KnownScript, std::less<>>;
+    using Scripts = std::map<Bytes, KnownScript, std::less<>>;
     Scripts recent_;
     Scripts older_;
-    base::Bytes last_loaded_;  // Its SHA-1.
+    Bytes last_loaded_;  // Its SHA-1.
     std::size_t recent_bytes_ = 0;
     std::uint64_t loads_ = 0;
 };
 
 // Returns the words of the first line, or none if it has no end or its quotes are unbalanced.
-std::vector<base::Bytes> words_of_first_line(base::ByteView code);
+std::vector<Bytes> words_of_first_line(ByteView code);
 
 }  // namespace distkv::resp

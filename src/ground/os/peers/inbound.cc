@@ -24,7 +24,7 @@ Inbound::Inbound(Peering& peering, Owner& owner, std::unique_ptr<Transport> tran
       transport_(std::move(transport)),
       alarm_(peering.alarms, [this] {
           ++peering_.counters.hellos_late;
-          fail({base::Errc::kRetry, "the hello timed out"});
+          fail({Errc::kRetry, "the hello timed out"});
       }) {
     alarm_.set(peering_.world.mono_now() + peering_.options.hello_limit);
 }
@@ -95,9 +95,9 @@ void Inbound::wait_for_turn() {
 }
 
 // Returns false if the inbox holds enough frames.
-base::Result<bool> Inbound::deliver() {
+Result<bool> Inbound::deliver() {
     world::Inbox& inbox = owner_.inbox();
-    base::ByteView payload;
+    ByteView payload;
     while (!hello_ || (inbox.size() < kReadyFramesMax && inbox.has_room())) {
         switch (decoder_.find(payload)) {
             case wire::FrameDecoder::Found::kNothingYet:
@@ -120,7 +120,7 @@ base::Result<bool> Inbound::deliver() {
     return false;
 }
 
-base::Result<bool> Inbound::read_some(std::size_t& budget) {
+Result<bool> Inbound::read_some(std::size_t& budget) {
     const auto moved = TRY(transport_->read(decoder_.space(hello_ ? kReadBytes : 256)));
     decoder_.filled(moved.bytes);
     budget -= std::min(budget, moved.bytes);
@@ -129,7 +129,7 @@ base::Result<bool> Inbound::read_some(std::size_t& budget) {
     return readable_;
 }
 
-base::Result<void> Inbound::greet(base::ByteView payload) {
+Result<void> Inbound::greet(ByteView payload) {
     const wire::Hello theirs = TRY(wire::decode_hello(payload));
     if (theirs.cluster != peering_.cluster && peering_.options.on_foreign_hello) {
         peering_.options.on_foreign_hello(theirs);
@@ -151,7 +151,7 @@ void Inbound::take_over(const wire::Hello& theirs) {
     }
 }
 
-base::Result<void> Inbound::answer(const wire::Hello& theirs) {
+Result<void> Inbound::answer(const wire::Hello& theirs) {
     hello_ = theirs;
     from_ = {.node = theirs.from.node, .reactor = theirs.from.reactor};
     decoder_.set_payload_bytes_max(base::limits::kFrameBytesMax);
@@ -162,19 +162,19 @@ base::Result<void> Inbound::answer(const wire::Hello& theirs) {
     return {};
 }
 
-base::Result<void> Inbound::write_hello() {
-    const base::ByteView piece = hello_left_;
+Result<void> Inbound::write_hello() {
+    const ByteView piece = hello_left_;
     hello_left_.erase(0, TRY(transport_->write({&piece, 1})).bytes);
     return {};
 }
 
 void Inbound::fail(const base::Error& why) {
-    const bool damaged = why.code == base::Errc::kCorrupt;
+    const bool damaged = why.code == Errc::kCorrupt;
     if (damaged) {
         peering_.world.mark(world::Mark::kFrameMalformed);
         ++peering_.counters.malformed;
     }
-    if (why.code == base::Errc::kInvalid) {
+    if (why.code == Errc::kInvalid) {
         ++peering_.counters.hellos_refused;
     }
     if (hello_) {

@@ -61,11 +61,11 @@ public:
 
 private:
     void wait_for_turn();
-    base::Result<bool> deliver();
-    base::Result<bool> read_some(std::size_t& budget);
-    base::Result<void> greet(base::ByteView payload);
-    base::Result<void> answer(const wire::Hello& theirs);
-    base::Result<void> write_hello();
+    Result<bool> deliver();
+    Result<bool> read_some(std::size_t& budget);
+    Result<void> greet(ByteView payload);
+    Result<void> answer(const wire::Hello& theirs);
+    Result<void> write_hello();
     std::unique_ptr<Transport> release();
     void fail(const base::Error& why);
 
@@ -76,7 +76,7 @@ private:
     wire::FrameDecoder decoder_{wire::kHelloBytes};
     std::optional<wire::Hello> hello_;
     world::Address from_;
-    base::Bytes hello_left_;
+    Bytes hello_left_;
     Alarm alarm_;
     bool waits_for_turn_ = false;
     bool readable_ = false;

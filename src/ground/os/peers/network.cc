@@ -84,12 +84,12 @@ void Network::set_peer(const world::Address& peer, Endpoint endpoint) {
     endpoints_[peer.node] = std::move(endpoint);
 }
 
-base::Result<void> Network::introduce(world::Address peer, std::string endpoint) {
+Result<void> Network::introduce(world::Address peer, std::string endpoint) {
     Endpoint at = TRY(parse_endpoint(endpoint));
     if (endpoints_.size() >= base::limits::kPeersMax && !endpoints_.contains(peer.node)) {
-        return base::fail(base::Errc::kInvalid, std::to_string(endpoints_.size()) +
-                                                    " peers are known already; no more are "
-                                                    "allowed");
+        return base::fail(Errc::kInvalid, std::to_string(endpoints_.size()) +
+                                              " peers are known already; no more are "
+                                              "allowed");
     }
     set_peer(peer, std::move(at));
     return {};
@@ -113,11 +113,11 @@ Outbound* Network::find(const world::Address& peer) {
     return last_used_;
 }
 
-base::Result<void> Network::send(world::Address to, base::Bytes payload) {
+Result<void> Network::send(world::Address to, Bytes payload) {
     return send_by(find(to), to, std::move(payload));
 }
 
-base::Result<void> Network::send_aside(world::Address to, base::Bytes payload) {
+Result<void> Network::send_aside(world::Address to, Bytes payload) {
     Outbound* const known = find(to);
     if (known == nullptr) {
         return send_by(nullptr, to, std::move(payload));
@@ -129,9 +129,9 @@ base::Result<void> Network::send_aside(world::Address to, base::Bytes payload) {
     return send_by(aside.get(), to, std::move(payload));
 }
 
-base::Result<void> Network::send_by(Outbound* outbound, world::Address to, base::Bytes payload) {
+Result<void> Network::send_by(Outbound* outbound, world::Address to, Bytes payload) {
     if (payload.size() > base::limits::kFrameBytesMax) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
                                       base::limits::kFrameBytesMax));
     }
@@ -142,24 +142,24 @@ base::Result<void> Network::send_by(Outbound* outbound, world::Address to, base:
         return send_within(peering_.world, to.reactor, std::move(payload));
     }
     if (outbound == nullptr) {
-        return base::fail(base::Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
+        return base::fail(Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
     }
     if (!outbound->flush_wanted()) {
         to_flush_.push_back(outbound);
     }
     if (!outbound->send(std::move(payload), now_)) {
         peering_.world.mark(world::Mark::kOutboxFull);
-        return base::fail(base::Errc::kRetry, "the outbox to " + to_string(to) + " is full");
+        return base::fail(Errc::kRetry, "the outbox to " + to_string(to) + " is full");
     }
     ++peering_.counters.frames_sent;
     return {};
 }
 
-base::Result<void> Network::send_to_self(base::Bytes payload) {
+Result<void> Network::send_to_self(Bytes payload) {
     if (to_self_bytes_ + payload.size() > base::limits::kPeerOutboxBytesMax ||
         to_self_.size() >= base::limits::kInboxFramesMax) {
         peering_.world.mark(world::Mark::kOutboxFull);
-        return base::fail(base::Errc::kRetry, "too many frames to ourselves");
+        return base::fail(Errc::kRetry, "too many frames to ourselves");
     }
     to_self_bytes_ += payload.size();
     to_self_.push_back(std::move(payload));
@@ -178,7 +178,7 @@ void Network::deliver_to_self() {
     }
 }
 
-world::Task<void> Network::room(world::Address to) {
+Task<void> Network::room(world::Address to) {
     if (to == peering_.me) {
         while (to_self_bytes_ > base::limits::kPeerOutboxBytesMax / 2 ||
                to_self_.size() > base::limits::kInboxFramesMax / 2) {

@@ -23,10 +23,10 @@ public:
     // Sets the endpoint of a peer's node, which send() needs. Call it again if the node moves.
     void set_peer(const world::Address& peer, Endpoint endpoint);
 
-    base::Result<void> introduce(world::Address peer, std::string endpoint) override;
-    base::Result<void> send(world::Address to, base::Bytes payload) override;
-    base::Result<void> send_aside(world::Address to, base::Bytes payload) override;
-    world::Task<void> room(world::Address to) override;
+    Result<void> introduce(world::Address peer, std::string endpoint) override;
+    Result<void> send(world::Address to, Bytes payload) override;
+    Result<void> send_aside(world::Address to, Bytes payload) override;
+    Task<void> room(world::Address to) override;
 
     // The reactor calls these once a pass: before its tasks run, after they ran, and to learn
     // whether it may sleep.
@@ -41,8 +41,8 @@ private:
     class Listener;
 
     Outbound* find(const world::Address& peer);
-    base::Result<void> send_by(Outbound* outbound, world::Address to, base::Bytes payload);
-    base::Result<void> send_to_self(base::Bytes payload);
+    Result<void> send_by(Outbound* outbound, world::Address to, Bytes payload);
+    Result<void> send_to_self(Bytes payload);
     void deliver_to_self();
     void refill();
     void accepted(Fd socket);
@@ -63,7 +63,7 @@ private:
     Outbound* last_used_ = nullptr;                               // A cache: frames come in runs.
     std::vector<Outbound*> to_flush_;
 
-    std::deque<base::Bytes> to_self_;
+    std::deque<Bytes> to_self_;
     std::size_t to_self_bytes_ = 0;
     world::Signal self_room_;
 

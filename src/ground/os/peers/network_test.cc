@@ -10,10 +10,7 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using world::Mark;
-using world::Task;
 using world::World;
 
 // Sends until a frame gets through. The peer may be down for a while.

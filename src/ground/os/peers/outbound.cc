@@ -22,7 +22,7 @@ Outbound::Outbound(Peering& peering, const world::Address& peer, Endpoint endpoi
                      drop_stale(peering_.world.mono_now());
                      begin();
                  } else {
-                     fail({base::Errc::kRetry,
+                     fail({Errc::kRetry,
                            state_ == State::kHello ? "the hello timed out" : "nobody answers"});
                  }
              }),
@@ -46,7 +46,7 @@ void Outbound::set_endpoint(Endpoint endpoint) {
     }
 }
 
-bool Outbound::send_far(base::Bytes&& payload, time::MonoTime now) {
+bool Outbound::send_far(Bytes&& payload, time::MonoTime now) {
     const auto more = peering_.options.extra_delay(endpoint_);
     if (!more) {
         return true;
@@ -174,22 +174,22 @@ void Outbound::advance() {
     }
 }
 
-base::Result<void> Outbound::exchange_hello() {
+Result<void> Outbound::exchange_hello() {
     if (!hello_left_.empty()) {
-        const base::ByteView piece = hello_left_;
+        const ByteView piece = hello_left_;
         hello_left_.erase(0, TRY(transport_->write({&piece, 1})).bytes);
     }
     return read_hello();
 }
 
-base::Result<void> Outbound::read_hello() {
+Result<void> Outbound::read_hello() {
     for (;;) {
         if (const auto frame = TRY(decoder_.next())) {
             const wire::Hello theirs = TRY(wire::decode_hello(*frame));
             TRY(wire::check_hello(theirs, peering_.cluster,
                                   {.node = peering_.me.node, .reactor = peering_.me.reactor}));
             if (theirs.from != wire::Party{.node = peer_.node, .reactor = peer_.reactor}) {
-                return base::fail(base::Errc::kInvalid, "someone else answered");
+                return base::fail(Errc::kInvalid, "someone else answered");
             }
             TRY(transport_->check_peer_is(peer_.node));
             break;
@@ -212,17 +212,17 @@ base::Result<void> Outbound::read_hello() {
 
 // The peer sends nothing after its hello, so a read only detects that it has gone. Under TLS the
 // read also lets the transport handle its own messages.
-base::Result<void> Outbound::expect_silence() {
+Result<void> Outbound::expect_silence() {
     std::array<char, 64> buffer;
     const auto moved = TRY(transport_->read(buffer));
     if (moved.bytes > 0 || decoder_.pending() > 0) {
-        return base::fail(base::Errc::kCorrupt, "the peer sent more than its hello");
+        return base::fail(Errc::kCorrupt, "the peer sent more than its hello");
     }
     return {};
 }
 
-base::Result<void> Outbound::write_frames() {
-    std::array<base::ByteView, kPiecesMax> pieces;
+Result<void> Outbound::write_frames() {
+    std::array<ByteView, kPiecesMax> pieces;
     while (!outbox_.empty()) {
         const std::size_t count = outbox_.gather(pieces);
         const auto moved = TRY(transport_->write({pieces.data(), count}));
@@ -245,7 +245,7 @@ void Outbound::fail(const base::Error& why) {
     }
     outbox_.rewind();
     ++(was_open ? peering_.counters.disconnects : peering_.counters.connect_failures);
-    if (why.code == base::Errc::kInvalid || why.code == base::Errc::kCorrupt) {
+    if (why.code == Errc::kInvalid || why.code == Errc::kCorrupt) {
         ++peering_.counters.hellos_refused;
     }
     // Log an unreachable peer once, not for each attempt. Log a peer that refuses us once, too.

@@ -36,7 +36,7 @@ public:
     void set_endpoint(Endpoint endpoint);
 
     // Returns false, and queues nothing, if the outbox is full.
-    [[nodiscard]] bool send(base::Bytes&& payload, time::MonoTime now) {
+    [[nodiscard]] bool send(Bytes&& payload, time::MonoTime now) {
         flush_wanted_ = true;
         return peering_.options.extra_delay == nullptr ? outbox_.push(std::move(payload), now)
                                                        : send_far(std::move(payload), now);
@@ -58,18 +58,18 @@ private:
 
     struct FarFrame {
         time::MonoTime due;  // When it may go into the outbox.
-        base::Bytes payload;
+        Bytes payload;
     };
-    bool send_far(base::Bytes&& payload, time::MonoTime now);
+    bool send_far(Bytes&& payload, time::MonoTime now);
     void pass_on_far();
 
     void begin();
     void connect(Peering::Addresses found);
     void advance();
-    base::Result<void> exchange_hello();
-    base::Result<void> read_hello();
-    base::Result<void> write_frames();
-    base::Result<void> expect_silence();
+    Result<void> exchange_hello();
+    Result<void> read_hello();
+    Result<void> write_frames();
+    Result<void> expect_silence();
     void fail(const base::Error& why);
     void back_off();
     void drop_stale(time::MonoTime now);
@@ -85,7 +85,7 @@ private:
     std::size_t far_bytes_ = 0;
     Alarm far_alarm_;
     std::unique_ptr<Transport> transport_;
-    base::Bytes hello_left_;
+    Bytes hello_left_;
     wire::FrameDecoder decoder_{wire::kHelloBytes};
     std::size_t attempts_ = 0;
     time::Duration backoff_;

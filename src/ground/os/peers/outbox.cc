@@ -35,7 +35,7 @@ std::size_t Outbox::Chunk::frames() const {
     return count;
 }
 
-bool Outbox::push(base::Bytes&& payload, time::MonoTime now) {
+bool Outbox::push(Bytes&& payload, time::MonoTime now) {
     const std::size_t size = wire::kFrameHeaderBytes + payload.size();
     if (bytes_ + size > base::limits::kPeerOutboxBytesMax) {
         return false;
@@ -54,7 +54,7 @@ bool Outbox::push(base::Bytes&& payload, time::MonoTime now) {
     return true;
 }
 
-void Outbox::push_large(base::Bytes payload, time::MonoTime now) {
+void Outbox::push_large(Bytes payload, time::MonoTime now) {
     auto header = std::make_unique<char[]>(wire::kFrameHeaderBytes);
     std::ranges::copy(wire::frame_header(payload), header.get());
     chunks_.push_back({.memory = std::move(header),
@@ -71,11 +71,11 @@ void Outbox::open_chunk(time::MonoTime now) {
     open_ = &chunks_.back();
 }
 
-std::size_t Outbox::gather(std::span<base::ByteView> pieces) const {
+std::size_t Outbox::gather(std::span<ByteView> pieces) const {
     std::size_t count = 0;
     std::size_t skip = sent_;
     for (const Chunk& chunk : chunks_) {
-        for (const base::ByteView part : {chunk.head(), base::ByteView(chunk.body)}) {
+        for (const ByteView part : {chunk.head(), ByteView(chunk.body)}) {
             if (skip >= part.size()) {
                 skip -= part.size();
                 continue;

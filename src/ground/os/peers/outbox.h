@@ -16,10 +16,10 @@ namespace distkv::os {
 class Outbox {
 public:
     // Returns false, and queues nothing, if the outbox is full.
-    [[nodiscard]] bool push(base::Bytes&& payload, time::MonoTime now);
+    [[nodiscard]] bool push(Bytes&& payload, time::MonoTime now);
 
     // Fills `pieces` with what to write next, and returns their number.
-    std::size_t gather(std::span<base::ByteView> pieces) const;
+    std::size_t gather(std::span<ByteView> pieces) const;
     void sent(std::size_t bytes);
 
     // Call when the connection breaks. A partly sent frame is sent anew; earlier ones are gone.
@@ -36,17 +36,17 @@ private:
         std::unique_ptr<char[]>
             memory;  // Whole frames, or the header of one whose payload is body.
         std::size_t used = 0;
-        base::Bytes body;
+        Bytes body;
         time::MonoTime queued;
 
-        [[nodiscard]] base::ByteView head() const { return {memory.get(), used}; }
+        [[nodiscard]] ByteView head() const { return {memory.get(), used}; }
         [[nodiscard]] std::size_t size() const { return used + body.size(); }
         [[nodiscard]] std::size_t frames() const;
     };
 
     void open_chunk(time::MonoTime now);
     void pop_chunk();
-    void push_large(base::Bytes payload, time::MonoTime now);
+    void push_large(Bytes payload, time::MonoTime now);
 
     std::deque<Chunk> chunks_;
     Chunk* open_ = nullptr;          // The last chunk, while it takes small frames.

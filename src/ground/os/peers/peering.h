@@ -90,7 +90,7 @@ struct Peering {
     world::LineBudget strangers{};  // Limits log lines about unidentified connections.
 
     // Resolves the endpoint on a thread that may block, then calls the function on this reactor.
-    using Addresses = base::Result<std::vector<SocketAddress>>;
+    using Addresses = Result<std::vector<SocketAddress>>;
     std::function<void(Endpoint, std::function<void(Addresses)>)> resolve_off_reactor;
 
     [[nodiscard]] std::unique_ptr<Transport> calling(Fd socket) const {

@@ -9,9 +9,7 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
 using world::Mark;
-using world::Task;
 using world::World;
 
 // A node that receives frames. Other threads can read its counters.
@@ -124,7 +122,7 @@ TEST(Stranger, HalfAFrameAndThenTheEndDeliversNothing) {
     Stranger peer(host.port());
     peer.say_hello(kCluster, 7, 2);
     const Bytes bytes = frame("whole") + frame("never comes to its end");
-    peer.send(base::ByteView(bytes).substr(0, bytes.size() - 1));
+    peer.send(ByteView(bytes).substr(0, bytes.size() - 1));
     peer.close();
     EXPECT_TRUE(wait_until([&] { return lines.contains("info peer_left peer=7.0"); }));
     EXPECT_TRUE(wait_until([&] { return host.received == 1 && host.connections == 0; }));

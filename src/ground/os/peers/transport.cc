@@ -16,7 +16,7 @@ class PlainTransport final : public Transport {
 public:
     using Transport::Transport;
 
-    base::Result<Moved> read(std::span<char> into) override {
+    Result<Moved> read(std::span<char> into) override {
         ssize_t got = 0;
         do {
             got = ::recv(socket().get(), into.data(), into.size(), 0);
@@ -28,11 +28,11 @@ public:
         if (got < 0 && would_block(errno)) {
             return Moved{.bytes = 0, .blocked = true};
         }
-        return base::fail(base::Errc::kRetry,
+        return base::fail(Errc::kRetry,
                           got == 0 ? "closed by the peer" : errno_text("recv", errno));
     }
 
-    base::Result<Moved> write(std::span<const base::ByteView> pieces) override {
+    Result<Moved> write(std::span<const ByteView> pieces) override {
         ssize_t sent = 0;
         do {  // The usual single piece is cheaper without a list of one.
             sent = pieces.size() == 1
@@ -47,21 +47,21 @@ public:
         if (would_block(errno)) {
             return Moved{.bytes = 0, .blocked = true};
         }
-        return base::fail(base::Errc::kRetry, errno_text("send", errno));
+        return base::fail(Errc::kRetry, errno_text("send", errno));
     }
 
-    base::Result<void> check_peer_is(base::NodeId /*node*/) override { return {}; }
+    Result<void> check_peer_is(base::NodeId /*node*/) override { return {}; }
 
 private:
-    static std::size_t total(std::span<const base::ByteView> pieces) {
+    static std::size_t total(std::span<const ByteView> pieces) {
         std::size_t bytes = 0;
-        for (const base::ByteView piece : pieces) {
+        for (const ByteView piece : pieces) {
             bytes += piece.size();
         }
         return bytes;
     }
 
-    [[nodiscard]] ssize_t send_pieces(std::span<const base::ByteView> pieces) const {
+    [[nodiscard]] ssize_t send_pieces(std::span<const ByteView> pieces) const {
         std::array<iovec, kPiecesMax> parts;
         CHECK(pieces.size() <= parts.size());
         for (std::size_t i = 0; i < pieces.size(); ++i) {

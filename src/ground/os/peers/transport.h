@@ -28,12 +28,12 @@ public:
     Transport& operator=(const Transport&) = delete;
 
     // Fails with kRetry and the reason when the connection has ended, even normally.
-    virtual base::Result<Moved> read(std::span<char> into) = 0;
+    virtual Result<Moved> read(std::span<char> into) = 0;
     // At most kPiecesMax pieces.
-    virtual base::Result<Moved> write(std::span<const base::ByteView> pieces) = 0;
+    virtual Result<Moved> write(std::span<const ByteView> pieces) = 0;
 
     // Checks that the peer has proved to be this node, if the transport can tell.
-    virtual base::Result<void> check_peer_is(base::NodeId node) = 0;
+    virtual Result<void> check_peer_is(base::NodeId node) = 0;
 
     [[nodiscard]] const Fd& socket() const { return socket_; }
 

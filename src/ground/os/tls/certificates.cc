@@ -50,11 +50,11 @@ bool is_ip_address(const std::string& host) {
     return address != nullptr;
 }
 
-base::Result<std::string> alternative_names(const CertificateWish& wish) {
+Result<std::string> alternative_names(const CertificateWish& wish) {
     std::string names = "DNS:" + wish.name;
     for (const std::string& host : wish.hosts) {
         if (!is_host(host)) {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "a certificate cannot name the host '" + host +
                                   "'; use a name like db1.example.com, or an IP address");
         }
@@ -107,7 +107,7 @@ void sign(X509* certificate, const Signer& signer) {
 }  // namespace
 
 std::string random_secret() {
-    base::Bytes bytes(32, '\0');
+    Bytes bytes(32, '\0');
     CHECK(::RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
                        static_cast<int>(bytes.size())) == 1);
     return base::hex(bytes);
@@ -124,8 +124,7 @@ Credentials make_authority(const CertificateWish& wish) {
     return {.certificate = pem_of(own.get()), .key = pem_of(key.get())};
 }
 
-base::Result<Credentials> make_certificate(const Credentials& authority,
-                                           const CertificateWish& wish) {
+Result<Credentials> make_certificate(const Credentials& authority, const CertificateWish& wish) {
     ::ERR_clear_error();
     const std::string names = TRY(alternative_names(wish));
     const Certificate issuer = certificate_in(authority.certificate);
@@ -133,11 +132,11 @@ base::Result<Credentials> make_certificate(const Credentials& authority,
         ::BIO_new_mem_buf(authority.key.data(), static_cast<int>(authority.key.size())));
     const Key issuer_key(::PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr));
     if (!issuer || !issuer_key) {
-        return base::fail(base::Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
+        return base::fail(Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
     }
     if (::X509_check_ca(issuer.get()) == 0 ||
         ::X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
-        return base::fail(base::Errc::kInvalid,
+        return base::fail(Errc::kInvalid,
                           "the certificate is not a CA certificate, or the key does not match it");
     }
     const Key key(EVP_EC_gen("P-256"));

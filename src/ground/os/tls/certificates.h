@@ -28,8 +28,7 @@ Credentials make_authority(const CertificateWish& wish);
 // A node's certificate is for both sides of a connection, and `name` becomes a DNS name in it. A
 // user's is only for a client. Fails with kInvalid if a host is malformed, if `authority` is no
 // authority, or if its key does not match its certificate.
-base::Result<Credentials> make_certificate(const Credentials& authority,
-                                           const CertificateWish& wish);
+Result<Credentials> make_certificate(const Credentials& authority, const CertificateWish& wish);
 
 // Whether a certificate can name this host: an IP address, or a DNS name.
 bool is_host(const std::string& host);

@@ -17,7 +17,7 @@ using Verification = std::unique_ptr<X509_STORE_CTX, Free<X509_STORE_CTX_free>>;
 constexpr long kChainBytesMax = 16 << 10;
 
 std::unexpected<base::Error> bad_file(const std::string& what, const std::string& file) {
-    return base::fail(base::Errc::kInvalid, complaint("TLS " + what + " " + file));
+    return base::fail(Errc::kInvalid, complaint("TLS " + what + " " + file));
 }
 
 // A certificate that names no uses is valid for all.
@@ -72,7 +72,7 @@ time::WallTime expiry_of(const X509* certificate) {
 }
 
 // Also refuses, when the node starts, a certificate that its peers would refuse.
-base::Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext::State& state) {
+Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext::State& state) {
     X509* const own = ::SSL_CTX_get0_certificate(context);
     STACK_OF(X509)* chain = nullptr;
     SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
@@ -84,7 +84,7 @@ base::Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext:
         CHECK(::X509_STORE_CTX_set_purpose(check.get(), X509_PURPOSE_SSL_SERVER) == 1);
         if (::X509_verify_cert(check.get()) != 1) {
             return base::fail(
-                base::Errc::kInvalid,
+                Errc::kInvalid,
                 "TLS certificate " + state.options.certificate_file + " is not valid under " +
                     state.options.ca_file + ": " +
                     ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check.get())));
@@ -99,15 +99,14 @@ base::Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext:
 }
 
 // A node cannot know whom its clients trust, but no client accepts these.
-base::Result<void> check_for_clients(X509* own, const std::string& file) {
+Result<void> check_for_clients(X509* own, const std::string& file) {
     const char* const flaw = ::X509_cmp_current_time(::X509_get0_notAfter(own)) < 0 ? "has expired"
                              : ::X509_cmp_current_time(::X509_get0_notBefore(own)) > 0
                                  ? "is not valid yet"
                              : !is_of_node(own) ? "is not valid for servers"
                                                 : nullptr;
-    return flaw == nullptr
-               ? base::Result<void>()
-               : base::fail(base::Errc::kInvalid, "TLS certificate " + file + " " + flaw);
+    return flaw == nullptr ? Result<void>()
+                           : base::fail(Errc::kInvalid, "TLS certificate " + file + " " + flaw);
 }
 
 Context context_without_files(TlsContext::With with) {
@@ -132,7 +131,7 @@ Context context_without_files(TlsContext::With with) {
     return context;
 }
 
-base::Result<Loaded> read_files(const TlsContext::State& state) {
+Result<Loaded> read_files(const TlsContext::State& state) {
     const TlsOptions& options = state.options;
     ::ERR_clear_error();
     Context context = context_without_files(state.with);
@@ -221,19 +220,19 @@ std::string user_of(const SSL* session) {
 TlsContext::TlsContext(std::unique_ptr<State> state) : state_(std::move(state)) {}
 TlsContext::~TlsContext() = default;
 
-base::Result<std::unique_ptr<TlsContext>> TlsContext::load(const TlsOptions& options, With with) {
+Result<std::unique_ptr<TlsContext>> TlsContext::load(const TlsOptions& options, With with) {
     auto state = std::make_unique<State>(options, with);
     state->loaded = TRY(read_files(*state));
     return std::unique_ptr<TlsContext>(new TlsContext(std::move(state)));
 }
 
-base::Result<void> TlsContext::check_speaks_for(base::NodeId node) const {
+Result<void> TlsContext::check_speaks_for(base::NodeId node) const {
     const std::lock_guard lock(state_->mutex);
     return check_node_names(::SSL_CTX_get0_certificate(state_->loaded.context.get()), node,
                             "this node's");
 }
 
-base::Result<void> TlsContext::reload(base::NodeId node) {
+Result<void> TlsContext::reload(base::NodeId node) {
     Loaded next = TRY(read_files(*state_));
     X509* const own = ::SSL_CTX_get0_certificate(next.context.get());
     if (state_->with == With::kPeers) {

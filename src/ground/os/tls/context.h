@@ -41,7 +41,7 @@ struct TlsContext::State {
 std::string why_tls_failed(const SSL* session, const std::string& other);
 
 // Checks that a certificate names this node, or no node. `whose` begins the error.
-base::Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose);
+Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose);
 
 // Returns the user that the other side's certificate names; empty if it has none, or a node's.
 std::string user_of(const SSL* session);

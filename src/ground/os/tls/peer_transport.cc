@@ -45,7 +45,7 @@ public:
     TlsTransport(Fd socket, Session session)
         : Transport(std::move(socket)), session_(std::move(session)) {}
 
-    base::Result<Moved> read(std::span<char> into) override {
+    Result<Moved> read(std::span<char> into) override {
         Moved moved{};
         while (moved.bytes < into.size()) {
             const auto rest = into.subspan(moved.bytes);
@@ -64,9 +64,9 @@ public:
         return moved;
     }
 
-    base::Result<Moved> write(std::span<const base::ByteView> pieces) override {
+    Result<Moved> write(std::span<const ByteView> pieces) override {
         Moved moved{};
-        for (base::ByteView piece : pieces) {
+        for (ByteView piece : pieces) {
             while (!piece.empty()) {
                 std::size_t put = 0;
                 ::ERR_clear_error();
@@ -85,7 +85,7 @@ public:
         return moved;
     }
 
-    base::Result<void> check_peer_is(base::NodeId node) override {
+    Result<void> check_peer_is(base::NodeId node) override {
         const Certificate certificate(::SSL_get1_peer_certificate(session_.get()));
         CHECK(certificate != nullptr, "the handshake asks for one");
         return check_node_names(certificate.get(), node, "the peer's");
@@ -108,13 +108,13 @@ private:
         const int error = errno;
         const int why = ::SSL_get_error(session_.get(), status);
         if (why == SSL_ERROR_ZERO_RETURN || (why == SSL_ERROR_SYSCALL && error == 0)) {
-            return base::fail(base::Errc::kRetry, "closed by the peer");
+            return base::fail(Errc::kRetry, "closed by the peer");
         }
         if (why == SSL_ERROR_SYSCALL) {
-            return base::fail(base::Errc::kRetry, errno_text("TLS socket", error));
+            return base::fail(Errc::kRetry, errno_text("TLS socket", error));
         }
         const bool is_plain = ERR_GET_REASON(::ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
-        return base::fail(base::Errc::kRetry,
+        return base::fail(Errc::kRetry,
                           why_tls_failed(session_.get(), "the peer") +
                               (is_plain ? "; set [tls] on all nodes, or on none" : ""));
     }
@@ -124,14 +124,14 @@ private:
 
 }  // namespace
 
-base::Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose) {
+Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose) {
     const std::vector<std::string> nodes = nodes_named_in(certificate);
     const std::string wanted = std::string(kNodeName) + to_string(node);
     if (nodes.empty() || std::ranges::find(nodes, wanted) != nodes.end()) {
         return {};
     }
-    return base::fail(base::Errc::kInvalid, std::string(whose) + " certificate is that of " +
-                                                nodes.front() + ", and not of " + wanted);
+    return base::fail(Errc::kInvalid, std::string(whose) + " certificate is that of " +
+                                          nodes.front() + ", and not of " + wanted);
 }
 
 std::unique_ptr<Transport> TlsContext::calling(Fd socket) const {

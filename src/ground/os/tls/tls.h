@@ -34,19 +34,19 @@ public:
     enum class With : std::uint8_t { kPeers, kClients };
 
     // Reads the files at once, so that a wrong one fails at startup and not later.
-    static base::Result<std::unique_ptr<TlsContext>> load(const TlsOptions& options,
-                                                          With with = With::kPeers);
+    static Result<std::unique_ptr<TlsContext>> load(const TlsOptions& options,
+                                                    With with = With::kPeers);
     ~TlsContext();
     TlsContext(const TlsContext&) = delete;
     TlsContext& operator=(const TlsContext&) = delete;
 
     // Checks that our certificate is valid for this node. One with DNS names like "node-7" is valid
     // for those nodes only. One without is valid for any, so a thief could pose as any.
-    [[nodiscard]] base::Result<void> check_speaks_for(base::NodeId node) const;
+    [[nodiscard]] Result<void> check_speaks_for(base::NodeId node) const;
 
     // Any thread. Reads the files again, for new connections; open ones go on. On an error nothing
     // changes.
-    base::Result<void> reload(base::NodeId node);
+    Result<void> reload(base::NodeId node);
 
     // Any thread. Returns when our certificate expires, or one of those above it.
     [[nodiscard]] time::WallTime expires() const;

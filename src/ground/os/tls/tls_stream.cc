@@ -14,10 +14,6 @@
 
 namespace distkv::os {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -182,7 +178,7 @@ Task<Result<Bytes>> TlsStream::read(std::size_t bytes_max) {
 }
 
 Task<Result<void>> TlsStream::write(Bytes bytes) {
-    for (base::ByteView left = bytes; !left.empty();) {
+    for (ByteView left = bytes; !left.empty();) {
         while (broken_.empty() && !left.empty() && text_.out.size() < kSealedAtOnceMax) {
             std::size_t put = 0;
             if (::SSL_write_ex(session_.get(), left.data(), left.size(), &put) != 1) {
@@ -210,12 +206,12 @@ Task<Result<void>> TlsStream::finish() {
     co_return co_await plain_->finish();
 }
 
-Bytes hint_for_plain_client(base::ByteView first) {
+Bytes hint_for_plain_client(ByteView first) {
     if (!first.contains(" HTTP/1.")) {
         return "-ERR this port speaks TLS; use rediss://, or redis-cli --tls\r\n";
     }
-    constexpr base::ByteView kBody = R"({"detail":"this port speaks TLS; use https://"})"
-                                     "\n";
+    constexpr ByteView kBody = R"({"detail":"this port speaks TLS; use https://"})"
+                               "\n";
     return fmt::format(
         "HTTP/1.1 400 Bad Request\r\nContent-Type: application/problem+json\r\n"
         "Content-Length: {}\r\nConnection: close\r\n\r\n{}",

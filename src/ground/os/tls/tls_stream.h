@@ -17,7 +17,8 @@ std::unique_ptr<world::Listener> listen_with_tls(Streaming& streaming,
 // Fails with kInvalid unless the server's certificate is trusted and names `host`. A node calls
 // only nodes of its cluster; as with peers, it checks their authority and not their host. The
 // certificate of a listener is not shown: it must not log in the clients of a proxy.
-world::Task<base::Result<std::unique_ptr<world::Stream>>> call_with_tls(
-    Streaming& streaming, std::unique_ptr<world::Stream> plain, std::string host);
+Task<Result<std::unique_ptr<world::Stream>>> call_with_tls(Streaming& streaming,
+                                                           std::unique_ptr<world::Stream> plain,
+                                                           std::string host);
 
 }  // namespace distkv::os

@@ -12,9 +12,6 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
-using base::Result;
-using world::Task;
 using world::World;
 
 class TlsStreams : public testing::Test {

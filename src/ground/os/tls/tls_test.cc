@@ -10,8 +10,6 @@
 namespace distkv::os::test {
 namespace {
 
-using base::Bytes;
-using world::Task;
 using world::World;
 
 class Tls : public testing::Test {

@@ -16,16 +16,16 @@ bool is_tag_byte(char byte) {
 }
 
 std::unexpected<base::Error> no_list() {
-    return base::fail(base::Errc::kInvalid,
+    return base::fail(Errc::kInvalid,
                       "expected \"*\" or entity tags in double quotes, with commas between");
 }
 
 // Takes the first tag off `rest`. A tag may contain commas, so a list cannot be split at them.
-base::Result<EntityTag> take_tag(base::ByteView& rest) {
+Result<EntityTag> take_tag(ByteView& rest) {
     EntityTag tag{.weak = rest.starts_with("W/")};
     rest.remove_prefix(tag.weak ? 2 : 0);
-    const std::size_t end = rest.starts_with('"') ? rest.find('"', 1) : base::ByteView::npos;
-    if (end == base::ByteView::npos) {
+    const std::size_t end = rest.starts_with('"') ? rest.find('"', 1) : ByteView::npos;
+    if (end == ByteView::npos) {
         return no_list();
     }
     tag.opaque = rest.substr(1, end - 1);
@@ -38,9 +38,9 @@ base::Result<EntityTag> take_tag(base::ByteView& rest) {
 
 }  // namespace
 
-base::Bytes to_text(const EntityTag& tag) {
+Bytes to_text(const EntityTag& tag) {
     CHECK(std::ranges::all_of(tag.opaque, is_tag_byte));
-    return (tag.weak ? "W/\"" : "\"") + base::Bytes(tag.opaque) + '"';
+    return (tag.weak ? "W/\"" : "\"") + Bytes(tag.opaque) + '"';
 }
 
 bool EntityTags::match_strongly(const EntityTag& current) const {
@@ -51,10 +51,10 @@ bool EntityTags::match_weakly(const EntityTag& current) const {
     return any || std::ranges::find(tags, current.opaque, &EntityTag::opaque) != tags.end();
 }
 
-base::Result<EntityTags> parse_entity_tags(base::ByteView list) {
+Result<EntityTags> parse_entity_tags(ByteView list) {
     EntityTags parsed{.any = trimmed(list) == "*"};
     bool separated = true;
-    base::ByteView rest = parsed.any ? base::ByteView() : trimmed(list);
+    ByteView rest = parsed.any ? ByteView() : trimmed(list);
     while (!rest.empty()) {
         if (rest.starts_with(',')) {
             separated = true;
@@ -65,18 +65,18 @@ base::Result<EntityTags> parse_entity_tags(base::ByteView list) {
             return no_list();
         }
         if (parsed.tags.size() == base::limits::kHttpEntityTagsMax) {
-            return base::fail(base::Errc::kInvalid,
-                              "at most " + std::to_string(base::limits::kHttpEntityTagsMax) +
-                                  " entity tags are allowed");
+            return base::fail(Errc::kInvalid, "at most " +
+                                                  std::to_string(base::limits::kHttpEntityTagsMax) +
+                                                  " entity tags are allowed");
         }
         parsed.tags.push_back(TRY(take_tag(rest)));
         rest = trimmed(rest);
     }
-    return !parsed.any && parsed.tags.empty() ? base::Result<EntityTags>(no_list())
-                                              : base::Result<EntityTags>(std::move(parsed));
+    return !parsed.any && parsed.tags.empty() ? Result<EntityTags>(no_list())
+                                              : Result<EntityTags>(std::move(parsed));
 }
 
-base::Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, base::ByteView name) {
+Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, ByteView name) {
     std::optional<EntityTags> all;
     for (const HttpField& field : fields) {
         if (!same_name(field.name, name)) {

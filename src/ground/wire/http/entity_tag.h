@@ -12,13 +12,13 @@
 namespace distkv::wire {
 
 struct EntityTag {
-    base::ByteView opaque;  // Between the quotes: no quotes, blanks or control characters.
+    ByteView opaque;  // Between the quotes: no quotes, blanks or control characters.
     bool weak = false;
 
     bool operator==(const EntityTag&) const = default;
 };
 
-base::Bytes to_text(const EntityTag& tag);
+Bytes to_text(const EntityTag& tag);
 
 // The list of an If-Match or If-None-Match; views of its field.
 struct EntityTags {
@@ -32,9 +32,9 @@ struct EntityTags {
     bool operator==(const EntityTags&) const = default;
 };
 
-base::Result<EntityTags> parse_entity_tags(base::ByteView list);
+Result<EntityTags> parse_entity_tags(ByteView list);
 
 // Parses all fields of this name as one list. Returns nullopt if there is no such field.
-base::Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, base::ByteView name);
+Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, ByteView name);
 
 }  // namespace distkv::wire

@@ -7,9 +7,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 TEST(EntityTag, Lists) {
     struct Row {
         ByteView list;

@@ -82,7 +82,7 @@ bool HttpMessageReader::read_phase() {
 
 // Takes the line at at_, without its line ending.
 bool HttpMessageReader::take_line(const LineBound& bound, Place& line) {
-    const base::ByteView rest = buffer_.view().substr(at_);
+    const ByteView rest = buffer_.view().substr(at_);
     const std::size_t end = std::min(rest.size(), bound.bytes_left);
     const void* found =
         searched_ < end ? std::memchr(rest.data() + searched_, '\n', end - searched_) : nullptr;
@@ -152,15 +152,15 @@ bool HttpMessageReader::read_field() {
 }
 
 bool HttpMessageReader::parse_field(Place line, FieldPlace& field) {
-    const base::ByteView text = view(line);
+    const ByteView text = view(line);
     if (text.starts_with(' ') || text.starts_with('\t')) {
         return refuse(400, "A header field is folded over two lines.");
     }
     const std::size_t colon = text.find(':');
-    if (colon == base::ByteView::npos || !is_token(text.substr(0, colon))) {
+    if (colon == ByteView::npos || !is_token(text.substr(0, colon))) {
         return refuse(400, "A header field does not begin with a name and a colon.");
     }
-    const base::ByteView value = trimmed(text.substr(colon + 1));
+    const ByteView value = trimmed(text.substr(colon + 1));
     if (!std::ranges::all_of(value, is_field_byte)) {
         return refuse(400, "A header field holds a control character.");
     }
@@ -252,7 +252,7 @@ bool HttpMessageReader::read_chunk_line() {
         return false;
     }
     // We ignore extensions, but still check their bytes.
-    const base::ByteView line = view(place);
+    const ByteView line = view(place);
     const auto bytes = base::to_number<std::uint64_t>(line.substr(0, line.find(';')), 16);
     if (!bytes || !std::ranges::all_of(line, is_field_byte)) {
         return refuse(400, "A chunk does not begin with its size in hexadecimal digits.");
@@ -280,7 +280,7 @@ bool HttpMessageReader::read_chunk() {
 }
 
 bool HttpMessageReader::read_chunk_end() {
-    const base::ByteView rest = buffer_.view().substr(at_);
+    const ByteView rest = buffer_.view().substr(at_);
     if (rest.size() < 2) {
         return false;
     }
@@ -340,7 +340,7 @@ HttpFields HttpMessageReader::fields() {
     return fields_;
 }
 
-base::ByteView HttpMessageReader::body() const {
+ByteView HttpMessageReader::body() const {
     return view(body_);
 }
 

@@ -69,9 +69,9 @@ public:
     void close() { closed_ = true; }
 
     // Views of the message, valid until the buffer is fed.
-    [[nodiscard]] base::ByteView start_line() const { return view(start_line_); }
+    [[nodiscard]] ByteView start_line() const { return view(start_line_); }
     [[nodiscard]] HttpFields fields();
-    [[nodiscard]] base::ByteView body() const;
+    [[nodiscard]] ByteView body() const;
 
     // Reads Content-Length and Transfer-Encoding. Fails the message (nullopt) if they conflict.
     std::optional<HttpFraming> framing(bool is_1_0);
@@ -123,7 +123,7 @@ private:
     [[nodiscard]] bool midway() const;  // A message has begun, and is not whole.
     void compact();
 
-    [[nodiscard]] base::ByteView view(Place place) const {
+    [[nodiscard]] ByteView view(Place place) const {
         return buffer_.view().substr(place.begin, place.length);
     }
 

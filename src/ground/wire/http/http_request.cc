@@ -16,7 +16,7 @@ bool is_target_byte(char byte) {
 }
 
 // "HTTP/1.1"
-bool is_version(base::ByteView text) {
+bool is_version(ByteView text) {
     return text.size() == 8 && text.starts_with("HTTP/") && base::is_digit(text[5]) &&
            text[6] == '.' && base::is_digit(text[7]);
 }
@@ -64,10 +64,10 @@ HttpRequest HttpRequestDecoder::request() {
 }
 
 HttpRequestDecoder::Line HttpRequestDecoder::line() const {
-    base::ByteView rest = reader_.start_line();
-    const base::ByteView method = rest.substr(0, rest.find(' '));
+    ByteView rest = reader_.start_line();
+    const ByteView method = rest.substr(0, rest.find(' '));
     rest.remove_prefix(std::min(method.size() + 1, rest.size()));
-    const base::ByteView target = rest.substr(0, rest.find(' '));
+    const ByteView target = rest.substr(0, rest.find(' '));
     rest.remove_prefix(std::min(target.size() + 1, rest.size()));
     return {method, target, rest};
 }

@@ -17,10 +17,10 @@
 namespace distkv::wire {
 
 struct HttpRequest {
-    base::ByteView method;  // As sent: methods are case-sensitive.
-    base::ByteView target;  // As sent; parse_http_target() says what it means.
+    ByteView method;  // As sent: methods are case-sensitive.
+    ByteView target;  // As sent; parse_http_target() says what it means.
     HttpFields fields;
-    base::ByteView body;  // Without chunk framing.
+    ByteView body;  // Without chunk framing.
     HttpManner manner;
     HttpFraming framing;
     bool waits = false;  // With kHead: the client sends no body before kHttpContinue.
@@ -35,7 +35,7 @@ public:
 
     std::span<char> space(std::size_t bytes_min) { return reader_.buffer().space(bytes_min); }
     void filled(std::size_t bytes) { reader_.buffer().filled(bytes); }
-    void feed(base::ByteView bytes) { reader_.buffer().feed(bytes); }
+    void feed(ByteView bytes) { reader_.buffer().feed(bytes); }
     void shrink() { reader_.buffer().shrink(); }
 
     enum class Found : std::uint8_t {
@@ -58,9 +58,9 @@ public:
 
 private:
     struct Line {
-        base::ByteView method;
-        base::ByteView target;
-        base::ByteView version;
+        ByteView method;
+        ByteView target;
+        ByteView version;
     };
     // Splits the first line anew, since views of it do not survive further input.
     [[nodiscard]] Line line() const;

@@ -16,8 +16,6 @@
 namespace {
 
 using namespace distkv;
-using base::Bytes;
-using base::ByteView;
 using wire::HttpRequest;
 using wire::HttpRequestDecoder;
 

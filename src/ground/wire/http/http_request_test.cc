@@ -14,8 +14,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
 using Found = HttpRequestDecoder::Found;
 
 std::string described(const HttpRequest& request) {

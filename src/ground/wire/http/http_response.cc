@@ -17,7 +17,7 @@ bool is_interim(int status) {
 
 }  // namespace
 
-base::Result<std::optional<HttpResponse>> HttpResponseDecoder::next() {
+Result<std::optional<HttpResponse>> HttpResponseDecoder::next() {
     if (std::exchange(must_be_dropped_, false)) {
         reader_.drop();
     }
@@ -43,15 +43,15 @@ base::Result<std::optional<HttpResponse>> HttpResponseDecoder::next() {
             case HttpMessageReader::Step::kNothingYet:
                 return std::optional<HttpResponse>();
             case HttpMessageReader::Step::kError:
-                return base::fail(base::Errc::kCorrupt, "a response: " + reader_.error()->what);
+                return base::fail(Errc::kCorrupt, "a response: " + reader_.error()->what);
         }
     }
 }
 
 // "HTTP/1.1 200 OK". The text after the status is for people, and may be missing.
 void HttpResponseDecoder::judge_line() {
-    const base::ByteView line = reader_.start_line();
-    const base::ByteView status = line.substr(std::min(line.size(), kVersionBytes + 1));
+    const ByteView line = reader_.start_line();
+    const ByteView status = line.substr(std::min(line.size(), kVersionBytes + 1));
     const bool good = line.starts_with("HTTP/1.") && status.size() >= kStatusBytes &&
                       base::is_digit(line[kVersionBytes - 1]) && line[kVersionBytes] == ' ' &&
                       std::ranges::all_of(status.substr(0, kStatusBytes), base::is_digit) &&

@@ -16,7 +16,7 @@ namespace distkv::wire {
 struct HttpResponse {
     int status = 0;
     HttpFields fields;
-    base::ByteView body;
+    ByteView body;
     bool keep_alive = true;  // If false, this connection takes no more requests.
 };
 
@@ -26,7 +26,7 @@ public:
 
     std::span<char> space(std::size_t bytes_min) { return reader_.buffer().space(bytes_min); }
     void filled(std::size_t bytes) { reader_.buffer().filled(bytes); }
-    void feed(base::ByteView bytes) { reader_.buffer().feed(bytes); }
+    void feed(ByteView bytes) { reader_.buffer().feed(bytes); }
 
     // The next response answers a HEAD: it describes a body that does not come.
     void expect_head_only() { head_only_ = true; }
@@ -36,7 +36,7 @@ public:
 
     // Returns the next whole response, valid until the next call of any member, or nullopt if more
     // bytes are needed. Fails with kCorrupt, for good, if this is no HTTP or exceeds the limits.
-    base::Result<std::optional<HttpResponse>> next();
+    Result<std::optional<HttpResponse>> next();
 
 private:
     void judge_line();

@@ -14,9 +14,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 // Decodes the stream and returns a line for each response. An error is the last line.
 std::vector<std::string> responses_in(ByteView stream, std::size_t piece, bool closes,
                                       bool head_only) {
@@ -32,7 +29,7 @@ std::vector<std::string> responses_in(ByteView stream, std::size_t piece, bool c
                             ((*next)->keep_alive ? " " : " ends ") + std::string((*next)->body));
         }
         if (!next) {
-            EXPECT_EQ(next.error().code, base::Errc::kCorrupt);
+            EXPECT_EQ(next.error().code, Errc::kCorrupt);
             lines.push_back(next.error().detail);
             return lines;
         }

@@ -19,8 +19,8 @@ int hex_value(char byte) {
     return upper >= 'A' && upper <= 'F' ? upper - 'A' + 10 : -1;
 }
 
-base::Result<base::Bytes> decoded(base::ByteView text, bool plus_is_blank) {
-    base::Bytes out;
+Result<Bytes> decoded(ByteView text, bool plus_is_blank) {
+    Bytes out;
     out.reserve(text.size());
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] != '%') {
@@ -30,7 +30,7 @@ base::Result<base::Bytes> decoded(base::ByteView text, bool plus_is_blank) {
         const int high = i + 2 < text.size() ? hex_value(text[i + 1]) : -1;
         const int low = high >= 0 ? hex_value(text[i + 2]) : -1;
         if (low < 0) {
-            return base::fail(base::Errc::kInvalid,
+            return base::fail(Errc::kInvalid,
                               "a '%' in a target must be followed by two hexadecimal digits");
         }
         out += static_cast<char>(high * 16 + low);
@@ -45,7 +45,7 @@ bool is_unreserved(char byte) {
            (byte >= '0' && byte <= '9') || byte == '-' || byte == '_' || byte == '.' || byte == '~';
 }
 
-void append_encoded(base::Bytes& out, base::ByteView text) {
+void append_encoded(Bytes& out, ByteView text) {
     // Clients resolve "/a/../b" before they send it.
     const bool is_dots = text == "." || text == "..";
     for (const char byte : text) {
@@ -61,29 +61,29 @@ void append_encoded(base::Bytes& out, base::ByteView text) {
 }
 
 // The text before the first `mark`, which is taken off `rest` with it.
-base::ByteView take_until(base::ByteView& rest, char mark) {
+ByteView take_until(ByteView& rest, char mark) {
     const std::size_t end = std::min(rest.find(mark), rest.size());
-    const base::ByteView part = rest.substr(0, end);
+    const ByteView part = rest.substr(0, end);
     rest.remove_prefix(std::min(end + 1, rest.size()));
     return part;
 }
 
-base::Result<base::ByteView> path_and_query(base::ByteView target) {
+Result<ByteView> path_and_query(ByteView target) {
     if (target.starts_with("http://") || target.starts_with("https://")) {
         target.remove_prefix(target.find("//") + 2);
         target.remove_prefix(std::min(target.find_first_of("/?"), target.size()));
-        return target.empty() ? base::ByteView("/") : target;
+        return target.empty() ? ByteView("/") : target;
     }
     if (target == "*") {
-        return base::ByteView("/");
+        return ByteView("/");
     }
     if (!target.starts_with('/')) {
-        return base::fail(base::Errc::kInvalid, "a target must begin with '/'");
+        return base::fail(Errc::kInvalid, "a target must begin with '/'");
     }
     return target;
 }
 
-bool has_too_many_parts(base::ByteView target) {
+bool has_too_many_parts(ByteView target) {
     const auto marks =
         std::ranges::count_if(target, [](char byte) { return byte == '/' || byte == '&'; });
     return std::cmp_greater(marks, base::limits::kHttpTargetPartsMax);
@@ -91,46 +91,46 @@ bool has_too_many_parts(base::ByteView target) {
 
 }  // namespace
 
-std::optional<base::ByteView> HttpTarget::find(base::ByteView name) const {
+std::optional<ByteView> HttpTarget::find(ByteView name) const {
     const auto found = std::ranges::find(query, name, &Parameter::name);
-    return found == query.end() ? std::nullopt : std::optional<base::ByteView>(found->value);
+    return found == query.end() ? std::nullopt : std::optional<ByteView>(found->value);
 }
 
-base::Result<HttpTarget> parse_http_target(base::ByteView target) {
+Result<HttpTarget> parse_http_target(ByteView target) {
     if (has_too_many_parts(target)) {
         return base::fail(
-            base::Errc::kInvalid,
+            Errc::kInvalid,
             "a target has at most " + std::to_string(base::limits::kHttpTargetPartsMax) + " parts");
     }
     if (target.contains('#')) {
-        return base::fail(base::Errc::kInvalid, "a '#' in a target must be written %23");
+        return base::fail(Errc::kInvalid, "a '#' in a target must be written %23");
     }
-    base::ByteView query = TRY(path_and_query(target));
-    base::ByteView path = take_until(query, '?');
+    ByteView query = TRY(path_and_query(target));
+    ByteView path = take_until(query, '?');
     HttpTarget parsed;
     while (path.size() > 1 || (path == "/" && !parsed.segments.empty())) {
         path.remove_prefix(1);
-        const base::ByteView segment = path.substr(0, path.find('/'));
+        const ByteView segment = path.substr(0, path.find('/'));
         path.remove_prefix(segment.size());
         parsed.segments.push_back(TRY(decoded(segment, false)));
     }
     while (!query.empty()) {
-        base::ByteView value = take_until(query, '&');
+        ByteView value = take_until(query, '&');
         if (value.empty()) {
             continue;
         }
-        const base::ByteView name = take_until(value, '=');
+        const ByteView name = take_until(value, '=');
         parsed.query.push_back({TRY(decoded(name, true)), TRY(decoded(value, true))});
     }
     return parsed;
 }
 
-void append_path_segment(base::Bytes& target, base::ByteView segment) {
+void append_path_segment(Bytes& target, ByteView segment) {
     target += '/';
     append_encoded(target, segment);
 }
 
-void append_query_parameter(base::Bytes& target, base::ByteView name, base::ByteView value) {
+void append_query_parameter(Bytes& target, ByteView name, ByteView value) {
     target += target.contains('?') ? '&' : '?';
     append_encoded(target, name);
     target += '=';

@@ -13,17 +13,17 @@ namespace distkv::wire {
 
 struct HttpTarget {
     struct Parameter {
-        base::Bytes name;
-        base::Bytes value;  // Empty, too, where there is no '='.
+        Bytes name;
+        Bytes value;  // Empty, too, where there is no '='.
 
         bool operator==(const Parameter&) const = default;
     };
 
-    std::vector<base::Bytes> segments;  // None for "/"; one more, empty, when a '/' is last.
+    std::vector<Bytes> segments;  // None for "/"; one more, empty, when a '/' is last.
     std::vector<Parameter> query;
 
     // The first parameter of this name.
-    [[nodiscard]] std::optional<base::ByteView> find(base::ByteView name) const;
+    [[nodiscard]] std::optional<ByteView> find(ByteView name) const;
 
     bool operator==(const HttpTarget&) const = default;
 };
@@ -31,11 +31,11 @@ struct HttpTarget {
 // Accepts a path, a whole URL as proxies send it (the host is ignored), or "*". A plus means a
 // blank in a query, as in forms, but not in a path. Fails with kInvalid on any other form, on a '%'
 // without two hexadecimal digits after it, and on too many parts.
-base::Result<HttpTarget> parse_http_target(base::ByteView target);
+Result<HttpTarget> parse_http_target(ByteView target);
 
 // Appends "/" and the segment, or "?" or "&" and the parameter. Bytes that could be misunderstood
 // are encoded as %XX.
-void append_path_segment(base::Bytes& target, base::ByteView segment);
-void append_query_parameter(base::Bytes& target, base::ByteView name, base::ByteView value);
+void append_path_segment(Bytes& target, ByteView segment);
+void append_query_parameter(Bytes& target, ByteView name, ByteView value);
 
 }  // namespace distkv::wire

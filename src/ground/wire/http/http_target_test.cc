@@ -9,9 +9,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 TEST(HttpTarget, WhatItSays) {
     struct Row {
         ByteView target;
@@ -50,7 +47,7 @@ TEST(HttpTarget, WhatItMayNotSay) {
           ByteView("ftp://h/"), ByteView(many)}) {
         const auto parsed = parse_http_target(target);
         ASSERT_FALSE(parsed) << target;
-        EXPECT_EQ(parsed.error().code, base::Errc::kInvalid);
+        EXPECT_EQ(parsed.error().code, Errc::kInvalid);
     }
 }
 

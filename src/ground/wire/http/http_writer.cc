@@ -10,14 +10,14 @@
 namespace distkv::wire {
 namespace {
 
-constexpr base::ByteView kEnd = "\r\n";
+constexpr ByteView kEnd = "\r\n";
 
 bool is_control(char byte) {
     const auto value = static_cast<unsigned char>(byte);
     return (value < ' ' && byte != '\t') || value == 0x7f;
 }
 
-void append_field(base::Bytes& out, base::ByteView name, base::ByteView value) {
+void append_field(Bytes& out, ByteView name, ByteView value) {
     CHECK(is_token(name), name);
     out += name;
     out += ": ";
@@ -29,7 +29,7 @@ void append_field(base::Bytes& out, base::ByteView name, base::ByteView value) {
     out += kEnd;
 }
 
-void append_fields(base::Bytes& out, HttpFields fields) {
+void append_fields(Bytes& out, HttpFields fields) {
     for (const HttpField& field : fields) {
         CHECK(!same_name(field.name, "Content-Length") &&
                   !same_name(field.name, "Transfer-Encoding") &&
@@ -39,7 +39,7 @@ void append_fields(base::Bytes& out, HttpFields fields) {
     }
 }
 
-void append_status_line(base::Bytes& out, int status) {
+void append_status_line(Bytes& out, int status) {
     CHECK(status >= 100 && status <= 999);
     out += "HTTP/1.1 ";
     out += std::to_string(status);
@@ -49,7 +49,7 @@ void append_status_line(base::Bytes& out, int status) {
 }
 
 // Omits the field if the default of the client's HTTP version is right.
-void append_connection(base::Bytes& out, const HttpManner& manner) {
+void append_connection(Bytes& out, const HttpManner& manner) {
     if (!manner.keep_alive) {
         append_field(out, "Connection", "close");
     } else if (manner.is_1_0) {
@@ -59,7 +59,7 @@ void append_connection(base::Bytes& out, const HttpManner& manner) {
 
 }  // namespace
 
-void append_http_answer(base::Bytes& out, const HttpAnswer& answer) {
+void append_http_answer(Bytes& out, const HttpAnswer& answer) {
     append_status_line(out, answer.status);
     append_fields(out, answer.fields);
     append_connection(out, answer.manner);
@@ -74,7 +74,7 @@ void append_http_answer(base::Bytes& out, const HttpAnswer& answer) {
     }
 }
 
-void HttpStreamWriter::begin(base::Bytes& out, const HttpAnswer& answer) {
+void HttpStreamWriter::begin(Bytes& out, const HttpAnswer& answer) {
     manner_ = answer.manner;
     manner_.keep_alive = manner_.keep_alive && !manner_.is_1_0;
     append_status_line(out, answer.status);
@@ -86,7 +86,7 @@ void HttpStreamWriter::begin(base::Bytes& out, const HttpAnswer& answer) {
     out += kEnd;
 }
 
-void HttpStreamWriter::piece(base::Bytes& out, base::ByteView bytes) {
+void HttpStreamWriter::piece(Bytes& out, ByteView bytes) {
     if (bytes.empty() || manner_.head_only) {
         return;  // An empty chunk would end the body.
     }
@@ -102,13 +102,13 @@ void HttpStreamWriter::piece(base::Bytes& out, base::ByteView bytes) {
     out += kEnd;
 }
 
-void HttpStreamWriter::end(base::Bytes& out) {
+void HttpStreamWriter::end(Bytes& out) {
     if (!manner_.is_1_0 && !manner_.head_only) {
         out += "0\r\n\r\n";
     }
 }
 
-void append_http_ask(base::Bytes& out, const HttpAsk& ask) {
+void append_http_ask(Bytes& out, const HttpAsk& ask) {
     CHECK(is_token(ask.method), ask.method);
     CHECK(std::ranges::none_of(
         ask.target, [](char byte) { return is_control(byte) || byte == ' ' || byte == '\t'; }));

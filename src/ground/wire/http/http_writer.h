@@ -8,26 +8,26 @@
 namespace distkv::wire {
 
 // The interim response for a client that waits before it sends its body.
-inline constexpr base::ByteView kHttpContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+inline constexpr ByteView kHttpContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 // CR, LF and other control characters in a value become blanks, so that no value can pretend to be
 // another field. Names are our own: tokens.
 struct HttpAnswer {
     int status = 200;
     HttpFields fields = {};
-    base::ByteView body = {};
+    ByteView body = {};
     HttpManner manner = {};  // Of the request.
 };
-void append_http_answer(base::Bytes& out, const HttpAnswer& answer);
+void append_http_answer(Bytes& out, const HttpAnswer& answer);
 
 // Writes an answer incrementally: begin, any number of pieces, end. HTTP/1.0 has no chunks, so for
 // such a client the body ends with the connection, and keep_alive() returns false.
 class HttpStreamWriter {
 public:
     // `answer.body` is not used.
-    void begin(base::Bytes& out, const HttpAnswer& answer);
-    void piece(base::Bytes& out, base::ByteView bytes);
-    void end(base::Bytes& out);
+    void begin(Bytes& out, const HttpAnswer& answer);
+    void piece(Bytes& out, ByteView bytes);
+    void end(Bytes& out);
     [[nodiscard]] bool keep_alive() const { return manner_.keep_alive; }
 
 private:
@@ -35,12 +35,12 @@ private:
 };
 
 struct HttpAsk {
-    base::ByteView method = "GET";
-    base::ByteView target = "/";  // Encoded, see append_path_segment().
-    base::ByteView host;
+    ByteView method = "GET";
+    ByteView target = "/";  // Encoded, see append_path_segment().
+    ByteView host;
     HttpFields fields = {};
-    base::ByteView body = {};
+    ByteView body = {};
 };
-void append_http_ask(base::Bytes& out, const HttpAsk& ask);
+void append_http_ask(Bytes& out, const HttpAsk& ask);
 
 }  // namespace distkv::wire

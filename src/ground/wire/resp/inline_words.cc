@@ -78,7 +78,7 @@ bool InlineWords::take_quoted(char quote) {
     return false;
 }
 
-InlineWords::Found InlineWords::next(base::ByteView& word) {
+InlineWords::Found InlineWords::next(ByteView& word) {
     while (read_ < line_.size() && is_blank(line_[read_])) {
         ++read_;
     }

@@ -17,7 +17,7 @@ public:
     explicit InlineWords(std::span<char> line) : line_(line) {}
 
     enum class Found : std::uint8_t { kWord, kEnd, kUnbalancedQuotes };
-    Found next(base::ByteView& word);
+    Found next(ByteView& word);
 
 private:
     bool take_quoted(char quote);

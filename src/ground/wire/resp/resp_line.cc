@@ -4,9 +4,9 @@
 
 namespace distkv::wire {
 
-std::optional<std::int64_t> parse_resp_integer(base::ByteView text) {
+std::optional<std::int64_t> parse_resp_integer(ByteView text) {
     const bool negative = text.starts_with('-');
-    const base::ByteView digits = text.substr(negative ? 1 : 0);
+    const ByteView digits = text.substr(negative ? 1 : 0);
     if (digits.empty() || (digits.starts_with('0') && text.size() > 1)) {
         return std::nullopt;
     }

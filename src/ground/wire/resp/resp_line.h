@@ -25,7 +25,7 @@ enum class RespLine : std::uint8_t {
 
 // Sets `line` to the first line of `bytes`, without its ending, and `next` to the start of the
 // following one. The first `searched` bytes are known to hold no CR.
-inline RespLine take_resp_line(base::ByteView bytes, std::size_t bytes_max, base::ByteView& line,
+inline RespLine take_resp_line(ByteView bytes, std::size_t bytes_max, ByteView& line,
                                std::size_t& next, std::size_t searched = 0) {
     const std::size_t end = std::min(bytes.size(), bytes_max);
     const void* found =
@@ -46,6 +46,6 @@ inline RespLine take_resp_line(base::ByteView bytes, std::size_t bytes_max, base
 }
 
 // Accepts only the canonical form: no plus, no leading zeros, no "-0", 64 bits.
-std::optional<std::int64_t> parse_resp_integer(base::ByteView text);
+std::optional<std::int64_t> parse_resp_integer(ByteView text);
 
 }  // namespace distkv::wire

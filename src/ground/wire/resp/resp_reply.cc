@@ -15,7 +15,7 @@ using Kind = RespValue::Kind;
 constexpr std::size_t kVerbatimFormatBytes = 4;  // "txt:"
 
 std::unexpected<base::Error> corrupt(std::string what) {
-    return base::fail(base::Errc::kCorrupt, "a reply with " + std::move(what));
+    return base::fail(Errc::kCorrupt, "a reply with " + std::move(what));
 }
 
 std::unexpected<base::Error> too_many(std::size_t bound, std::string_view what) {
@@ -61,13 +61,13 @@ std::optional<Kind> kind_of_scalar(char type) {
     return which == std::string_view::npos ? std::nullopt : std::optional(kKinds[which]);
 }
 
-bool is_big_number(base::ByteView text) {
-    const base::ByteView digits = text.substr(text.starts_with('-') ? 1 : 0);
-    return !digits.empty() && digits.find_first_not_of("0123456789") == base::ByteView::npos;
+bool is_big_number(ByteView text) {
+    const ByteView digits = text.substr(text.starts_with('-') ? 1 : 0);
+    return !digits.empty() && digits.find_first_not_of("0123456789") == ByteView::npos;
 }
 
 // Returns false if the line is invalid for a value of this kind.
-bool set_scalar(RespValue& value, base::ByteView line) {
+bool set_scalar(RespValue& value, ByteView line) {
     switch (value.kind) {
         case Kind::kInteger: {
             const auto integer = parse_resp_integer(line);
@@ -101,7 +101,7 @@ std::string list(const std::vector<RespValue>& items, bool pairs) {
 
 }  // namespace
 
-base::Result<std::optional<RespValue>> RespReplyDecoder::next() {
+Result<std::optional<RespValue>> RespReplyDecoder::next() {
     while (!error_) {
         const auto step = read_value();
         if (!step) {
@@ -142,7 +142,7 @@ bool RespReplyDecoder::close_what_is_whole() {
     return true;
 }
 
-base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
+Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
     if (buffer_.size() == 0) {
         return Step::kNothingYet;
     }
@@ -153,7 +153,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
     }
     const std::size_t bytes_max =
         is_length ? base::limits::kRespHeaderBytesMax : base::limits::kRespReplyLineBytesMax;
-    base::ByteView line;
+    ByteView line;
     std::size_t next = 0;
     switch (take_resp_line(buffer_.view(), bytes_max, line, next, searched_)) {
         case RespLine::kNothingYet:
@@ -166,7 +166,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
         case RespLine::kWhole:
             break;
     }
-    const base::ByteView rest = line.substr(1);
+    const ByteView rest = line.substr(1);
     if (kind_with_bytes(type)) {
         return read_bytes(type, rest, next);
     }
@@ -180,7 +180,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
 }
 
 // Starts a new value_ of this kind, and counts it and its `bytes` against the limits.
-base::Result<void> RespReplyDecoder::begin(Kind kind, std::size_t bytes) {
+Result<void> RespReplyDecoder::begin(Kind kind, std::size_t bytes) {
     taken_ += bytes;
     ++items_;
     if (taken_ > limits_.reply_bytes_max) {
@@ -193,7 +193,7 @@ base::Result<void> RespReplyDecoder::begin(Kind kind, std::size_t bytes) {
     return {};
 }
 
-base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_scalar(char type, base::ByteView line) {
+Result<RespReplyDecoder::Step> RespReplyDecoder::read_scalar(char type, ByteView line) {
     TRY(begin(*kind_of_scalar(type), 1 + line.size() + kEndBytes));
     if (!set_scalar(value_, line)) {
         return corrupt(std::string("a value that '") + type + "' does not announce");
@@ -201,8 +201,8 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_scalar(char type, ba
     return Step::kValue;
 }
 
-base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_bytes(char type, base::ByteView line,
-                                                                  std::size_t next) {
+Result<RespReplyDecoder::Step> RespReplyDecoder::read_bytes(char type, ByteView line,
+                                                            std::size_t next) {
     const auto announced = parse_resp_integer(line);
     if (type == '$' && announced == -1) {
         TRY(begin(Kind::kNull, next));
@@ -217,7 +217,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_bytes(char type, bas
     if (taken_ + next + length + kEndBytes > limits_.reply_bytes_max) {
         return too_many(limits_.reply_bytes_max, "bytes");
     }
-    const base::ByteView rest = buffer_.view().substr(next);
+    const ByteView rest = buffer_.view().substr(next);
     if (rest.size() < length + kEndBytes) {
         return Step::kNothingYet;
     }
@@ -234,8 +234,8 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_bytes(char type, bas
     return Step::kValue;
 }
 
-base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_items(char type, base::ByteView line,
-                                                                  std::size_t next) {
+Result<RespReplyDecoder::Step> RespReplyDecoder::read_items(char type, ByteView line,
+                                                            std::size_t next) {
     const auto announced = parse_resp_integer(line);
     const bool is_null = type == '*' && announced == -1;
     if (!announced || (*announced < 0 && !is_null) ||

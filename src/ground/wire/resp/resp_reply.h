@@ -37,7 +37,7 @@ struct RespValue {
     Kind kind = Kind::kNull;
     std::int64_t integer = 0;  // For kBoolean: 0 or 1.
     double real = 0;
-    base::Bytes text;
+    Bytes text;
     std::vector<RespValue> items;
     std::vector<RespValue> attributes;  // RESP3 attributes, laid out as `items` of a map.
 
@@ -60,11 +60,11 @@ public:
 
     std::span<char> space(std::size_t bytes_min) { return buffer_.space(bytes_min); }
     void filled(std::size_t bytes) { buffer_.filled(bytes); }
-    void feed(base::ByteView bytes) { buffer_.feed(bytes); }
+    void feed(ByteView bytes) { buffer_.feed(bytes); }
 
     // Returns the next whole reply, or nullopt if more bytes are needed. Fails with kCorrupt, for
     // good, if this is not RESP or exceeds the limits.
-    base::Result<std::optional<RespValue>> next();
+    Result<std::optional<RespValue>> next();
 
     // Whether no bytes are buffered and no reply is partly read.
     [[nodiscard]] bool idle() const { return buffer_.size() == 0 && open_.empty(); }
@@ -78,12 +78,12 @@ private:
     };
 
     enum class Step : std::uint8_t { kValue, kOpened, kNothingYet };
-    base::Result<Step> read_value();
+    Result<Step> read_value();
     // `line` is the value's first line, without its type byte. The rest begins at `next`.
-    base::Result<Step> read_scalar(char type, base::ByteView line);
-    base::Result<Step> read_bytes(char type, base::ByteView line, std::size_t next);
-    base::Result<Step> read_items(char type, base::ByteView line, std::size_t next);
-    base::Result<void> begin(RespValue::Kind kind, std::size_t bytes);
+    Result<Step> read_scalar(char type, ByteView line);
+    Result<Step> read_bytes(char type, ByteView line, std::size_t next);
+    Result<Step> read_items(char type, ByteView line, std::size_t next);
+    Result<void> begin(RespValue::Kind kind, std::size_t bytes);
     bool close_what_is_whole();
 
     Limits limits_;

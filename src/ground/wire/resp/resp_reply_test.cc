@@ -13,8 +13,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
 using Kind = RespValue::Kind;
 
 constexpr double kInfinity = std::numeric_limits<double>::infinity();
@@ -29,7 +27,7 @@ std::vector<std::string> told(ByteView stream, std::size_t piece,
         for (;;) {
             const auto value = decoder.next();
             if (!value) {
-                EXPECT_EQ(value.error().code, base::Errc::kCorrupt);
+                EXPECT_EQ(value.error().code, Errc::kCorrupt);
                 EXPECT_FALSE(decoder.next()) << "an error is for ever";
                 lines.push_back(value.error().detail);
                 return lines;

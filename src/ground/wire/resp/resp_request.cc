@@ -51,7 +51,7 @@ std::string quoted(char byte) {
     return "'\\x" + base::hex({&byte, 1}) + "'";
 }
 
-void append_count(base::Bytes& out, char type, std::size_t count) {
+void append_count(Bytes& out, char type, std::size_t count) {
     out += type;
     out += std::to_string(count);
     out += "\r\n";
@@ -59,9 +59,9 @@ void append_count(base::Bytes& out, char type, std::size_t count) {
 
 }  // namespace
 
-void append_resp_request(base::Bytes& out, std::span<const base::ByteView> arguments) {
+void append_resp_request(Bytes& out, std::span<const ByteView> arguments) {
     append_count(out, '*', arguments.size());
-    for (const base::ByteView argument : arguments) {
+    for (const ByteView argument : arguments) {
         append_count(out, '$', argument.size());
         out += argument;
         out += "\r\n";
@@ -195,14 +195,14 @@ RespRequestDecoder::Step RespRequestDecoder::read_bulk_header() {
 inline RespRequestDecoder::Step RespRequestDecoder::read_number(std::int64_t& number,
                                                                 std::string_view name,
                                                                 std::string_view too_long) {
-    const base::ByteView rest = buffer_.view().substr(at_ + 1);
+    const ByteView rest = buffer_.view().substr(at_ + 1);
     if (const std::size_t bytes = quick_number(rest.data(), rest.size(), number); bytes > 0) {
         at_ += 1 + bytes;
         return Step::kWhole;
     }
     // Apart, so that the lines above are small enough to be inlined.
     const auto slowly = [=, this, &number] [[gnu::noinline]] () {
-        base::ByteView line;
+        ByteView line;
         std::size_t next = 0;
         switch (take_resp_line(rest, base::limits::kRespHeaderBytesMax, line, next)) {
             case RespLine::kNothingYet:
@@ -241,7 +241,7 @@ RespRequestDecoder::Step RespRequestDecoder::read_inline() {
     places_.clear();
     InlineWords words({buffer_.data(), length});  // A CR before the LF is a blank.
     for (;;) {
-        base::ByteView word;
+        ByteView word;
         switch (words.next(word)) {
             case InlineWords::Found::kUnbalancedQuotes:
                 return fail("unbalanced quotes in request");
@@ -271,14 +271,14 @@ RespArguments RespRequestDecoder::hand_out() {
 // Frees the memory of a request with many arguments. This must wait for the next find(), because
 // the caller holds views until then.
 void RespRequestDecoder::give_back_room() {
-    views_ = std::vector<base::ByteView>();  // Assigning {} would keep the capacity.
+    views_ = std::vector<ByteView>();  // Assigning {} would keep the capacity.
     if (bulks_missing_ == 0) {
         places_ = std::vector<Place>();
     }
 }
 
 RespRequestDecoder::Step RespRequestDecoder::fail(std::string what) {
-    error_ = {base::Errc::kInvalid, "Protocol error: " + std::move(what)};
+    error_ = {Errc::kInvalid, "Protocol error: " + std::move(what)};
     return Step::kError;
 }
 

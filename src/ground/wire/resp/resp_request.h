@@ -31,7 +31,7 @@
 namespace distkv::wire {
 
 // The name of a command, then its arguments; never empty.
-using RespArguments = std::span<const base::ByteView>;
+using RespArguments = std::span<const ByteView>;
 
 struct RespLimits {
     std::size_t arguments_max = base::limits::kRespArgumentsMax;
@@ -54,7 +54,7 @@ public:
     // Room for the next read, at least `bytes_min`; filled() says how much of it was used.
     std::span<char> space(std::size_t bytes_min) { return buffer_.space(bytes_min); }
     void filled(std::size_t bytes) { buffer_.filled(bytes); }
-    void feed(base::ByteView bytes) { buffer_.feed(bytes); }
+    void feed(ByteView bytes) { buffer_.feed(bytes); }
 
     // Finds the next whole request. The span is valid until the next find(). The bytes that it
     // shows stay in place until space() or feed(), so the caller may keep views of all requests of
@@ -97,7 +97,7 @@ private:
     std::int64_t bulk_bytes_ = -1;  // Of the bulk whose header has been read.
     std::vector<Place> places_;
 
-    std::vector<base::ByteView> views_;  // Of the request handed out.
+    std::vector<ByteView> views_;  // Of the request handed out.
     std::optional<base::Error> error_;
 };
 

@@ -14,8 +14,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
 using Request = std::vector<Bytes>;
 
 // The requests in a stream, and the error that ended it.
@@ -156,7 +154,7 @@ TEST(RespRequest, AnErrorIsForEverAndWhatCameBeforeItCounts) {
     RespArguments request;
     EXPECT_EQ(decoder.find(request), RespRequestDecoder::Found::kRequest);
     ASSERT_EQ(decoder.find(request), RespRequestDecoder::Found::kError);
-    EXPECT_EQ(decoder.error().code, base::Errc::kInvalid);
+    EXPECT_EQ(decoder.error().code, Errc::kInvalid);
     decoder.feed("PING\r\n");
     EXPECT_EQ(decoder.find(request), RespRequestDecoder::Found::kError);
 }

@@ -8,10 +8,7 @@
 
 namespace distkv::wire {
 
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 

@@ -16,22 +16,22 @@ namespace distkv::wire {
 class RespSkimmer {
 public:
     struct Reply {
-        char type;            // '+', '-', ':', '$' or '*'.
-        bool is_null;         // For '$' and '*'.
-        base::ByteView line;  // The text of '+', '-' and ':'; valid until the next call.
+        char type;      // '+', '-', ':', '$' or '*'.
+        bool is_null;   // For '$' and '*'.
+        ByteView line;  // The text of '+', '-' and ':'; valid until the next call.
     };
 
     // Consumes `in` up to the end of a reply. Returns nullopt if `in` ran out first. Fails with
     // kCorrupt, for good, if this is not RESP 2 or exceeds the bounds of base/limits.h.
-    base::Result<std::optional<Reply>> next(base::ByteView& in);
+    Result<std::optional<Reply>> next(ByteView& in);
 
 private:
-    base::Result<bool> take_line(base::ByteView& in, base::ByteView& line);
-    base::Result<void> begin_value(base::ByteView line);
-    base::Result<bool> take_bulk(base::ByteView& in);
+    Result<bool> take_line(ByteView& in, ByteView& line);
+    Result<void> begin_value(ByteView line);
+    Result<bool> take_bulk(ByteView& in);
 
-    Reply reply_{};     // The one that is being read.
-    base::Bytes held_;  // The beginning of a line.
+    Reply reply_{};  // The one that is being read.
+    Bytes held_;     // The beginning of a line.
     bool held_is_over_ = false;
     std::size_t missing_ = 0;   // Values of this reply that are still to come.
     std::size_t skipping_ = 0;  // Bytes of a bulk that are still to come, with its end.

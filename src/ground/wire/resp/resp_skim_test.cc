@@ -10,9 +10,6 @@
 namespace distkv::wire {
 namespace {
 
-using base::Bytes;
-using base::ByteView;
-
 // A line for each reply, and the error that ended it.
 std::vector<std::string> skimmed(ByteView stream, std::size_t piece) {
     RespSkimmer skimmer;
@@ -22,7 +19,7 @@ std::vector<std::string> skimmed(ByteView stream, std::size_t piece) {
         for (;;) {
             const auto reply = skimmer.next(in);
             if (!reply) {
-                EXPECT_EQ(reply.error().code, base::Errc::kCorrupt);
+                EXPECT_EQ(reply.error().code, Errc::kCorrupt);
                 EXPECT_FALSE(skimmer.next(in)) << "an error is for ever";
                 lines.push_back(reply.error().detail);
                 return lines;

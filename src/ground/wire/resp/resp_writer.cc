@@ -25,13 +25,13 @@ char* write_header(char* to, char type, Integer value) {
 }
 
 template <class Integer>
-void append_header(base::Bytes& out, char type, Integer value) {
+void append_header(Bytes& out, char type, Integer value) {
     char text[kHeaderBytesMax];
     out.append(text, write_header(text, type, value) - text);
 }
 
-bool has_line_end(base::ByteView text) {
-    return text.find_first_of("\r\n") != base::ByteView::npos;
+bool has_line_end(ByteView text) {
+    return text.find_first_of("\r\n") != ByteView::npos;
 }
 
 }  // namespace
@@ -40,7 +40,7 @@ void RespWriter::header(char type, std::uint64_t count) {
     append_header(out_, type, count);
 }
 
-void RespWriter::line(char type, base::ByteView text) {
+void RespWriter::line(char type, ByteView text) {
     const std::size_t at = out_.size() + 1;
     out_ += type;
     out_ += text;
@@ -53,19 +53,19 @@ void RespWriter::line(char type, base::ByteView text) {
     out_ += "\r\n";
 }
 
-void RespWriter::simple(base::ByteView text) {
+void RespWriter::simple(ByteView text) {
     line('+', text);
 }
 
 // Scripts may send errors without a code. Those count as ERR.
-void RespWriter::note_error(base::ByteView code_and_text) {
+void RespWriter::note_error(ByteView code_and_text) {
     constexpr std::size_t kCodeBytesMax = 32;
     const std::size_t end = code_and_text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
     const bool has_code = end > 0 && end <= kCodeBytesMax && code_and_text[end] == ' ';
     codes_.emplace_back(has_code ? code_and_text.substr(0, end) : "ERR");
 }
 
-void RespWriter::error(base::ByteView code_and_text) {
+void RespWriter::error(ByteView code_and_text) {
     note_error(code_and_text);
     line('-', code_and_text);
 }
@@ -74,7 +74,7 @@ void RespWriter::integer(std::int64_t value) {
     append_header(out_, ':', value);
 }
 
-void RespWriter::bulk(base::ByteView bytes) {
+void RespWriter::bulk(ByteView bytes) {
     append_header(out_, '$', bytes.size());
     out_ += bytes;
     out_ += "\r\n";
@@ -98,7 +98,7 @@ void RespWriter::boolean(bool value) {
 
 void RespWriter::real(double value) {
     char digits[32];
-    base::ByteView text = "nan";  // Without the sign that a machine may give it.
+    ByteView text = "nan";  // Without the sign that a machine may give it.
     if (!std::isnan(value)) {
         const char* end =
             std::to_chars(digits, digits + sizeof digits, value, std::chars_format::general, 17)
@@ -108,11 +108,11 @@ void RespWriter::real(double value) {
     version_ == RespVersion::k3 ? line(',', text) : bulk(text);
 }
 
-void RespWriter::big_number(base::ByteView digits) {
+void RespWriter::big_number(ByteView digits) {
     version_ == RespVersion::k3 ? line('(', digits) : bulk(digits);
 }
 
-void RespWriter::verbatim(base::ByteView format, base::ByteView text) {
+void RespWriter::verbatim(ByteView format, ByteView text) {
     if (version_ == RespVersion::k2) {
         bulk(text);
         return;

@@ -27,32 +27,32 @@ namespace distkv::wire {
 class RespWriter {
 public:
     // `out` must outlive the writer. It may be replaced by an empty one after it was sent.
-    explicit RespWriter(base::Bytes& out, RespVersion version = RespVersion::k2)
+    explicit RespWriter(Bytes& out, RespVersion version = RespVersion::k2)
         : out_(out), version_(version) {}
 
     [[nodiscard]] RespVersion version() const { return version_; }
     void set_version(RespVersion version) { version_ = version; }
 
     // One line. CR and LF inside become blanks, so that no text can pretend to be another reply.
-    void simple(base::ByteView text);
+    void simple(ByteView text);
     // "ERR what is wrong": a code in capitals that clients tell errors apart by, then text.
-    void error(base::ByteView code_and_text);
+    void error(ByteView code_and_text);
     [[nodiscard]] std::size_t errors() const { return codes_.size(); }  // Written so far.
-    [[nodiscard]] const std::vector<base::Bytes>& error_codes() const { return codes_; }
+    [[nodiscard]] const std::vector<Bytes>& error_codes() const { return codes_; }
 
     void integer(std::int64_t value);
-    void bulk(base::ByteView bytes);
+    void bulk(ByteView bytes);
     void null();
     void null_array();  // For an aborted EXEC: version 2 has a separate null for it.
     void boolean(bool value);
     // As "%.17g", like Redis 7.0: integers below 1e17 have no exponent. "inf", "-inf", "nan".
     void real(double value);
-    void big_number(base::ByteView digits);
+    void big_number(ByteView digits);
     // `format` has three letters, "txt" or "mkd".
-    void verbatim(base::ByteView format, base::ByteView text);
+    void verbatim(ByteView format, ByteView text);
 
     // Appends a whole reply that another writer of the same version has made.
-    void encoded(base::ByteView reply) {
+    void encoded(ByteView reply) {
         if (reply.starts_with('-')) {
             note_error(reply.substr(1));
         }
@@ -70,13 +70,13 @@ public:
     [[nodiscard]] bool attribute(std::size_t pairs);
 
 private:
-    void note_error(base::ByteView code_and_text);
+    void note_error(ByteView code_and_text);
     void header(char type, std::uint64_t count);
-    void line(char type, base::ByteView text);
+    void line(char type, ByteView text);
 
-    base::Bytes& out_;
+    Bytes& out_;
     RespVersion version_;
-    std::vector<base::Bytes> codes_;
+    std::vector<Bytes> codes_;
 };
 
 }  // namespace distkv::wire

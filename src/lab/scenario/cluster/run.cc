@@ -11,7 +11,6 @@
 namespace distkv::scenario {
 
 using base::NodeId;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -200,7 +199,7 @@ private:
             co_await world.sleep_for(kJoinPoll);
         }
         while (!world.stopping() && !bed_.dead().contains(id)) {
-            const base::Result<void> ended =
+            const Result<void> ended =
                 co_await node::run(world, options_for(id, world.reactor_count()),
                                    [this](node::Running& running) { return accompany(running); });
             if (!ended) {

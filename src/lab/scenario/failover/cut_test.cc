@@ -7,8 +7,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using world::Task;
-
 // One of two partitions is written until the split. Its later writes are stamped ahead of the
 // other one's closed time, so it must take them back.
 class BusyShop : public SplitBrain {

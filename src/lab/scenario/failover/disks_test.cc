@@ -12,7 +12,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using directory::FailoverCause;
-using world::Task;
 
 constexpr std::uint64_t kSimulatedFreeBytes = std::uint64_t{1} << 40U;
 

@@ -82,7 +82,7 @@ public:
         }
     }
 
-    world::Task<void> write(node::Running& running) { return ledger_.write(running); }
+    Task<void> write(node::Running& running) { return ledger_.write(running); }
 
     // Writes between the backup and the failure, and reads each key once, as soon as it can.
     // Returns what is wrong with the answers.

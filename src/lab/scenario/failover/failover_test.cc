@@ -15,7 +15,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using directory::Acknowledge;
-using world::Task;
 
 constexpr time::Duration kStruckAt = 16s;
 

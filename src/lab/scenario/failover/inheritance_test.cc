@@ -9,7 +9,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using directory::FailoverCause;
-using world::Task;
 
 // Returns the last record of writes that an old disk has lost; an empty one if there is none.
 directory::Failover forgotten_in(Disks& planet) {

@@ -9,7 +9,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using directory::Acknowledge;
-using world::Task;
 using Commands = std::vector<std::vector<std::string>>;
 
 constexpr time::Duration kOutlastsTheSplit = 35s;
@@ -205,7 +204,7 @@ TEST(LostWrites, AtTheLevelQuorumAreToldAndReported) {
 // Tokyo's branch follows the new home, but its copy of the directory is from before the failover.
 TEST(LostWrites, ANodeThatHasNotHeardOfTheFailoverDoesNotAnswerASession) {
     SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview);
-    base::Bytes before;
+    Bytes before;
     time::Hlc lost;
     shop.act(SplitBrain::kBefore, SplitBrain::kOldHome, [&](Shopper here) -> Task<void> {
         EXPECT_EQ(co_await here.set("a", "old"), "ok");
@@ -223,7 +222,7 @@ TEST(LostWrites, ANodeThatHasNotHeardOfTheFailoverDoesNotAnswerASession) {
         coordinator::Coordinator& coordinator = here.node.coordinator;
         EXPECT_TRUE((co_await coordinator.execute(get)).has_value()) << "else this shows nothing";
         EXPECT_TRUE(coordinator.get_now(context, model::slot_of("a"), "a").has_value());
-        const base::Bytes now = here.node.directory.state().encode();
+        const Bytes now = here.node.directory.state().encode();
         here.node.directory.copy().replace(directory::State::decode(before).value());
         EXPECT_FALSE(coordinator.get_now(context, model::slot_of("a"), "a").has_value());
         EXPECT_FALSE((co_await coordinator.execute(get)).has_value());

@@ -13,7 +13,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using directory::Acknowledge;
-using world::Task;
 
 // Its accounts "a" and "b" are in different partitions.
 class TwoAccounts : public SplitBrain {
@@ -36,7 +35,7 @@ public:
     }
 
     // Takes step 1 for an attempt of node 7, which has no driver. Returns its call for step 3.
-    static Task<partition::TxnCall> lock(Shopper one, base::Bytes key, time::Hlc began) {
+    static Task<partition::TxnCall> lock(Shopper one, Bytes key, time::Hlc began) {
         partition::Fetch fetch{.age = began};
         fetch.keys.try_emplace(key);
         const model::Context context = one.context();
@@ -50,7 +49,7 @@ public:
     }
 
     // Takes step 3 too. A lock at the primary keeps the attempt alive. Returns the intent's stamp.
-    static Task<std::pair<partition::TxnCall, time::Hlc>> prepare(Shopper one, base::Bytes key) {
+    static Task<std::pair<partition::TxnCall, time::Hlc>> prepare(Shopper one, Bytes key) {
         const time::Hlc began = one.node.clock.stamp_now().value();
         co_await lock(one, "{a}" + key, began);
         partition::TxnCall call = co_await lock(one, key, began);

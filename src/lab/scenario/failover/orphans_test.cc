@@ -13,7 +13,6 @@ namespace {
 
 using directory::Acknowledge;
 using directory::OrphanRule;
-using world::Task;
 using Split = SplitBrain;
 constexpr time::Duration kResolved = Split::kSettled + 20s;
 
@@ -392,7 +391,7 @@ TEST(Orphans, ValuesDeletionsAndLifetimesComeBack) {
 TEST(Orphans, LostElementsAreListedAndNoRuleTouchesTheirKeys) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
     const auto call = [](Shopper one, model::CallWords words) -> Task<void> {
-        const base::Bytes key(words[1]);
+        const Bytes key(words[1]);
         static_cast<void>(co_await one.ask(key, model::Call{.words = words, .writes = true}));
     };
     shop.act(Split::kBefore, Split::kOldHome, [&](Shopper one) -> Task<void> {

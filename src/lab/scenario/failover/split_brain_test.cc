@@ -11,7 +11,6 @@ namespace distkv::scenario::test {
 
 using directory::Acknowledge;
 using directory::OrphanRule;
-using world::Task;
 
 model::Context Shopper::context(time::Duration timeout) const {
     return {.keyspace = node.directory.state().keyspace_named("shop").value(),
@@ -26,7 +25,7 @@ Task<std::string> Shopper::ask(std::string key, model::Action action,
     const auto reply =
         co_await node.coordinator.execute({.context = context(timeout), .ops = std::move(ops)});
     if (!reply) {
-        co_return reply.error().code == base::Errc::kUnknown ? "unknown" : "failed";
+        co_return reply.error().code == Errc::kUnknown ? "unknown" : "failed";
     }
     const model::OpReply& done = reply->answers.front();
     if (const auto* number = std::get_if<std::int64_t>(&done.answer)) {

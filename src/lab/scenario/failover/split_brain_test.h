@@ -11,20 +11,17 @@ struct Shopper {
 
     [[nodiscard]] model::Context context(time::Duration timeout = 3s) const;
     // Returns the answer as text: a value, a number, "ok", "nil", or "unknown" or "failed".
-    world::Task<std::string> ask(std::string key, model::Action action,
-                                 time::Duration timeout = 3s) const;
-    world::Task<std::string> get(std::string key) const {
-        return ask(std::move(key), model::Get());
-    }
-    world::Task<std::string> add(std::string key, std::int64_t by) const {
+    Task<std::string> ask(std::string key, model::Action action, time::Duration timeout = 3s) const;
+    Task<std::string> get(std::string key) const { return ask(std::move(key), model::Get()); }
+    Task<std::string> add(std::string key, std::int64_t by) const {
         return ask(std::move(key), model::Increment{by});
     }
-    world::Task<std::string> set(std::string key, std::string value) const {
+    Task<std::string> set(std::string key, std::string value) const {
         return ask(std::move(key), model::Set{.value = std::move(value)});
     }
     // Returns those members of each orphan in /v1/orphans: "a b; a b".
-    world::Task<std::string> orphans(std::vector<std::string> members) const;
-    world::Task<std::string> resolve(std::string json) const;
+    Task<std::string> orphans(std::vector<std::string> members) const;
+    Task<std::string> resolve(std::string json) const;
 };
 
 class SplitBrain : public ThreeNodes {
@@ -45,8 +42,7 @@ public:
                std::uint64_t regions = 3, std::uint64_t partitions = 1,
                const std::string& prefix = "");
 
-    void act(time::Duration when, std::uint64_t node,
-             std::function<world::Task<void>(Shopper)> what);
+    void act(time::Duration when, std::uint64_t node, std::function<Task<void>(Shopper)> what);
     // An act of one request, which must get that answer.
     void expect(time::Duration when, std::uint64_t node, const model::Op& op,
                 const std::string& answer);

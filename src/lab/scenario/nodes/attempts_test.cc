@@ -12,20 +12,20 @@ class Rival {
 public:
     explicit Rival(Talk& talk) : node_(*talk.planet.running(1)) {}
 
-    Task<partition::TxnReply> lock(base::Bytes key) {
+    Task<partition::TxnReply> lock(Bytes key) {
         return ask(key, partition::Fetch{.age = {1}, .keys = {{key, {}}}});
     }
-    Task<partition::TxnReply> unlock(base::Bytes key) { return ask(key, partition::Abort()); }
+    Task<partition::TxnReply> unlock(Bytes key) { return ask(key, partition::Abort()); }
 
     // Moves the stamps of the key's partition ahead, and the time by which keys expire there.
-    Task<void> move_time(base::Bytes key, time::Duration by) {
+    Task<void> move_time(Bytes key, time::Duration by) {
         const partition::Fetched fetched = (co_await lock(key)).fetched;
         co_await ask(key, partition::Prepare{.hold = fetched.hold,
                                              .expired_until = fetched.now.ahead_by(by)});
     }
 
 private:
-    Task<partition::TxnReply> ask(base::Bytes key, decltype(partition::TxnCall::step) step) {
+    Task<partition::TxnReply> ask(Bytes key, decltype(partition::TxnCall::step) step) {
         const partition::TxnCall call{
             .keyspace = node_.directory.state().keyspace_named("default").value(),
             .slot = model::slot_of(key),

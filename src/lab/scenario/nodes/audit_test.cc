@@ -33,8 +33,7 @@ struct Auditing {
     }
 
     // Changes each row of a node's journals that has this text. An empty row is removed.
-    void edit(std::uint64_t node, base::ByteView text,
-              const std::function<void(base::Bytes&)>& change) const {
+    void edit(std::uint64_t node, ByteView text, const std::function<void(Bytes&)>& change) const {
         partition::Store& store = talk.planet.running(node)->store;
         storage::Batch batch;
         for (const auto& [group, machine] : store.machines()) {
@@ -42,7 +41,7 @@ struct Auditing {
             const auto cursor = store.engine().cursor(rows, nullptr).value();
             for (auto at = cursor->seek(rows.from); at.value() == storage::Cursor::Place::kAtKey;
                  at = cursor->next()) {
-                if (base::Bytes row(cursor->value()); row.contains(text)) {
+                if (Bytes row(cursor->value()); row.contains(text)) {
                     change(row);
                     row.empty() ? batch.remove(cursor->key()) : batch.put(cursor->key(), row);
                 }
@@ -51,14 +50,14 @@ struct Auditing {
         ASSERT_FALSE(batch.empty());
         ASSERT_TRUE(store.engine().apply(batch));
     }
-    void replace(std::uint64_t node, base::ByteView text, base::ByteView with) const {
-        edit(node, text, [=](base::Bytes& row) { row.replace(row.find(text), text.size(), with); });
+    void replace(std::uint64_t node, ByteView text, ByteView with) const {
+        edit(node, text, [=](Bytes& row) { row.replace(row.find(text), text.size(), with); });
     }
 
     Talk& talk;
     audit::Client client{
         talk.world,
-        [this](admin::HttpQuestion question) -> Task<base::Result<admin::HttpCallResult>> {
+        [this](admin::HttpQuestion question) -> Task<Result<admin::HttpCallResult>> {
             co_return co_await ask_http(talk.world, 2, std::move(question), 10s);
         },
         "default"};
@@ -97,8 +96,8 @@ TEST(Audit, NamesTheReplicaWhoseRowIsAlteredOrRemoved) {
         audit.replace(3, "paid=900", "paid=100");
         EXPECT_SAYS(co_await audit.verify(anchor), R"("verdict":"intact")");
 
-        audit.edit(1, "first", [](base::Bytes& row) { row.clear(); });
-        audit.edit(2, "in-txn", [](base::Bytes& row) { row.resize(20); });
+        audit.edit(1, "first", [](Bytes& row) { row.clear(); });
+        audit.edit(2, "in-txn", [](Bytes& row) { row.resize(20); });
         const std::string removed = co_await audit.verify(anchor);
         EXPECT_SAYS(removed, "on node 1, the journal of slots ");
         EXPECT_SAYS(removed, "on node 2, the journal of slots ");
@@ -149,8 +148,8 @@ TEST(Audit, FindsAnEffectBeforeItsCauseAsTheTraceDoes) {
         const auto before = co_await trace();
         EXPECT_FALSE(before.at(0).is_before_its_cause);
         for (std::uint64_t node = 1; node <= kServers; ++node) {
-            audit.edit(node, "early", [&](base::Bytes& row) {
-                auto entry = partition::decode_entry(base::ByteView(row).substr(8), {}).value();
+            audit.edit(node, "early", [&](Bytes& row) {
+                auto entry = partition::decode_entry(ByteView(row).substr(8), {}).value();
                 std::get<partition::Changes>(entry.what).outcomes.front().cause =
                     time::parse_hlc(before.at(1).time).value();
                 row = row.substr(0, 8) + encode(entry);

@@ -9,9 +9,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using base::Result;
-using world::Task;
-
 constexpr time::Duration kClockBound = 100ms;
 constexpr time::Duration kClockSkew = 80ms;
 

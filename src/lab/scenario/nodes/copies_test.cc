@@ -24,8 +24,7 @@ struct Copier {
         return calls().copies(std::move(keyspace));
     }
     [[nodiscard]] admin::Calls calls() const {
-        const auto send =
-            [this](admin::HttpQuestion one) -> Task<base::Result<admin::HttpCallResult>> {
+        const auto send = [this](admin::HttpQuestion one) -> Task<Result<admin::HttpCallResult>> {
             co_return co_await ask_http(talk.world, 2, std::move(one), 30s);
         };
         return {talk.world, send};
@@ -51,7 +50,7 @@ struct Copier {
     // Returns the error's text, or "OK".
     Task<std::string> fill(Fill batch) const {
         const admin::CopiesClient client = of("to");
-        const base::Result<void> done = co_await client.fill(batch);
+        const Result<void> done = co_await client.fill(batch);
         co_return done ? "OK" : done.error().detail;
     }
 
@@ -344,8 +343,8 @@ TEST(Copies, ALargeCollectionThatChangesComesInPieces) {
 TEST(Copies, ARunningSagaEndsOnceItsNewKeyspaceIsOpen) {
     with_a_copier(ThreeNodes(1, 150s), "", "", [](Talk& talk, Copier& copier) -> Task<void> {
         std::vector<commands::SagaStep> steps;
-        for (const base::ByteView key : {"a", "b"}) {
-            const base::ByteView words[] = {"incr", key};
+        for (const ByteView key : {"a", "b"}) {
+            const ByteView words[] = {"incr", key};
             steps.push_back({commands::call_of(words, commands::flag::kWrite, commands::kOneKey,
                                                wire::RespVersion::k2),
                              {}});
@@ -412,7 +411,7 @@ TEST(Fills, TheRequestsToOnePartitionKeepTheirOrder) {
     ThreeNodes planet(1, 150s);
     planet.configure = [](node::AssemblyOptions& options) {
         options.pool_bytes = 8 << 20;
-        using Opened = Task<base::Result<std::unique_ptr<storage::Engine>>>;
+        using Opened = Task<Result<std::unique_ptr<storage::Engine>>>;
         options.open_engine = [](world::World& world) -> Opened {
             co_return CO_TRY(
                 co_await memory_engine::MemoryEngine::open(world, {.would_block_ppm = 1'000'000}));

@@ -13,7 +13,6 @@ namespace distkv::scenario {
 namespace {
 
 using workloads::RespClient;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -28,7 +28,7 @@ TEST(LongReplies, ARetryGetsALongReplyUntilLaterOnesDisplaceIt) {
             began = talk.world.mono_now();
             request.context.budget = time::Budget::starting(began, 5s);
             const auto again = co_await node.coordinator.execute(request);
-            EXPECT_TRUE(!again && again.error().code == base::Errc::kUnknown) << large;
+            EXPECT_TRUE(!again && again.error().code == Errc::kUnknown) << large;
             EXPECT_SAYS(again ? "" : again.error().detail, "too large to keep");
             EXPECT_LT(talk.world.mono_now() - began, 1s);
             EXPECT_EQ(co_await talk.say(1, "GET a"), "\"1\"");
@@ -64,7 +64,7 @@ TEST(LongReplies, APopThatIsRetriedAtTheNextLeaderGetsItsElement) {
             Talk talk(planet, node.world);
             EXPECT_EQ(co_await talk.say(2, "RPUSH " + key + " " + std::string(300'000, 'x') + " y"),
                       "2");
-            const base::ByteView words[] = {"lpop", key};
+            const ByteView words[] = {"lpop", key};
             model::Request request{
                 .context = {.keyspace = keyspace,
                             .budget = time::Budget::starting(node.world.mono_now(), 30s)},

@@ -7,8 +7,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using world::Task;
-
 constexpr std::uint64_t kTroubledNode = 3;
 
 Task<std::string> ask_own_node(world::World& world, std::vector<std::string> words) {

@@ -13,7 +13,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using commands::Saga;
-using world::Task;
 namespace saga_move = commands::saga_move;
 
 Task<std::string> ask_about_sagas(world::World& world, std::uint64_t node, std::string line) {
@@ -37,7 +36,7 @@ Task<Saga> begin_increments(node::Running& node, std::string id, std::vector<std
                             std::string user = "default") {
     std::vector<commands::SagaStep> steps;
     for (const std::string& key : keys) {
-        const base::ByteView words[] = {"incr", key};
+        const ByteView words[] = {"incr", key};
         steps.push_back({commands::call_of(words, commands::flag::kWrite, commands::kOneKey,
                                            wire::RespVersion::k2),
                          {}});
@@ -47,7 +46,7 @@ Task<Saga> begin_increments(node::Running& node, std::string id, std::vector<std
     co_return (co_await node.service.sagas().send(context, std::move(begin))).value().saga;
 }
 
-std::uint64_t leader_of_saga(node::Running& node, base::ByteView id) {
+std::uint64_t leader_of_saga(node::Running& node, ByteView id) {
     const auto all = node.service.cluster().topology(context_for_sagas(node).keyspace).value();
     const auto its = std::ranges::find_if(
         all, [id](const auto& each) { return model::slot_of(id) < each.slots.until; });
@@ -135,7 +134,7 @@ TEST(SagasOnNodes, AStepDoesNotFailOnAWriteThatNeverCommits) {
                                                          std::move(spoils), {}));
         model::Context context = context_for_sagas(node, 3s);
         const auto ran = co_await node.service.sagas().send(context, saga_move::advance(id, begun));
-        EXPECT_TRUE(!ran && ran.error().code != base::Errc::kInvalid);
+        EXPECT_TRUE(!ran && ran.error().code != Errc::kInvalid);
         planet.mend({1}, {2});
         planet.mend({1}, {3});
         co_await node.world.sleep_for(5s);
@@ -202,7 +201,7 @@ TEST(SagasOnNodes, FailingCompensationsTakeTurns) {
     talk([](Talk& talk) -> Task<void> {
         constexpr int kSagas = 20;
         node::Running& node = *talk.planet.running(1);
-        const auto call = [](base::ByteView code) {
+        const auto call = [](ByteView code) {
             return commands::call_of(lua::Script{.code = code}, 0, wire::RespVersion::k2);
         };
         const std::vector<commands::SagaStep> steps{

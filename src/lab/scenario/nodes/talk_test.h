@@ -11,7 +11,6 @@
 
 namespace distkv::scenario::test {
 
-using world::Task;
 using TxnWords = std::vector<std::string>;
 
 // Three clients, each at a node of its own.

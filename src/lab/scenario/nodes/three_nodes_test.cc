@@ -14,7 +14,6 @@ namespace distkv::scenario::test {
 
 using base::NodeId;
 using sim::TrueTime;
-using world::Task;
 using world::World;
 
 namespace {

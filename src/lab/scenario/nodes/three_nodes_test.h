@@ -33,8 +33,8 @@ inline constexpr base::NodeId kTokyo{3};
 Regions regions_of(std::uint64_t each);
 
 // If the node does not answer, the status is 0 and the body says why.
-world::Task<admin::HttpCallResult> ask_http(world::World& world, std::uint64_t node,
-                                            admin::HttpQuestion question, time::Duration timeout);
+Task<admin::HttpCallResult> ask_http(world::World& world, std::uint64_t node,
+                                     admin::HttpQuestion question, time::Duration timeout);
 
 class ThreeNodes {
 public:
@@ -86,11 +86,11 @@ public:
     void play();
 
     // Runs a task beside that node, which must be up. The task dies with the node.
-    void spawn(std::uint64_t node, world::Task<void> task) {
+    void spawn(std::uint64_t node, Task<void> task) {
         tasks_.at({node})->spawn("test", std::move(task));
     }
 
-    using Act = std::function<world::Task<void>(node::Running&)>;
+    using Act = std::function<Task<void>(node::Running&)>;
     void spawn_at(time::Duration when, std::uint64_t node, Act what);
     // The same for a task that must come to its end.
     void act(time::Duration when, std::uint64_t node, Act what);
@@ -105,13 +105,13 @@ public:
     void set_delay(base::NodeId one, base::NodeId other, time::Duration delay);
 
     // These expect that the directory accepts the command.
-    static world::Task<void> submit(node::Running& running, directory::Command command,
-                                    time::Duration timeout = 3s);
-    static world::Task<void> protect(node::Running& running, directory::Acknowledge acknowledge,
-                                     time::Duration timeout = 3s);
-    static world::Task<void> pause(node::Running& running, std::string_view region);
+    static Task<void> submit(node::Running& running, directory::Command command,
+                             time::Duration timeout = 3s);
+    static Task<void> protect(node::Running& running, directory::Acknowledge acknowledge,
+                              time::Duration timeout = 3s);
+    static Task<void> pause(node::Running& running, std::string_view region);
     // Moves the keyspace to these regions. The first is its home.
-    static world::Task<void> set_regions(node::Running& running, Regions regions);
+    static Task<void> set_regions(node::Running& running, Regions regions);
 
     [[nodiscard]] sim::Planet& planet() { return planet_; }
     // Returns null while the node is down.
@@ -150,12 +150,12 @@ private:
         int status = 0;
     };
 
-    world::Task<void> serve(world::World& world);
-    world::Task<void> accompany(node::Running& running);
-    world::Task<void> open_branches(node::Running& running);
-    world::Task<void> use(world::World& world);
-    world::Task<void> write_through(world::World& world, std::uint64_t node, std::uint64_t client);
-    world::Task<void> ask_health(world::World& world, std::uint64_t node);
+    Task<void> serve(world::World& world);
+    Task<void> accompany(node::Running& running);
+    Task<void> open_branches(node::Running& running);
+    Task<void> use(world::World& world);
+    Task<void> write_through(world::World& world, std::uint64_t node, std::uint64_t client);
+    Task<void> ask_health(world::World& world, std::uint64_t node);
     [[nodiscard]] sim::TrueTime now() { return planet_.stage().now(); }
 
     std::uint64_t seed_;

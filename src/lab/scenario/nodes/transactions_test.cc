@@ -377,7 +377,7 @@ TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
                 return world::with_deadline(node.world.scheduler(), node.world.mono_now() + within,
                                             node.partitions.writes.submit(group, request));
             };
-            EXPECT_EQ((co_await ask(1us)).error().code, base::Errc::kUnknown);
+            EXPECT_EQ((co_await ask(1us)).error().code, Errc::kUnknown);
             co_await node.world.sleep_for(500ms);
             EXPECT_SAYS((co_await ask(1s)).error().detail, "too large");
             EXPECT_EQ(node.driver.counts().requests, 1U);
@@ -388,7 +388,7 @@ TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
     });
 }
 
-base::NodeId leader_of_key(node::Running& node, base::ByteView key) {
+base::NodeId leader_of_key(node::Running& node, ByteView key) {
     const directory::State& state = node.directory.state();
     const model::KeyspaceId keyspace = state.keyspace_named("thin").value();
     return node.probes.leader_of(state.branch_of(keyspace, model::slot_of(key)).value());

@@ -8,12 +8,9 @@
 
 namespace distkv::scenario {
 
-using base::Errc;
-using base::Result;
 using history::Op;
 using history::OpKind;
 using model::Reply;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -42,7 +39,7 @@ std::optional<std::uint64_t> number_in(const model::OpReply& reply) {
 }
 
 std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::KeyspaceId keyspace,
-                             base::ByteView key) {
+                             ByteView key) {
     const auto value = coordinator.get_now({.keyspace = keyspace}, model::slot_of(key), key);
     if (!value) {
         return std::nullopt;
@@ -50,7 +47,7 @@ std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::Keysp
     if (value->is_missing) {
         return Reply{.answers = {{.answer = model::MaybeBytes()}}};
     }
-    return Reply{.answers = {{.answer = base::Bytes(value->bytes), .version = value->version}}};
+    return Reply{.answers = {{.answer = Bytes(value->bytes), .version = value->version}}};
 }
 
 // Executes the operations as the RESP front executes a pipeline.
@@ -268,7 +265,7 @@ Task<void> PartitionCluster::use_lifetime(Client& client) {
     }
 }
 
-base::GroupId PartitionCluster::group_of(base::ByteView key) const {
+base::GroupId PartitionCluster::group_of(ByteView key) const {
     const model::SlotId slot = model::slot_of(key);
     return *std::ranges::find_if(groups_, [&](base::GroupId group) {
         const model::SlotRange slots = directory_.find(group)->slots;

@@ -16,10 +16,8 @@ namespace distkv::scenario {
 
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using multiraft::Host;
 using partition::StoreMachine;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -22,7 +22,7 @@ public:
     explicit PartitionCluster(const PartitionRun& run);
 
     void settle_on(sim::Planet& planet) { planet_ = &planet; }
-    world::Task<void> run_node(world::World& world);
+    Task<void> run_node(world::World& world);
     void finish();
 
     [[nodiscard]] const sim::RunReport& report() const { return report_; }
@@ -40,10 +40,10 @@ private:
     };
 
     // cluster.cc
-    world::Task<base::Result<void>> run_once(world::World& world);
-    world::Task<base::Result<void>> create_groups(world::World& world, multiraft::Host& host);
-    world::Task<void> reconciler(Node& node);
-    world::Task<void> auditor(Node& node);
+    Task<Result<void>> run_once(world::World& world);
+    Task<Result<void>> create_groups(world::World& world, multiraft::Host& host);
+    Task<void> reconciler(Node& node);
+    Task<void> auditor(Node& node);
     void found_directory();
     [[nodiscard]] std::optional<world::Address> address_of(base::GroupId group,
                                                            raft::ReplicaId replica) const;
@@ -56,18 +56,18 @@ private:
         Node& node;
         std::uint64_t number;
     };
-    world::Task<void> client(Node& node, std::uint64_t number);
-    world::Task<void> use_register(Client& client);
-    world::Task<void> use_counter(Client& client);
-    world::Task<void> use_pair(Client& client);
-    world::Task<void> use_lifetime(Client& client);
-    world::Task<void> glance(Client& client);
-    world::Task<void> look_back(Client& client);
+    Task<void> client(Node& node, std::uint64_t number);
+    Task<void> use_register(Client& client);
+    Task<void> use_counter(Client& client);
+    Task<void> use_pair(Client& client);
+    Task<void> use_lifetime(Client& client);
+    Task<void> glance(Client& client);
+    Task<void> look_back(Client& client);
     // Any error other than kUnknown means that nothing happened.
-    world::Task<base::Result<model::Reply>> ask(Client& client, std::vector<model::Op> ops);
-    [[nodiscard]] base::GroupId group_of(base::ByteView key) const;
+    Task<Result<model::Reply>> ask(Client& client, std::vector<model::Op> ops);
+    [[nodiscard]] base::GroupId group_of(ByteView key) const;
     void check_stamp(base::GroupId group, time::Hlc before, bool writes, const model::Reply& reply);
-    void note(const base::Result<model::Reply>& outcome);
+    void note(const Result<model::Reply>& outcome);
 
     PartitionRun run_;
     base::Rng rng_;

@@ -7,14 +7,11 @@
 
 namespace distkv::scenario {
 
-using base::Errc;
 using base::GroupId;
-using base::Result;
 using history::Op;
 using history::OpKind;
 using multiraft::Host;
 using multiraft::ReadKind;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

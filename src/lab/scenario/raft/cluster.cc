@@ -10,13 +10,10 @@
 
 namespace distkv::scenario {
 
-using base::Errc;
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using multiraft::Host;
 using raft::ReplicaId;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -28,7 +28,7 @@ public:
     void settle_on(sim::Planet& planet);
 
     // What each node runs.
-    world::Task<void> run_node(world::World& world);
+    Task<void> run_node(world::World& world);
 
     // look() runs after every event, and finish() after the last one.
     void look();
@@ -64,34 +64,34 @@ private:
 
     // cluster.cc
     [[nodiscard]] multiraft::HostServices services(world::World& world);
-    world::Task<void> run_host(world::World& world, multiraft::Host& host);
-    world::Task<void> reconciler(world::World& world, multiraft::Host& host);
-    world::Task<void> give_up(world::World& world, base::Error why);
-    world::Task<bool> obey(multiraft::Host& host, const Order& order);
-    world::Task<void> bury_lost(base::NodeId node, multiraft::Host& host);
+    Task<void> run_host(world::World& world, multiraft::Host& host);
+    Task<void> reconciler(world::World& world, multiraft::Host& host);
+    Task<void> give_up(world::World& world, base::Error why);
+    Task<bool> obey(multiraft::Host& host, const Order& order);
+    Task<void> bury_lost(base::NodeId node, multiraft::Host& host);
     void violated(const std::string& what);
     void tell(const Running& running);
     void tell_sent(multiraft::GroupId group, const raft::Message& message);
     [[nodiscard]] sim::TrueTime now() const { return planet_->stage().now(); }
 
     // clients.cc
-    world::Task<void> client(world::World& world, multiraft::Host& host, multiraft::GroupId group);
-    world::Task<void> operate(world::World& world, multiraft::Host& host, multiraft::GroupId group,
-                              bool leads);
-    world::Task<base::Result<history::Op>> write(multiraft::Host& host, multiraft::GroupId group,
-                                                 history::Op op);
-    world::Task<base::Result<history::Op>> read(world::World& world, multiraft::Host& host,
-                                                multiraft::GroupId group, history::Op op);
+    Task<void> client(world::World& world, multiraft::Host& host, multiraft::GroupId group);
+    Task<void> operate(world::World& world, multiraft::Host& host, multiraft::GroupId group,
+                       bool leads);
+    Task<Result<history::Op>> write(multiraft::Host& host, multiraft::GroupId group,
+                                    history::Op op);
+    Task<Result<history::Op>> read(world::World& world, multiraft::Host& host,
+                                   multiraft::GroupId group, history::Op op);
     void check_history();
 
     // director.cc
-    world::Task<void> director(world::World& world, multiraft::Host& host);
-    world::Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
+    Task<void> director(world::World& world, multiraft::Host& host);
+    Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
                                                             const multiraft::GroupView& group);
     [[nodiscard]] std::optional<raft::Change> add_member(base::Rng& rng,
                                                          const multiraft::GroupView& group);
-    world::Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
+    Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] raft::Member new_replica(multiraft::GroupId group, base::NodeId node);
 
     // liveness.cc

@@ -9,13 +9,11 @@ namespace distkv::scenario {
 
 using base::GroupId;
 using base::NodeId;
-using base::Result;
 using multiraft::Host;
 using raft::Change;
 using raft::Member;
 using raft::Membership;
 using raft::ReplicaId;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

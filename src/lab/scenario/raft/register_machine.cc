@@ -6,12 +6,8 @@
 
 namespace distkv::scenario {
 
-using base::Bytes;
-using base::Errc;
-using base::Result;
 using history::OpKind;
 using history::Value;
-using world::Task;
 
 namespace {
 
@@ -45,7 +41,7 @@ Bytes encode(const RegisterCommand& command) {
     return std::move(out).take();
 }
 
-Result<RegisterCommand> decode_command(base::ByteView bytes) {
+Result<RegisterCommand> decode_command(ByteView bytes) {
     base::Decoder in(bytes);
     RegisterCommand command;
     command.kind = static_cast<OpKind>(TRY(in.fixed<std::uint8_t>()));
@@ -135,7 +131,7 @@ Bytes RegisterMachine::encode() const {
     return std::move(out).take();
 }
 
-Result<void> RegisterMachine::decode(base::ByteView state) {
+Result<void> RegisterMachine::decode(ByteView state) {
     base::Decoder in(state);
     sum_ = TRY(in.fixed<std::uint32_t>());
     const std::uint64_t count = TRY(in.varint());

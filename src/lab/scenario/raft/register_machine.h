@@ -18,8 +18,8 @@ struct RegisterCommand {
     history::Value to{};
 };
 
-base::Bytes encode(const RegisterCommand& command);
-base::Result<RegisterCommand> decode_command(base::ByteView bytes);
+Bytes encode(const RegisterCommand& command);
+Result<RegisterCommand> decode_command(ByteView bytes);
 
 class RegisterMachine : public multiraft::BlobMachine {
 public:
@@ -34,11 +34,9 @@ public:
     RegisterMachine(world::World& world, std::string path, Watch watch)
         : BlobMachine(world, std::move(path)), world_(world), watch_(std::move(watch)) {}
 
-    world::Task<base::Result<multiraft::Mark>> open() override;
-    base::Result<void> apply(std::span<const raft::Entry> entries,
-                             const multiraft::Mark& after) override;
-    world::Task<base::Result<void>> load(multiraft::Source& source,
-                                         const multiraft::Mark& mark) override;
+    Task<Result<multiraft::Mark>> open() override;
+    Result<void> apply(std::span<const raft::Entry> entries, const multiraft::Mark& after) override;
+    Task<Result<void>> load(multiraft::Source& source, const multiraft::Mark& mark) override;
 
     [[nodiscard]] history::Value get(std::uint64_t key) const;
 
@@ -49,8 +47,8 @@ public:
 protected:
     void clear() override;
     void apply(const raft::Entry& entry) override;
-    [[nodiscard]] base::Bytes encode() const override;
-    base::Result<void> decode(base::ByteView state) override;
+    [[nodiscard]] Bytes encode() const override;
+    Result<void> decode(ByteView state) override;
 
 private:
     world::World& world_;

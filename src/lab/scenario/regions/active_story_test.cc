@@ -234,8 +234,8 @@ private:
             const storage::First first = store.engine().first(rows.from, rows.until).value();
             if (first.presence == storage::Presence::kFound) {
                 storage::Batch batch;
-                batch.put(base::Bytes(first.key),
-                          base::Bytes(first.value.substr(0, first.value.size() - 1)) + "X");
+                batch.put(Bytes(first.key),
+                          Bytes(first.value.substr(0, first.value.size() - 1)) + "X");
                 EXPECT_TRUE(store.engine().apply(batch));
                 store.pool().forget(state.slots);
             }

@@ -7,8 +7,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using world::Task;
-
 class Untold : public ThreeNodes {
 public:
     explicit Untold(time::Duration length) : ThreeNodes(1, length, three_continents(), true) {

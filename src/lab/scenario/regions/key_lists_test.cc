@@ -10,7 +10,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using wire::RespValue;
-using world::Task;
 using world::World;
 
 constexpr time::Duration kListsBegin = 8s;

@@ -87,7 +87,7 @@ struct LoneStart {
     time::Duration error{};
 };
 
-Task<base::Result<time::Epsilon>> bound_from(time::ClockSource source, world::World& world) {
+Task<Result<time::Epsilon>> bound_from(time::ClockSource source, world::World& world) {
     co_return time::Epsilon{
         .bound = 1ms, .as_of = world.mono_now(), .limit = 250ms, .source = source};
 }

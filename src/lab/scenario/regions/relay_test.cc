@@ -9,7 +9,6 @@ namespace distkv::scenario::test {
 namespace {
 
 using base::NodeId;
-using world::Task;
 
 constexpr time::Duration kCut = 20s;
 

@@ -7,7 +7,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using world::Task;
 using world::World;
 
 constexpr time::Duration kBegin = 20s;

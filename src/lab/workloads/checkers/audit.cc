@@ -15,7 +15,6 @@ namespace distkv::workloads {
 using base::GroupId;
 using base::NodeId;
 using storage::VersionWalk;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -26,8 +25,8 @@ constexpr std::size_t kPrefetchBytes = std::size_t{256} << 10;
 using Contents = std::map<std::string, std::string>;
 
 // Returns a digest of each live key. The names omit the space, which differs from group to group.
-Task<base::Result<Contents>> contents_of(partition::Store& store, partition::Record record,
-                                         const storage::Snapshot& at) {
+Task<Result<Contents>> contents_of(partition::Store& store, partition::Record record,
+                                   const storage::Snapshot& at) {
     Contents contents;
     const storage::Range rows = storage::slots(record.state.space(), record.state.slots);
     const std::size_t space = storage::space_prefix(record.state.space()).size();

@@ -17,11 +17,8 @@
 
 namespace distkv::workloads {
 
-using base::Errc;
 using base::NodeId;
-using base::Result;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -46,11 +43,11 @@ constexpr std::pair<std::string_view, std::string_view> kReadsByType[] = {
 
 class MemoryPlace final : public backup::Place {
 public:
-    Result<void> put(const std::string& path, base::Bytes bytes) override {
+    Result<void> put(const std::string& path, Bytes bytes) override {
         files_[path] = std::move(bytes);
         return {};
     }
-    Result<base::Bytes> get(const std::string& path) override {
+    Result<Bytes> get(const std::string& path) override {
         if (!files_.contains(path)) {
             return base::fail(Errc::kNotFound, "there is no file " + path);
         }
@@ -72,7 +69,7 @@ public:
     }
 
 private:
-    std::map<std::string, base::Bytes> files_;
+    std::map<std::string, Bytes> files_;
 };
 
 // Leaves out what a restore need not keep: the order of unordered elements, and causal contexts.

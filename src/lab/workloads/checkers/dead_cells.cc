@@ -10,10 +10,8 @@
 
 namespace distkv::workloads {
 
-using base::Result;
 using crdt::KeyState;
 using crdt::Tag;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

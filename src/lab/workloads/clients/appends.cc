@@ -12,7 +12,6 @@ namespace distkv::workloads {
 
 using history::ListStep;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -14,7 +14,6 @@ namespace distkv::workloads {
 
 using base::GroupId;
 using directory::Acknowledge;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -20,7 +20,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -125,7 +124,7 @@ private:
     }
 
     // WRONGVERSION settles all attempts: none has happened, and each expects a stale version.
-    void take_reply(Append& append, const base::Result<RespValue>& reply) {
+    void take_reply(Append& append, const Result<RespValue>& reply) {
         if (outcome_of(reply) != Outcome::kAnswered) {
             return;
         }

@@ -19,7 +19,6 @@ namespace distkv::workloads {
 
 using time::Hlc;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -188,7 +187,7 @@ private:
         }
     }
 
-    void take_error(Consumer& consumer, const base::Result<RespValue>& reply, bool begins) {
+    void take_error(Consumer& consumer, const Result<RespValue>& reply, bool begins) {
         const std::string& error = reply.error().detail;
         if (outcome_of(reply) == Outcome::kAnswered && !error.contains("has no journal")) {
             violate("FEED answered " + error);

@@ -20,7 +20,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -127,7 +126,7 @@ private:
 
     // A client's way to a replica is hardly shorter than that of the writes. This one has none.
     Task<void> watch_versions(node::Running& running) {
-        const base::Bytes key = key_of_dial(kQuestion);
+        const Bytes key = key_of_dial(kQuestion);
         for (; !bed_.is_quiet(); co_await running.world.sleep_for(50ms)) {
             const auto value = count_at_own_replica(
                 running,

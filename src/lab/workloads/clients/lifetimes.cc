@@ -5,7 +5,6 @@
 
 namespace distkv::workloads {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

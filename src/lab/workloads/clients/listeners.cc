@@ -15,7 +15,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

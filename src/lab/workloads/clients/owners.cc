@@ -17,7 +17,6 @@ namespace distkv::workloads {
 
 using base::NodeId;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -28,7 +27,7 @@ constexpr std::uint64_t kMovesEvery = 30;  // Steps.
 constexpr std::uint64_t kInspections = 3;
 constexpr std::size_t kShownBytes = 200;
 
-RespValue value_of(const base::Result<RespValue>& reply) {
+RespValue value_of(const Result<RespValue>& reply) {
     RespValue error;
     error.kind = RespValue::Kind::kError;
     error.text = reply ? "" : reply.error().detail;

@@ -16,7 +16,6 @@ namespace distkv::workloads {
 
 using base::NodeId;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

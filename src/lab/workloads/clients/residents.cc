@@ -12,7 +12,6 @@
 namespace distkv::workloads {
 
 using base::NodeId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -24,7 +23,7 @@ constexpr std::string_view kLateMarker = "Mustermann:pinned:";
 class Residents final : public Depositing {
 public:
     explicit Residents(Testbed& bed) : Depositing(bed, std::string(kResidents)) {
-        bed.planet.fabric().tap = [this](NodeId from, NodeId to, base::ByteView frame) {
+        bed.planet.fabric().tap = [this](NodeId from, NodeId to, ByteView frame) {
             inspect(from, to, frame);
         };
         bed.planet.stage().diary = [this](std::string_view line) {
@@ -109,7 +108,7 @@ private:
         }
     }
 
-    void inspect(NodeId from, NodeId to, base::ByteView frame) {
+    void inspect(NodeId from, NodeId to, ByteView frame) {
         if (!is_outside(from) && !is_outside(to)) {
             return;
         }

@@ -12,12 +12,9 @@
 
 namespace distkv::workloads {
 
-using base::Errc;
-using base::Result;
 using commands::Fill;
 using time::Hlc;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -15,7 +15,6 @@
 namespace distkv::workloads {
 
 using base::NodeId;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -114,7 +113,7 @@ private:
         }
     }
 
-    void judge(NodeId node, std::size_t command, const base::Result<wire::RespValue>& reply,
+    void judge(NodeId node, std::size_t command, const Result<wire::RespValue>& reply,
                bool is_late) {
         const auto said = [&](std::string_view what) {
             return fmt::format("node {}: {} {}", node, kRevocable.at(command), what);

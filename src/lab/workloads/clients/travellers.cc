@@ -18,7 +18,6 @@ namespace distkv::workloads {
 using history::Promise;
 using history::Visit;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -17,8 +17,6 @@
 namespace distkv::workloads {
 
 using base::NodeId;
-using base::Result;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -17,7 +17,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
@@ -68,7 +67,7 @@ private:
             const bool is_atomic = rng.below(2) == 0;
             writes = is_atomic ? in_multi(std::move(writes)) : writes;
             const Replies replies = co_await ask(client, std::move(writes));
-            const bool is_done = std::ranges::all_of(replies, &base::Result<RespValue>::has_value);
+            const bool is_done = std::ranges::all_of(replies, &Result<RespValue>::has_value);
             if (is_done && rng.below(2) == 0) {
                 const auto version =
                     (is_atomic ? replies.back()->items.at(0) : *replies[0]).integer;
@@ -188,7 +187,7 @@ private:
             co_return false;
         }
         const Replies found = co_await ask(client, reads, 3 * kTimeout);
-        if (!std::ranges::all_of(found, &base::Result<RespValue>::has_value)) {
+        if (!std::ranges::all_of(found, &Result<RespValue>::has_value)) {
             co_return false;
         }
         std::map<std::string, std::string> ranks = ranks_in(*found[index]);

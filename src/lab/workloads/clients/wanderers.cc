@@ -9,7 +9,6 @@
 namespace distkv::workloads {
 
 using directory::Mode;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

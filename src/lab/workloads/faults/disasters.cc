@@ -10,7 +10,6 @@ using base::GroupId;
 using base::NodeId;
 using directory::Acknowledge;
 using directory::FailoverRule;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

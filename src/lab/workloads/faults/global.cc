@@ -12,7 +12,6 @@
 namespace distkv::workloads {
 
 using base::GroupId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

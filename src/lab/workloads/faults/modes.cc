@@ -5,7 +5,6 @@
 
 namespace distkv::workloads {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -10,7 +10,6 @@
 namespace distkv::workloads {
 
 using base::NodeId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

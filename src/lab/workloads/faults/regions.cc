@@ -9,7 +9,6 @@ namespace distkv::workloads {
 
 using base::NodeId;
 using directory::Acknowledge;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -8,7 +8,6 @@
 namespace distkv::workloads {
 
 using base::NodeId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

@@ -11,7 +11,6 @@
 namespace distkv::workloads {
 
 using base::NodeId;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {

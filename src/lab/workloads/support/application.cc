@@ -5,7 +5,6 @@
 
 namespace distkv::workloads {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -25,11 +24,11 @@ Words split(std::string_view text, char separator) {
     return words;
 }
 
-Outcome outcome_of(const base::Result<wire::RespValue>& reply) {
+Outcome outcome_of(const Result<wire::RespValue>& reply) {
     if (reply) {
         return Outcome::kAnswered;
     }
-    if (reply.error().code == base::Errc::kUnknown) {
+    if (reply.error().code == Errc::kUnknown) {
         return Outcome::kUnknown;
     }
     const std::string word = split(reply.error().detail).at(0);

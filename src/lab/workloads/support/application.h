@@ -17,14 +17,14 @@
 namespace distkv::workloads {
 
 using Words = std::vector<std::string>;
-using Replies = std::vector<base::Result<wire::RespValue>>;
+using Replies = std::vector<Result<wire::RespValue>>;
 
 Words split(std::string_view text, char separator = ' ');
 
 enum class Outcome : std::uint8_t { kUnknown, kRefused, kAnswered };
 
 // An error that blames the command, such as WRONGTYPE, is an answer.
-Outcome outcome_of(const base::Result<wire::RespValue>& reply);
+Outcome outcome_of(const Result<wire::RespValue>& reply);
 
 class Application : public Workload {
 public:
@@ -48,14 +48,13 @@ protected:
 
     // Returns whether every client has had the answer to its last write, or has given up.
     [[nodiscard]] bool is_settled() const { return bed_.now() > bed_.quiet_from() + kTimeout; }
-    world::Task<void> until_settled(world::World& world) const;
+    Task<void> until_settled(world::World& world) const;
 
     // Connects to server number `server`, modulo their count. Returns whether the server accepted
     // the whole greeting. If it did not, the client is left disconnected.
-    world::Task<bool> connect(RespClient& client, std::uint64_t server,
-                              std::vector<Words> greeting = {});
-    world::Task<Replies> ask(RespClient& client, std::vector<Words> requests,
-                             time::Duration timeout = kTimeout);
+    Task<bool> connect(RespClient& client, std::uint64_t server, std::vector<Words> greeting = {});
+    Task<Replies> ask(RespClient& client, std::vector<Words> requests,
+                      time::Duration timeout = kTimeout);
 
     void violate(std::string_view what);
     void count(const std::string& what, std::uint64_t more = 1) { counts_[what] += more; }
@@ -69,6 +68,6 @@ private:
     std::map<std::string, std::uint64_t> counts_;
 };
 
-world::Task<void> pause(world::World& world, time::Duration longest);
+Task<void> pause(world::World& world, time::Duration longest);
 
 }  // namespace distkv::workloads

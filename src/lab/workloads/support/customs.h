@@ -13,10 +13,10 @@ namespace distkv::workloads {
 class Customs {
 public:
     // It also looks into what is compressed.
-    bool is_in_frame(base::ByteView marker, base::ByteView frame);
+    bool is_in_frame(ByteView marker, ByteView frame);
 
     // Returns the name of a file that has it.
-    static std::optional<std::string> find_on_disk(base::ByteView marker, const sim::Node& node);
+    static std::optional<std::string> find_on_disk(ByteView marker, const sim::Node& node);
 
 private:
     replication::Packer packer_;

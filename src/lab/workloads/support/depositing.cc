@@ -7,14 +7,13 @@
 
 namespace distkv::workloads {
 
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
 namespace {
 
 // A pin, a prefix and the mode may each refuse a write.
-Outcome outcome_of_deposit(const base::Result<wire::RespValue>& reply) {
+Outcome outcome_of_deposit(const Result<wire::RespValue>& reply) {
     return !reply && outcome_of(reply) == Outcome::kAnswered ? Outcome::kRefused
                                                              : outcome_of(reply);
 }
@@ -30,8 +29,8 @@ void Depositing::start_on_client(world::Scope& tasks, World& world) {
     tasks.spawn("read_back", read_back(world));
 }
 
-base::Result<directory::CreateKeyspace> Depositing::plan(node::Running& running, std::string name,
-                                                         std::size_t home) const {
+Result<directory::CreateKeyspace> Depositing::plan(node::Running& running, std::string name,
+                                                   std::size_t home) const {
     const directory::State& state = running.directory.state();
     admin::NewKeyspace wanted{
         .name = std::move(name), .partitions = 2, .replication = bed_.layout.replicas};

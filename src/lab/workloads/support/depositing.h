@@ -17,14 +17,13 @@ public:
 
 protected:
     // Called now and then at the leader of the directory, once the keyspace exists.
-    virtual world::Task<void> operate(node::Running& running, model::KeyspaceId id) = 0;
+    virtual Task<void> operate(node::Running& running, model::KeyspaceId id) = 0;
     // Returns how the next key begins. Its value is the same as its name.
     [[nodiscard]] virtual std::string prefix() const = 0;
 
     // Plans a keyspace in all regions, with its home in the given one.
-    [[nodiscard]] base::Result<directory::CreateKeyspace> plan(node::Running& running,
-                                                               std::string name,
-                                                               std::size_t home) const;
+    [[nodiscard]] Result<directory::CreateKeyspace> plan(node::Running& running, std::string name,
+                                                         std::size_t home) const;
     [[nodiscard]] bool is_late() const { return bed_.now() > run_.length * 3 / 5; }
     // The keyspace fails over only without loss, whatever happens to the default one.
     [[nodiscard]] bool is_excused() const final { return false; }
@@ -33,9 +32,9 @@ protected:
     bool stays_empty_ = false;  // While this is set, clients write nothing.
 
 private:
-    world::Task<void> tend(node::Running& running);
-    world::Task<void> deposit(world::World& world);
-    world::Task<void> read_back(world::World& world);
+    Task<void> tend(node::Running& running);
+    Task<void> deposit(world::World& world);
+    Task<void> read_back(world::World& world);
     void check_at_end(bool all_healed) final;
 
     std::string keyspace_;

@@ -7,7 +7,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -22,7 +21,7 @@ constexpr time::Duration kExampleAuditPauseMax = 6s;
 bool is_passing(const base::Error& error) {
     constexpr std::string_view kWords[] = {"TRYAGAIN", "LAGGING", "LOADING", "OOM",
                                            "ERR Function not found"};
-    return error.code == base::Errc::kUnknown || error.detail.contains("there is no reducer") ||
+    return error.code == Errc::kUnknown || error.detail.contains("there is no reducer") ||
            std::ranges::any_of(kWords, [&](auto word) { return error.detail.starts_with(word); });
 }
 

@@ -33,11 +33,11 @@ protected:
     // Repeats the command, through one node after another, until it has a definite answer. An error
     // is one only if `refusals` has its first word. The outcome is unknown until this returns, and
     // it never does if the machine crashes or the run becomes quiet first.
-    world::Task<wire::RespValue> insist(Caller& caller, Words command, std::string refusals = "");
+    Task<wire::RespValue> insist(Caller& caller, Words command, std::string refusals = "");
 
     // Appends the events of the stream that come after those in `events`.
-    world::Task<void> read_on(Caller& caller, std::string stream, std::vector<Event>& events,
-                              std::size_t page_size);
+    Task<void> read_on(Caller& caller, std::string stream, std::vector<Event>& events,
+                       std::size_t page_size);
 
     void breaks(std::string_view promise) { violate(fmt::format("{}: {}", name_, promise)); }
 
@@ -52,8 +52,8 @@ public:
 protected:
     // Calls audit() again and again. The last call begins when the run is quiet. If all has healed,
     // that call must end.
-    world::Task<void> keep_auditing(world::World& world);
-    virtual world::Task<void> audit(Caller& auditor) = 0;
+    Task<void> keep_auditing(world::World& world);
+    virtual Task<void> audit(Caller& auditor) = 0;
 
 private:
     void check_at_end(bool all_healed) final;

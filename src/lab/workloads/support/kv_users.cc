@@ -6,12 +6,9 @@
 
 namespace distkv::workloads {
 
-using base::Errc;
-using base::Result;
 using history::Op;
 using history::OpKind;
 using wire::RespValue;
-using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 

@@ -31,9 +31,9 @@ public:
     explicit KvUsers(Options options) : options_(std::move(options)) {}
 
     // Runs one client until the task is cancelled.
-    world::Task<void> be_client(world::World& world, std::uint64_t number);
+    Task<void> be_client(world::World& world, std::uint64_t number);
     // Deletes the clients' keys, if any node answers.
-    world::Task<void> clean_up(world::World& world);
+    Task<void> clean_up(world::World& world);
 
     [[nodiscard]] std::size_t busy() const { return busy_; }  // Clients that wait for an answer.
     [[nodiscard]] const KvHistory& history() const { return history_; }
@@ -47,17 +47,17 @@ private:
     };
     using Words = std::vector<std::string>;
 
-    world::Task<void> connect(Client& client);
-    world::Task<void> use_something(Client& client);
-    world::Task<void> use_register(Client& client);
-    world::Task<void> swap_register(Client& client, history::Op op, std::string key);
-    world::Task<void> use_counter(Client& client, std::uint64_t key);
-    world::Task<void> use_pair(Client& client);
-    world::Task<void> use_lifetime(Client& client);
-    world::Task<void> use_own_keys(Client& client);
-    world::Task<void> look_nearby(Client& client);
-    world::Task<base::Result<wire::RespValue>> ask(Client& client, Words words);
-    void note(const base::Result<wire::RespValue>& outcome);
+    Task<void> connect(Client& client);
+    Task<void> use_something(Client& client);
+    Task<void> use_register(Client& client);
+    Task<void> swap_register(Client& client, history::Op op, std::string key);
+    Task<void> use_counter(Client& client, std::uint64_t key);
+    Task<void> use_pair(Client& client);
+    Task<void> use_lifetime(Client& client);
+    Task<void> use_own_keys(Client& client);
+    Task<void> look_nearby(Client& client);
+    Task<Result<wire::RespValue>> ask(Client& client, Words words);
+    void note(const Result<wire::RespValue>& outcome);
 
     Options options_;
     KvHistory history_;

@@ -9,7 +9,6 @@
 
 namespace distkv::workloads {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
@@ -50,7 +49,7 @@ Task<void> Ledger::write(node::Running& running) {
         write.acknowledged = now_();
         write.stamp = reply->at;
     } else {
-        write.refused = reply.error().code != base::Errc::kUnknown;
+        write.refused = reply.error().code != Errc::kUnknown;
     }
 }
 

@@ -27,13 +27,13 @@ public:
     Ledger(model::KeyspaceId keyspace, std::function<std::int64_t()> now)
         : keyspace_(keyspace), now_(std::move(now)) {}
 
-    world::Task<void> write(node::Running& running);
+    Task<void> write(node::Running& running);
 
     // Records the lag of the other regions, as the homes that this node leads report it.
     void note_lags(node::Running& running);
 
     // Reads the keys that have not been read yet. No write may be under way.
-    world::Task<void> read_back(node::Running& running);
+    Task<void> read_back(node::Running& running);
 
     // `kept_until`: failovers have admitted that writes above this stamp may be lost.
     [[nodiscard]] std::vector<std::string> check(time::Hlc kept_until) const;
@@ -43,7 +43,7 @@ public:
 
     // A write that is listed as an orphan must be missing. If all regions are back, every
     // acknowledged write that is missing must be listed.
-    world::Task<void> read_orphans(node::Running& running);
+    Task<void> read_orphans(node::Running& running);
     [[nodiscard]] std::vector<std::string> check_orphans(bool all_are_back) const;
     [[nodiscard]] std::size_t orphans() const { return orphans_.size(); }
 

@@ -4,8 +4,7 @@
 
 namespace distkv::workloads {
 
-world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,
-                                                 partition::GroupState state) {
+Task<Result<KeyStates>> all_keys_of(partition::Store& store, partition::GroupState state) {
     using Place = storage::VersionWalk::Place;
     constexpr std::size_t kBytesAtOnce = std::size_t{256} << 10;
     storage::Engine& engine = store.engine();

@@ -17,9 +17,8 @@ inline time::Duration merges_end_at(const ClusterRun& run) {
 }
 
 // Returns all cells and summaries of a replica, by key.
-using KeyStates = std::map<base::Bytes, crdt::KeyState>;
-world::Task<base::Result<KeyStates>> all_keys_of(partition::Store& store,
-                                                 partition::GroupState state);
+using KeyStates = std::map<Bytes, crdt::KeyState>;
+Task<Result<KeyStates>> all_keys_of(partition::Store& store, partition::GroupState state);
 
 class MergingApplication : public Application {
 public:
@@ -29,8 +28,7 @@ protected:
     [[nodiscard]] bool is_excused() const final { return false; }
     [[nodiscard]] bool has_ended() const { return bed_.now() > merges_end_at(run_); }
 
-    world::Task<bool> enter(RespClient& client, std::uint64_t server,
-                            std::string_view greeting = "PING") {
+    Task<bool> enter(RespClient& client, std::uint64_t server, std::string_view greeting = "PING") {
         return connect(client, server, {{"SELECT", kMergedKeyspace}, split(greeting)});
     }
 };

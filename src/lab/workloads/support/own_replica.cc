@@ -6,9 +6,9 @@
 namespace distkv::workloads {
 
 std::optional<std::int64_t> count_at_own_replica(node::Running& node, const model::Context& context,
-                                                 const base::Bytes& key) {
+                                                 const Bytes& key) {
     std::optional<std::int64_t> least;
-    const auto note = [&least](base::ByteView text) {
+    const auto note = [&least](ByteView text) {
         const std::int64_t count = text.empty() ? 0 : std::stoll(std::string(text));
         least = std::min(least.value_or(count), count);
     };

@@ -12,6 +12,6 @@ namespace distkv::workloads {
 // This asks both, and returns the lower value, so that a bound is judged on both. A missing key
 // counts as 0. Returns nullopt if neither answers.
 std::optional<std::int64_t> count_at_own_replica(node::Running& node, const model::Context& context,
-                                                 const base::Bytes& key);
+                                                 const Bytes& key);
 
 }  // namespace distkv::workloads

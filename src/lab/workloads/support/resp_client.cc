@@ -7,17 +7,14 @@
 
 namespace distkv::workloads {
 
-using base::Errc;
-using base::Result;
 using wire::RespValue;
-using world::Task;
 
 namespace {
 
 constexpr std::size_t kReadBytes = 4096;
 
-base::Bytes encode(const std::vector<std::string>& words) {
-    base::Bytes out = "*" + std::to_string(words.size()) + "\r\n";
+Bytes encode(const std::vector<std::string>& words) {
+    Bytes out = "*" + std::to_string(words.size()) + "\r\n";
     for (const std::string& word : words) {
         out += fmt::format("${}\r\n{}\r\n", word.size(), word);
     }
@@ -34,7 +31,7 @@ Task<Result<void>> RespClient::connect(std::string endpoint, time::Duration time
     co_return Result<void>();
 }
 
-Task<Result<void>> RespClient::send(base::Bytes requests) {
+Task<Result<void>> RespClient::send(Bytes requests) {
     if (!stream_) {
         co_return base::fail(Errc::kUnknown, "the connection is lost");
     }
@@ -46,7 +43,7 @@ Task<Result<RespValue>> RespClient::receive() {
         if (auto reply = CO_TRY(replies_.next())) {
             co_return *std::move(reply);
         }
-        const base::Bytes bytes = CO_TRY(co_await stream_->read(kReadBytes));
+        const Bytes bytes = CO_TRY(co_await stream_->read(kReadBytes));
         if (bytes.empty()) {
             co_return base::fail(Errc::kUnknown, "the server closed the connection");
         }
@@ -88,7 +85,7 @@ Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, time::Du
 Task<std::vector<Result<RespValue>>> RespClient::ask_all(
     std::vector<std::vector<std::string>> requests, time::Duration timeout) {
     const time::MonoTime deadline = world_.mono_now() + timeout;
-    base::Bytes bytes;
+    Bytes bytes;
     for (const std::vector<std::string>& words : requests) {
         bytes += encode(words);
     }

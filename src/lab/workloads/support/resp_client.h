@@ -19,16 +19,15 @@ public:
 
     [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
     // Returns an error if the endpoint does not answer.
-    world::Task<base::Result<void>> connect(std::string endpoint, time::Duration timeout);
+    Task<Result<void>> connect(std::string endpoint, time::Duration timeout);
     void hang_up() { stream_.reset(); }
 
     // Returns kUnknown and closes the connection if no answer comes. An error reply also becomes
     // kUnknown if the server does not know the outcome, and kRetry if nothing has happened.
-    world::Task<base::Result<wire::RespValue>> ask(std::vector<std::string> words,
-                                                   time::Duration timeout);
+    Task<Result<wire::RespValue>> ask(std::vector<std::string> words, time::Duration timeout);
 
     // Sends the requests as a pipeline. Returns one outcome for each, in order.
-    world::Task<std::vector<base::Result<wire::RespValue>>> ask_all(
+    Task<std::vector<Result<wire::RespValue>>> ask_all(
         std::vector<std::vector<std::string>> requests, time::Duration timeout);
 
     // Receives RESP3 pushes while the client waits, in their order among the replies. The push that
@@ -36,13 +35,13 @@ public:
     std::function<void(const wire::RespValue& push)> on_push = [](const wire::RespValue&) {};
 
     // Waits up to `longest` for one push. Closes the connection if it breaks.
-    world::Task<void> listen(time::Duration longest);
+    Task<void> listen(time::Duration longest);
 
 private:
-    world::Task<base::Result<void>> send(base::Bytes requests);
-    world::Task<base::Result<wire::RespValue>> receive();
-    world::Task<base::Result<wire::RespValue>> receive_reply();
-    world::Task<base::Result<void>> receive_push();
+    Task<Result<void>> send(Bytes requests);
+    Task<Result<wire::RespValue>> receive();
+    Task<Result<wire::RespValue>> receive_reply();
+    Task<Result<void>> receive_push();
 
     world::World& world_;
     std::unique_ptr<world::Stream> stream_;

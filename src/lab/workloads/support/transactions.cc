@@ -7,8 +7,6 @@
 
 namespace distkv::workloads {
 
-using world::Task;
-
 namespace {
 
 constexpr std::uint64_t kReconnectsEvery = 40;  // Requests. So each node coordinates some.
@@ -80,8 +78,8 @@ Task<bool> Transacting::stay_connected(world::World& world, RespClient& client, 
     co_return co_await connect(client, server, std::move(greeting));
 }
 
-Task<base::Result<wire::RespValue>> Transacting::ask_last(RespClient& client,
-                                                          std::vector<Words> requests) {
+Task<Result<wire::RespValue>> Transacting::ask_last(RespClient& client,
+                                                    std::vector<Words> requests) {
     const std::string name = requests.back().front();
     Replies replies = co_await ask(client, std::move(requests));
     expect_no_blame(name, replies.back());
@@ -89,9 +87,9 @@ Task<base::Result<wire::RespValue>> Transacting::ask_last(RespClient& client,
     co_return std::move(replies.back());
 }
 
-Task<base::Result<wire::RespValue>> Transacting::begin_and_commit(RespClient& client,
-                                                                  std::string_view options,
-                                                                  std::vector<Words> commands) {
+Task<Result<wire::RespValue>> Transacting::begin_and_commit(RespClient& client,
+                                                            std::string_view options,
+                                                            std::vector<Words> commands) {
     std::vector<Words> begin{split(fmt::format("BEGIN {}", options))};
     static_cast<void>(CO_TRY(co_await ask_last(client, std::move(begin))));
     commands.push_back({"COMMIT"});
@@ -113,7 +111,7 @@ Task<base::Result<wire::RespValue>> Transacting::begin_and_commit(RespClient& cl
 }
 
 void Transacting::expect_no_blame(const std::string& command,
-                                  const base::Result<wire::RespValue>& reply) {
+                                  const Result<wire::RespValue>& reply) {
     if (!reply && outcome_of(reply) == Outcome::kAnswered) {
         violate(command + " answered " + reply.error().detail);
     }

@@ -24,27 +24,25 @@ public:
 protected:
     // Pauses between two turns. After the healing it pauses longer, so that a run spends its time
     // on work that faults can strike.
-    world::Task<void> rest(world::World& world, time::Duration longest) const;
+    Task<void> rest(world::World& world, time::Duration longest) const;
     [[nodiscard]] bool is_healed() const {
         return bed_.planet.stage().now() > bed_.planet.heals_at();
     }
 
     // Connects to any server, unless the client is connected. Returns whether it is.
-    world::Task<bool> stay_connected(world::World& world, RespClient& client,
-                                     std::string level = "default");
+    Task<bool> stay_connected(world::World& world, RespClient& client,
+                              std::string level = "default");
 
     // Returns the last reply. No request of these workloads is at fault, so an error that blames
     // one is a violation.
-    world::Task<base::Result<wire::RespValue>> ask_last(RespClient& client,
-                                                        std::vector<Words> requests);
+    Task<Result<wire::RespValue>> ask_last(RespClient& client, std::vector<Words> requests);
 
     // Runs the commands between BEGIN, with those options, and COMMIT. The reply is like EXEC's.
-    world::Task<base::Result<wire::RespValue>> begin_and_commit(RespClient& client,
-                                                                std::string_view options,
-                                                                std::vector<Words> commands);
+    Task<Result<wire::RespValue>> begin_and_commit(RespClient& client, std::string_view options,
+                                                   std::vector<Words> commands);
 
 private:
-    void expect_no_blame(const std::string& command, const base::Result<wire::RespValue>& reply);
+    void expect_no_blame(const std::string& command, const Result<wire::RespValue>& reply);
 };
 
 }  // namespace distkv::workloads

@@ -56,11 +56,11 @@ std::int64_t gift_for(const Books& books, const Origin& peer) {
 
 }  // namespace
 
-base::Bytes encode_row(const EscrowRow& row) {
+Bytes encode_row(const EscrowRow& row) {
     return base::to_bytes(row);
 }
 
-base::Result<EscrowRow> decode_row(base::ByteView bytes) {
+Result<EscrowRow> decode_row(ByteView bytes) {
     return base::from_bytes<EscrowRow>(bytes, "a row of a bounded counter");
 }
 

@@ -50,8 +50,8 @@ struct EscrowRow {
     bool operator==(const EscrowRow&) const = default;
 };
 
-base::Bytes encode_row(const EscrowRow& row);
-base::Result<EscrowRow> decode_row(base::ByteView bytes);
+Bytes encode_row(const EscrowRow& row);
+Result<EscrowRow> decode_row(ByteView bytes);
 
 // The rows as one region has them. It changes only its own.
 struct Books {

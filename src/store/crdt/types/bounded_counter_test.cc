@@ -123,9 +123,9 @@ TEST(Escrow, GoldenBytes) {
                         .has_new_witnesses = true,
                         .wants = 6,
                         .leaves = true};
-    EXPECT_EQ(encode_row(row), base::Bytes("\1\xac\2\2\x14\x1e\6\1\2\7\3\1\3\x09\4"
-                                           "\5\0\0\0\0\0\0\0\1\1\1\2\7",
-                                           28));
+    EXPECT_EQ(encode_row(row), Bytes("\1\xac\2\2\x14\x1e\6\1\2\7\3\1\3\x09\4"
+                                     "\5\0\0\0\0\0\0\0\1\1\1\2\7",
+                                     28));
     EXPECT_EQ(decode_row(encode_row(row)).value(), row);
 }
 

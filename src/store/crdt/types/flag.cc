@@ -4,8 +4,6 @@
 
 namespace distkv::crdt {
 
-using base::Result;
-
 Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer) {
     return on_typed(state, writer, Type::kFlag,
                     [&](const KeyState& visible) -> Result<Outcome<bool>> {

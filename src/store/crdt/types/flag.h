@@ -7,9 +7,9 @@ namespace distkv::crdt {
 
 // Reply: whether the flag changed. Enabling a flag that is on still writes: the new dot protects it
 // from a concurrent disable.
-base::Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer);
-base::Result<Outcome<bool>> flag_disable(const KeyState& state, const Writer& writer);
+Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer);
+Result<Outcome<bool>> flag_disable(const KeyState& state, const Writer& writer);
 
-base::Result<bool> flag_is_enabled(const KeyState& state, time::Hlc now);
+Result<bool> flag_is_enabled(const KeyState& state, time::Hlc now);
 
 }  // namespace distkv::crdt

@@ -5,8 +5,6 @@
 
 namespace distkv::crdt {
 
-using base::Result;
-
 namespace {
 
 Result<Sketch> joined(const KeyState& state) {

@@ -12,10 +12,10 @@
 namespace distkv::crdt {
 
 // To count several keys, join their sketches. Returns an empty one if there is no such key.
-base::Result<Sketch> sketch_of(const KeyState& state, time::Hlc now);
+Result<Sketch> sketch_of(const KeyState& state, time::Hlc now);
 
 // Reply: whether the estimate may have changed, or the key is new.
-base::Result<Outcome<bool>> sketch_merge(const KeyState& state, const Sketch& other,
-                                         const Writer& writer);
+Result<Outcome<bool>> sketch_merge(const KeyState& state, const Sketch& other,
+                                   const Writer& writer);
 
 }  // namespace distkv::crdt

@@ -9,8 +9,6 @@
 namespace distkv::crdt {
 namespace {
 
-using base::Bytes;
-
 bool add(Replica& at, const std::vector<Bytes>& elements) {
     Sketch added;
     for (const Bytes& element : elements) {
@@ -82,7 +80,7 @@ TEST(HyperLogLog, DamageIsReported) {
     Effect damaged = one.log.back();
     damaged.cell.value = "?";
     one.state.put(damaged);
-    EXPECT_EQ(sketch_of(one.state, one.now()).error().code, base::Errc::kCorrupt);
+    EXPECT_EQ(sketch_of(one.state, one.now()).error().code, Errc::kCorrupt);
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 
 namespace distkv::crdt {
 
-using base::Result;
 using Group = KeyState::Group;
 
 // All values have the origin of their cell, and the last one has its stamp.
@@ -24,7 +23,7 @@ void fields(auto& f, base::Like<SiblingValues> auto& values, model::Dot cell) {
     f.check(last == cell.hlc, "siblings of which none has the stamp of the cell");
 }
 
-base::Bytes encode_siblings(const SiblingValues& values) {
+Bytes encode_siblings(const SiblingValues& values) {
     return base::to_bytes(values, base::fields_with(model::Dot{}));
 }
 

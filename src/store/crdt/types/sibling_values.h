@@ -19,19 +19,19 @@ namespace distkv::crdt {
 
 struct SiblingValue {
     model::Dot dot;
-    base::ByteView value;  // A view into the cell.
+    ByteView value;  // A view into the cell.
 
     bool operator==(const SiblingValue&) const = default;
 };
 using SiblingValues = std::vector<SiblingValue>;
 
-base::Bytes encode_siblings(const SiblingValues& values);
+Bytes encode_siblings(const SiblingValues& values);
 
 // kCorrupt unless the newest value has the stamp of the cell.
-base::Result<SiblingValues> decode_siblings(const Cell& cell);
+Result<SiblingValues> decode_siblings(const Cell& cell);
 
 // All values of the group that live, dots ascending.
-base::Result<SiblingValues> living_siblings(KeyState::Group group, const Header& header);
+Result<SiblingValues> living_siblings(KeyState::Group group, const Header& header);
 
 // Whether the header hides a value of a cell that it does not cover: the header must stay then.
 bool hides_siblings(KeyState::Group group, const Header& header);

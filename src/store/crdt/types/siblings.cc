@@ -10,11 +10,7 @@
 
 namespace distkv::crdt {
 
-using base::Bytes;
-using base::ByteView;
-using base::Errc;
 using base::fail;
-using base::Result;
 using model::VersionVector;
 
 namespace {

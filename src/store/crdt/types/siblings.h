@@ -20,30 +20,29 @@
 namespace distkv::crdt {
 
 struct Siblings {
-    std::vector<base::Bytes> values;  // Oldest first.
-    base::Bytes context;
+    std::vector<Bytes> values;  // Oldest first.
+    Bytes context;
 };
 
 // `key` is the key's name in the cluster; the context is tied to it.
-base::Result<Siblings> read_siblings(const KeyState& state, base::ByteView key, time::Hlc now);
+Result<Siblings> read_siblings(const KeyState& state, ByteView key, time::Hlc now);
 
 struct SiblingWrite {
-    base::ByteView key;
-    base::Bytes value;
-    std::optional<base::ByteView> context;
+    ByteView key;
+    Bytes value;
+    std::optional<ByteView> context;
 };
 
 // Reply: how many values there are now. kInvalid for a context that is damaged or of another key,
 // and for the write that would make more than limits::kSiblingsMax; kRetry for a context that
 // covers what has not arrived here yet.
-base::Result<Outcome<std::uint64_t>> write_sibling(const KeyState& state, const SiblingWrite& write,
-                                                   const Writer& writer);
+Result<Outcome<std::uint64_t>> write_sibling(const KeyState& state, const SiblingWrite& write,
+                                             const Writer& writer);
 
 // Returns the cell that replaces all values that are here.
-base::Result<Effect> replace_siblings(const KeyState& state, base::Bytes value,
-                                      const Writer& writer);
+Result<Effect> replace_siblings(const KeyState& state, Bytes value, const Writer& writer);
 
-base::Bytes encode_context(const model::VersionVector& covered, base::ByteView key);
-base::Result<model::VersionVector> decode_context(base::ByteView token, base::ByteView key);
+Bytes encode_context(const model::VersionVector& covered, ByteView key);
+Result<model::VersionVector> decode_context(ByteView token, ByteView key);
 
 }  // namespace distkv::crdt

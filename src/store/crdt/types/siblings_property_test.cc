@@ -7,13 +7,13 @@ namespace distkv::crdt::test {
 namespace {
 
 // The values, by the order in which they were written.
-using Numbered = std::map<std::uint64_t, base::Bytes>;
+using Numbered = std::map<std::uint64_t, Bytes>;
 
 class SiblingsSubject final : public TypedSubject<Numbered, 200> {
     Command own(base::Rng& rng) override {
         if (rng.below(3) == 0) {
             return {.run = [this](const KeyState& state,
-                                  const Writer& writer) -> base::Result<Outcome<std::string>> {
+                                  const Writer& writer) -> Result<Outcome<std::string>> {
                         const Siblings found = TRY(read_siblings(state, "key", writer.dot.hlc));
                         contexts_.push_back(found.context);
                         return Outcome<std::string>{testing::PrintToString(found.values), {}};
@@ -30,7 +30,7 @@ class SiblingsSubject final : public TypedSubject<Numbered, 200> {
             blind ? 0 : 1 + rng.below(std::min<std::size_t>(contexts_.size(), 4));
         const std::size_t which = contexts_.size() - back;
         const std::string value = std::to_string(++names_);
-        std::optional<base::ByteView> context;
+        std::optional<ByteView> context;
         if (!blind) {
             context = contexts_[which];
         }
@@ -46,14 +46,14 @@ class SiblingsSubject final : public TypedSubject<Numbered, 200> {
         return testing::PrintToString(read_siblings(state, "key", now)->values);
     }
     [[nodiscard]] std::string show(const Numbered& content) const override {
-        std::vector<base::Bytes> all;
+        std::vector<Bytes> all;
         for (const auto& [number, value] : content) {
             all.push_back(value);
         }
         return testing::PrintToString(all);
     }
 
-    std::deque<base::Bytes> contexts_;    // Commands hold views of them.
+    std::deque<Bytes> contexts_;          // Commands hold views of them.
     std::vector<std::uint64_t> covered_;  // The last value that each context covers.
     std::uint64_t last_ = 0;
     std::uint64_t names_ = 0;

@@ -14,16 +14,14 @@
 namespace distkv::crdt {
 namespace {
 
-using base::Bytes;
-using base::Errc;
 using Values = std::vector<Bytes>;
 
 Siblings read(const Replica& at) {
     return *read_siblings(at.state, "key", at.now());
 }
 
-base::Result<Outcome<std::uint64_t>> write(Replica& at, const Bytes& value,
-                                           const std::optional<Bytes>& context = {}) {
+Result<Outcome<std::uint64_t>> write(Replica& at, const Bytes& value,
+                                     const std::optional<Bytes>& context = {}) {
     return at.run(write_sibling, SiblingWrite{"key", value, context});
 }
 

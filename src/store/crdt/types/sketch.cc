@@ -10,9 +10,7 @@
 
 namespace distkv::crdt {
 
-using base::Errc;
 using base::fail;
-using base::Result;
 
 namespace {
 
@@ -24,13 +22,13 @@ constexpr unsigned kRegisterMask = (1U << kRegisterBits) - 1;
 constexpr std::size_t kDenseBytes = Sketch::kRegisters * kRegisterBits / 8;
 static_assert(Sketch::kRankMax <= kRegisterMask);
 
-std::uint64_t murmur_hash(base::ByteView bytes) {
+std::uint64_t murmur_hash(ByteView bytes) {
     constexpr std::uint64_t kSeed = 0xadc83b19;
     constexpr std::uint64_t kFactor = 0xc6a4a7935bd1e995;
     const auto fold = [](std::uint64_t word) { return word ^ (word >> 47U); };
     std::uint64_t hash = kSeed ^ (bytes.size() * kFactor);
     for (std::size_t at = 0; at < bytes.size(); at += 8) {
-        const base::ByteView part = bytes.substr(at, 8);
+        const ByteView part = bytes.substr(at, 8);
         std::uint64_t word = 0;
         for (std::size_t i = 0; i < part.size(); ++i) {
             word |= std::uint64_t{static_cast<std::uint8_t>(part[i])} << (8 * i);
@@ -42,7 +40,7 @@ std::uint64_t murmur_hash(base::ByteView bytes) {
 
 }  // namespace
 
-bool Sketch::add(base::ByteView element) {
+bool Sketch::add(ByteView element) {
     const std::uint64_t hash = murmur_hash(element);
     const std::uint64_t rest = hash >> kIndexBits | std::uint64_t{1} << kRankBits;
     const auto rank = static_cast<std::uint8_t>(std::countr_zero(rest) + 1);
@@ -113,7 +111,7 @@ std::uint64_t Sketch::estimate() const {
     return static_cast<std::uint64_t>(std::llround(std::min(estimate, kMax)));
 }
 
-base::Bytes Sketch::encode() const {
+Bytes Sketch::encode() const {
     base::Encoder sparse;
     sparse.fixed(kSketchVersion);
     sparse.fixed(kSparse);
@@ -188,7 +186,7 @@ Result<void> decode_dense(base::Decoder& in, Ranks& ranks) {
 
 }  // namespace
 
-Result<Sketch> Sketch::decode(base::ByteView bytes) {
+Result<Sketch> Sketch::decode(ByteView bytes) {
     base::Decoder in(bytes);
     Sketch sketch;
     static_cast<void>(TRY(in.version(kSketchVersion)));

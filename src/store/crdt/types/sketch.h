@@ -40,13 +40,13 @@ public:
     [[nodiscard]] const Ranks& ranks() const { return ranks_; }
 
     // Both return whether a register changed.
-    bool add(base::ByteView element);
+    bool add(ByteView element);
     bool join(const Sketch& other);
 
     [[nodiscard]] std::uint64_t estimate() const;
 
-    [[nodiscard]] base::Bytes encode() const;
-    static base::Result<Sketch> decode(base::ByteView bytes);
+    [[nodiscard]] Bytes encode() const;
+    static Result<Sketch> decode(ByteView bytes);
 
     bool operator==(const Sketch&) const = default;
 

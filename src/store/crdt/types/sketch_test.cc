@@ -9,8 +9,6 @@
 namespace distkv::crdt {
 namespace {
 
-using base::Bytes;
-
 Bytes random_element(base::Rng& rng) {
     const std::uint64_t word = rng.next();
     return Bytes(reinterpret_cast<const char*>(&word), sizeof word);

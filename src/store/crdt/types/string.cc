@@ -9,9 +9,6 @@
 
 namespace distkv::crdt {
 
-using base::Bytes;
-using base::Result;
-
 namespace {
 
 Effects set_over(const KeyState& state, Bytes value, StringSet options, const Writer& writer) {

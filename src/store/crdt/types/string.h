@@ -16,19 +16,18 @@ struct StringSet {
 };
 
 // A key of another type is deleted first, as in Redis.
-base::Result<Outcome<bool>> string_set(const KeyState& state, base::Bytes value, StringSet options,
-                                       const Writer& writer);
+Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet options,
+                                 const Writer& writer);
 
-base::Result<std::optional<base::Bytes>> string_get(const KeyState& state, time::Hlc now);
+Result<std::optional<Bytes>> string_get(const KeyState& state, time::Hlc now);
 
-base::Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
-                                                     const Writer& writer);
+Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
+                                               const Writer& writer);
 
 // DEL. Reply: whether the key existed.
-base::Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer);
+Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer);
 
 // INCRBYFLOAT among several writers. Reply: the sum.
-base::Result<Outcome<base::Bytes>> string_add_fraction(const KeyState& state, double by,
-                                                       const Writer& writer);
+Result<Outcome<Bytes>> string_add_fraction(const KeyState& state, double by, const Writer& writer);
 
 }  // namespace distkv::crdt

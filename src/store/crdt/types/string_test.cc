@@ -169,9 +169,9 @@ TEST(String, OverAnotherTypeAnExpiryIsBroughtOrKept) {
 }
 
 TEST_F(StringTest, TooLongAValueIsRefused) {
-    const auto refused = a.run(setting(base::Bytes(base::limits::kValueBytesMax + 1, 'x')));
+    const auto refused = a.run(setting(Bytes(base::limits::kValueBytesMax + 1, 'x')));
     EXPECT_EQ(refused.error(),
-              (base::Error{base::Errc::kInvalid, "a value of 16777217 bytes, at most 16777216"}));
+              (base::Error{Errc::kInvalid, "a value of 16777217 bytes, at most 16777216"}));
 }
 
 TEST(String, AMillionIncrementsStaySmall) {
