@@ -203,8 +203,7 @@ TEST_F(Transactions, ALargeRequestShowsWholeAndHoldsUpNoOtherKey) {
     EXPECT_EQ(hear(large), "1" + for_each_number(kLargeFromKeys, " 1"));
 }
 
-// Its first scout takes the keys for missing, and so never finds those that their values name.
-TEST_F(Transactions, ALargeScriptActsOnNothingThatItHasGuessed) {
+TEST_F(Transactions, ALargeScriptFindsTheKeysThatValuesName) {
     say("MSET {a}sum 0" + for_each_number(1500, " {{a}}k{0} {{a}}v{0} {{a}}v{0} 2"));
     const ByteView key = "{a}sum";
     const lua::Script script{.sha = "guesses",

@@ -9,7 +9,6 @@
 #include <functional>
 
 #include "base/mutant.h"
-#include "model/slot.h"
 #include "partition/write/ticks.h"
 #include "txn/attempt.h"
 #include "world/fiber.h"
@@ -117,7 +116,6 @@ private:
             start.first.hlc = start.first.hlc.ahead_by(2 * kScoutsAhead);
         }
         ++runs_;
-        scouts_ += is_scout_ ? 1 : 0;
         work_ = peeked_bytes_ = 0;
         attempt_.run_ = std::make_unique<Run>(attempt_.fetched_, start);
         attempt_.replies_.clear();
@@ -134,13 +132,7 @@ private:
         for (WantedKeys missing = attempt_.fetched_.take_missing(); !missing.empty();) {
             ++attempt_.counts_.fetches;
             TRY(await(pause()));
-            WantedKeys page = take_page(missing);
-            for (auto& [key, wanted] : page) {
-                if (guesses_here() && home_here({.slot = model::slot_of(key)})) {
-                    wanted.whole_up_to = 0;  // The next run peeks at the elements that it needs.
-                }
-            }
-            TRY(await(attempt_.fetch(std::move(page))));
+            TRY(await(attempt_.fetch(take_page(missing))));
         }
         return {};
     }
@@ -174,18 +166,12 @@ private:
             needs_scout_ = true;
             return base::fail(Errc::kInvalid, "not locked");
         }
-        if (home_here(name) ? !wanted.has_core && guesses_here() : runs_ <= kGuessingRunsMax) {
+        if (!home_here(name) && runs_ <= kGuessingRunsMax) {
             return {};
         }
         world_.mark(world::Mark::kFetchedInRun);
         TRY(await(attempt_.fetch({{name.key, std::move(wanted)}})));
         return spend(kWorkOfFetch);
-    }
-
-    // A fetch costs several times what a key in it does, and another run follows a writer's scout
-    // anyway. So the first one goes on past the keys of this reactor too, as if they were missing.
-    [[nodiscard]] bool guesses_here() const {
-        return is_scout_ && scouts_ == 1 && request_.writes();
     }
 
     // Other scripts run during the pauses of this one.
@@ -225,7 +211,6 @@ private:
     lua::Interpreter interpreter_{[this] { return world_.mono_now(); }};
     Bytes notified_;  // The setting may change during a pause.
     std::uint64_t runs_ = 0;
-    std::uint64_t scouts_ = 0;
 
     // Of the present run:
     std::uint64_t work_ = 0;
