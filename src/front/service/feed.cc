@@ -103,6 +103,14 @@ bool Feed::Batch::is_full() const {
     return items.size() >= count || bytes >= kFeedBatchBytesMax || work >= kFeedWorkMax;
 }
 
+// The rest of a reply is for its encoding. A batch takes its first change whatever the size.
+bool Feed::Batch::ends_before(std::size_t change_bytes) {
+    if (reply_bytes_max != 0 && !items.empty() && bytes + change_bytes > reply_bytes_max / 2) {
+        count = items.size();
+    }
+    return count == items.size();
+}
+
 bool Feed::shows(ByteView key) const {
     const model::SlotId slot = model::slot_of(key);
     return options_.slots.from <= slot && slot < options_.slots.until &&
@@ -222,7 +230,7 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Durati
     CHECK(count > 0);
     const time::MonoTime due = world_.mono_now() + patience;
     const time::MonoTime scan_due = world_.mono_now() + kScanAnswersAfter;
-    Batch batch{count};
+    Batch batch{count, options_.context.reply_bytes_max};
     for (bool is_new_round = true;;) {
         const Result<FeedLoss> loss = unchecked_loss();
         if (!loss || loss->revision != cursor_.checked) {
@@ -282,6 +290,9 @@ void Feed::merge(Batch& batch) {
         const std::size_t first = heads.top().second;
         Source& source = sources_[first];
         auto& [place, change] = source.waiting.front();
+        if (batch.ends_before(change.bytes())) {
+            return;
+        }
         cursor_.next = {place.at, place.slot, place.number + 1};
         if (change.is_flush() || shows(change.key)) {
             batch.add(std::move(change), cursor_);

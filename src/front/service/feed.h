@@ -123,12 +123,15 @@ private:
     // What one call of next() gathers.
     struct Batch {
         std::size_t count;
+        std::size_t reply_bytes_max;  // 0: any.
         std::vector<Item> items = {};
         std::size_t bytes = 0;
         std::size_t work = 0;
 
         void add(model::Change change, const FeedCursor& after);
         [[nodiscard]] bool is_full() const;
+        // Makes the batch full if a reply might not hold a further change of that size.
+        bool ends_before(std::size_t change_bytes);
     };
 
     Task<Result<time::Hlc>> find_now();

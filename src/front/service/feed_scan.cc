@@ -69,6 +69,9 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     }
     const auto read = co_await cluster_.run_each(context_of_scan(), ops);
     for (std::size_t i = 0; i < read.size(); ++i) {
+        if (read[i] && batch.ends_before(model::bytes_max_of(read[i]->reply))) {
+            co_return Result<void>();
+        }
         CO_TRY(co_await take_piece(std::move(page.keys[i].key), read[i], batch));
         if (!cursor_.scan->piece.empty()) {
             co_return Result<void>();

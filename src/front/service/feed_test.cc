@@ -38,7 +38,7 @@ struct TwoJournals : MemoryCluster {
     }
     // Each call opens a new feed at the cursor, as a consumer does that changes its node.
     Task<std::string> next(std::size_t count = 100) {
-        Feed feed(world, *this, {.context = {.keyspace = {1}}});
+        Feed feed(world, *this, {.context = {.keyspace = {1}, .reply_bytes_max = reply_bytes_max}});
         EXPECT_TRUE(co_await feed.open(cursor.text()));
         const auto items = co_await feed.next(count, 0s);
         cursor = feed.cursor();
@@ -54,6 +54,7 @@ struct TwoJournals : MemoryCluster {
 
     world::World& world;
     std::vector<model::JournalPage> journals{2, {.until = {100}}};
+    std::size_t reply_bytes_max = 0;
     time::Hlc fails_from = time::kHlcMax;
     FeedCursor cursor{.cluster = own_id, .keyspace = {1}, .next = {{1}}};
 };
@@ -80,6 +81,19 @@ TEST(Feed, ACursorWithinATransactionSkipsAndRepeatsNothing) {
         for (const char* const key : {"{b}1", "{b}2", "c", "a", ""}) {
             EXPECT_EQ(co_await it.next(1), key);
         }
+    });
+}
+
+TEST(Feed, APageFitsTheLimitOfAReplyAndHasOneChangeAtLeast) {
+    tell<TwoJournals>([](TwoJournals& it) -> Task<void> {
+        for (const char* const key : {"b", "c", "d", "a"}) {
+            it.write(10, key);
+        }
+        it.reply_bytes_max = 4 * it.journals[0].changes[0].bytes();
+        EXPECT_EQ(co_await it.next(), "bc");
+        it.reply_bytes_max = 1;
+        EXPECT_EQ(co_await it.next(), "d");
+        EXPECT_EQ(co_await it.next(), "a");
     });
 }
 

@@ -16,6 +16,7 @@ namespace {
 
 Task<Result<HttpReply>> tell_copy(Service& service, const HttpTurn& turn, model::Context context) {
     const auto wait = CO_TRY(http_number(turn.target, "wait_ms", {0, service::kFeedWaitMsMax}));
+    context.reply_bytes_max = turn.caller->login().reply_bytes_max();
     const service::CopyPage page =
         CO_TRY(co_await service::read_copy(service.world(), service.cluster(), std::move(context),
                                            Bytes(turn.target.find("from").value_or("snapshot")),

@@ -122,11 +122,13 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
                   pattern](ByteView key) {
         return pattern.matches(key) && caller.may_see("feed", name, key);
     };
-    const auto feed = std::make_shared<Feed>(service.world(), service.cluster(),
-                                             Feed::Options{.context = {.keyspace = context.keyspace,
-                                                                       .seen = context.seen,
-                                                                       .client = context.client},
-                                                           .shows = std::move(shows)});
+    const model::Context of_feed{.keyspace = context.keyspace,
+                                 .seen = context.seen,
+                                 .client = context.client,
+                                 .reply_bytes_max = turn.caller->login().reply_bytes_max()};
+    const auto feed =
+        std::make_shared<Feed>(service.world(), service.cluster(),
+                               Feed::Options{.context = of_feed, .shows = std::move(shows)});
     const auto& fields = turn.request.fields;
     CO_TRY(co_await feed->open(wire::find_field(fields, "Last-Event-ID")
                                    .value_or(turn.target.find("from").value_or("now"))));
