@@ -285,10 +285,11 @@ Task<std::optional<HttpReply>> HttpSession::judge(const HttpRequest& head) {
             head.framing.has_body()
                 ? head.target.size() + head.framing.length.value_or(route_->body_bytes_max)
                 : 0;
+        Result<void> held;
         if (login.must_wait(bytes)) {
-            co_await login.await_room(bytes);
+            held = co_await login.await_room(bytes);
         }
-        if (const auto held = login.hold(bytes); !held) {
+        if (held = held ? login.hold(bytes) : held; !held) {
             co_return http_problem(held.error(), false);
         }
     }

@@ -1,4 +1,7 @@
 // Large requests that find no room within limits.in_flight.
+#include <set>
+#include <span>
+
 #include <gtest/gtest.h>
 
 #include "resp/conversation_test.h"
@@ -56,21 +59,41 @@ TEST(InFlight, AClientThatLeavesEndsItsTurn) {
     });
 }
 
-TEST(InFlight, ASilentClientLosesItsTurnAndLaterIfMemoryIsShort) {
-    for (const bool is_short : {false, true}) {
-        play([is_short](Stage& stage) -> Task<void> {
-            const std::string request = set_of_bytes(140'000);
-            std::vector<Client> clients = co_await begin_requests(stage, request, 4);
-            stage.service.users().limits.bytes_in_flight = is_short ? 400'000 : 2'000'000;
-            co_await clients[3].send(request.substr(100'000));
-            const time::MonoTime began = stage.world.mono_now();
-            EXPECT_EQ(co_await clients[3].reply(), "OK");
-            EXPECT_GT(stage.world.mono_now() - began, is_short ? 29s : 500ms);
-            EXPECT_LT(stage.world.mono_now() - began, is_short ? 31s : 2s);
-            co_await clients[2].send(request.substr(100'000));
-            EXPECT_EQ(co_await clients[2].reply(), "OK");
-        });
-    }
+// If each had a turn of its own, the last would wait for as many turns.
+TEST(InFlight, ManySilentClientsHoldUpAnotherOnlyOnce) {
+    talk([](Stage& stage, Client& other) -> Task<void> {
+        const std::string request = set_of_bytes(140'000);
+        std::vector<Client> clients = co_await begin_requests(stage, request, 5);
+        const time::MonoTime began = stage.world.mono_now();
+        for (int i = 0; i < 3; ++i) {
+            co_await other.send(request);
+            EXPECT_EQ(co_await other.reply(), "OK");
+        }
+        EXPECT_GT(stage.world.mono_now() - began, 500ms);
+        EXPECT_LT(stage.world.mono_now() - began, 2s);
+        for (Client& client : clients) {
+            co_await client.send(request.substr(100'000));
+            EXPECT_EQ(co_await client.reply(), "OK");
+        }
+    });
+}
+
+TEST(InFlight, IfSilentClientsFillTheRoomOneGetsTheTurnAndTheOthersAreRefused) {
+    play([](Stage& stage) -> Task<void> {
+        const std::string request = set_of_bytes(140'000);
+        std::vector<Client> clients = co_await begin_requests(stage, request, 5);
+        stage.service.users().limits.bytes_in_flight = 500'000;
+        co_await stage.world.sleep_for(31s);
+        EXPECT_EQ(stage.service.users().overloads.value(), 1U);
+        std::multiset<bool> served;
+        for (Client& client : std::span(clients).subspan(3)) {
+            co_await client.send(request.substr(100'000));
+            const std::string said = co_await client.reply();
+            EXPECT_TRUE(said == "OK" || said.contains("limits.in_flight")) << said;
+            served.insert(said == "OK");
+        }
+        EXPECT_EQ(served.count(true), 1U);
+    });
 }
 
 TEST(InFlight, ARequestThatCanNeverFitIsRefused) {

@@ -90,11 +90,12 @@ Task<void> RespSession::run() {
         if (!received || received->empty()) {
             co_return;
         }
+        Result<void> room;
         if (const std::size_t bytes = bytes_held() + received->size();
             bytes > access::kSmallBytes && client_.login.must_wait(bytes)) {
-            co_await client_.login.await_room(bytes);
+            room = co_await client_.login.await_room(bytes);
         }
-        has_room = take_in(*received);
+        has_room = take_in(*received, room);
     }
     idle_ = true;
     client_.on_push = [] {};
@@ -115,11 +116,11 @@ void RespSession::greet() {
 }
 
 // Returns false, with an error among the replies, if there is no room for the request.
-bool RespSession::take_in(ByteView received) {
+bool RespSession::take_in(ByteView received, const Result<void>& room) {
     if (!is_greeted_) {
         greet();
     }
-    if (const auto held = client_.login.hold(bytes_held() + received.size()); !held) {
+    if (const auto held = room ? client_.login.hold(bytes_held() + received.size()) : room; !held) {
         RespWriter(replies_, client_.version).error(error_text(held.error(), false));
         return false;
     }

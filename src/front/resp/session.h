@@ -48,7 +48,7 @@ private:
     Task<bool> answer_all();
     void answer_protocol_error();
     void greet();
-    bool take_in(ByteView received);
+    bool take_in(ByteView received, const Result<void>& room);
     void limit_reply(Bytes& replies, std::size_t from, const Command& command);
     void note_command(const Turn& turn);
     void note_act(const Turn& turn);

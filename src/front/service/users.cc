@@ -14,6 +14,9 @@ using model::SettingChange;
 
 namespace {
 
+// For so long, only the connection whose turn it is passes an eighth of limits.in_flight.
+constexpr time::Duration kTurnAlone = std::chrono::seconds(1);
+
 constexpr int kUserChangeAttemptsMax = 8;
 constexpr ByteView kNoManagerLeft =
     "ERR no user would be left who is on, has a password or nopass, and may run ACL SETUSER; "
@@ -92,28 +95,51 @@ std::uint64_t Login::limit_passed_by(std::size_t bytes) const {
     return all > all_max ? all_max : 0;
 }
 
+// The client whose turn it is may be slow, or blocked, or idle in a MULTI. So after a while all
+// others go on beside it, as far as their copies fit.
 bool Login::must_wait(std::size_t bytes) const {
-    return account_ != nullptr && bytes > std::max(held_, access::kSmallBytes) &&
-           users_->turn_ != this &&
-           users_->bytes_in_flight.value() - held_ + bytes >
-               users_->limits.bytes_in_flight / ClientLimits::kCopies;
+    if (account_ == nullptr || bytes <= std::max(held_, access::kSmallBytes) ||
+        users_->turn_ == this) {
+        return false;
+    }
+    const std::uint64_t others = users_->bytes_in_flight.value() - held_;
+    const std::uint64_t most = users_->limits.bytes_in_flight;
+    const bool is_late =
+        users_->turn_ != nullptr && users_->world_.mono_now() >= users_->turn_began_ + kTurnAlone;
+    return (is_late ? others : others * ClientLimits::kCopies) + (bytes * ClientLimits::kCopies) >
+           most;
 }
 
-// It waits even if the turn is free, so that those who have just been woken come first.
-Task<void> Login::await_room(std::size_t bytes) {
-    world::World& world = users_->world_;
-    const auto freed = [this]() -> Task<Result<void>> {
-        co_await users_->bytes_freed_.wait();
+// It waits even if the turn is free, so that those who have just been woken come first. It looks
+// again now and then, because other reactors give bytes back without waking it.
+Task<Result<void>> Login::await_room(std::size_t bytes) {
+    Users& users = *users_;
+    world::World& world = users.world_;
+    const auto freed = [&users]() -> Task<Result<void>> {
+        co_await users.bytes_freed_.wait();
         co_return Result<void>();
     };
-    while (must_wait(bytes)) {
-        static_cast<void>(
-            co_await world::with_deadline(world.scheduler(), users_->turn_ends(), freed()));
-        if (must_wait(bytes) && world.mono_now() >= users_->turn_ends()) {
-            users_->turn_ = this;
-            users_->turn_began_ = world.mono_now();
+    for (time::MonoTime progress = world.mono_now(); must_wait(bytes);) {
+        const time::MonoTime now = world.mono_now();
+        if (now >= progress + time::kDefaultTimeout) {
+            users.overloads.add(1);
+            co_return base::fail(Errc::kRetry,
+                                 "overloaded: the large requests of other clients hold the room "
+                                 "for this one, and none of them ends (limits.in_flight)");
+        }
+        const time::MonoTime due =
+            users.turn_ == nullptr ? users.turn_began_ : now + (kTurnAlone / 4);
+        if (co_await world::with_deadline(world.scheduler(), due, freed())) {
+            progress = world.mono_now();
+        }
+        const bool is_free =
+            users.turn_ == nullptr || world.mono_now() >= users.turn_began_ + time::kDefaultTimeout;
+        if (is_free && must_wait(bytes)) {
+            users.turn_ = this;
+            users.turn_began_ = world.mono_now();
         }
     }
+    co_return Result<void>();
 }
 
 Result<void> Login::hold_many(std::size_t bytes) {
@@ -143,14 +169,6 @@ void Login::set_held(std::size_t bytes) {
 }
 
 // ---- Users
-
-// A turn ends when its connection gives bytes back. But that may be slow, or blocked, or idle in a
-// MULTI, so the next one soon goes on beside it, unless memory is already short.
-time::MonoTime Users::turn_ends() const {
-    const bool is_short = bytes_in_flight.value() > limits.bytes_in_flight / 2;
-    const time::Duration length = is_short ? time::kDefaultTimeout : std::chrono::seconds(1);
-    return turn_ == nullptr ? turn_began_ : turn_began_ + length;
-}
 
 Users::Users(world::World& world, Cluster& cluster)
     : bytes_in_flight(world.shared_tally("bytes in flight")),

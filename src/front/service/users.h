@@ -94,7 +94,8 @@ public:
     [[nodiscard]] bool must_wait(std::size_t bytes) const;
     // Returns when there is room, or when it is this connection's *turn*. Requests that have half
     // arrived could fill the room and wait for each other, so one of each reactor goes on anyway.
-    Task<void> await_room(std::size_t bytes);
+    // Its turn ends when it gives bytes back. kRetry: nobody has done that for a whole timeout.
+    Task<Result<void>> await_room(std::size_t bytes);
     [[nodiscard]] std::size_t held() const { return held_; }
 
 private:
@@ -149,7 +150,6 @@ public:
 private:
     friend class Login;
 
-    [[nodiscard]] time::MonoTime turn_ends() const;
     Task<Result<model::SettingChange>> confirm(const Login& by, std::uint64_t rights_version,
                                                time::Budget budget);
     [[nodiscard]] model::SettingChange unchanged(ByteView name) const;
