@@ -161,14 +161,16 @@ TEST(Ways, GiveTheSameReplies) {
 }
 
 // Its requests end early, for the size of the reply to their writes and for that of the reads.
+// An eventual read sees the earlier writes of its own pipeline, but need not see those of the one
+// before. So BLPOP waits until all has arrived: each pipeline is then full, and begins with a write.
 TEST(Ways, ALongPipelineKeepsItsOrder) {
     in_all_ways([](WayClient& client, const WayForm& form) -> Task<void> {
         if (form.name != "pipelined") {
             co_return;
         }
         const std::string large(400'000, 'v');
-        TxnWords lines = {"CONSISTENCY eventual", "SET @large " + large};
-        TxnWords replies = {"OK", "OK"};
+        TxnWords lines = {"CONSISTENCY eventual", "SET @large " + large, "BLPOP @none 1"};
+        TxnWords replies = {"OK", "OK", "(nil)"};
         for (int i = 1; i <= 400; ++i) {
             lines.insert(lines.end(), {fmt::format("RPUSH @list {}", i), "INCR @sum"});
             replies.insert(replies.end(), 2, std::to_string(i));
@@ -177,7 +179,11 @@ TEST(Ways, ALongPipelineKeepsItsOrder) {
                 replies.insert(replies.end(), {'"' + large + '"', fmt::format("\"{}\"", i)});
             }
         }
-        EXPECT_TRUE(co_await client.say(lines, form) == replies) << client.way;
+        const TxnWords said = co_await client.say(lines, form);
+        for (std::size_t i = 0; i < lines.size(); ++i) {
+            EXPECT_TRUE(said[i] == replies[i])
+                << client.way << ", line " << i << ": " << said[i].substr(0, 80);
+        }
     });
 }
 
