@@ -126,4 +126,5 @@ def judge(stack, folder, limit, size):
 if __name__ == "__main__":
     for its_limit, its_size in ((512 * MIB, 2 * MIB), (1280 * MIB, 15 * MIB)):
         with contextlib.ExitStack() as resources:
-            judge(resources, pathlib.Path(resources.enter_context(tempfile.TemporaryDirectory())), its_limit, its_size)
+            scratch = resources.enter_context(tempfile.TemporaryDirectory())
+            judge(resources, pathlib.Path(scratch), its_limit, its_size)

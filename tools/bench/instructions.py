@@ -74,8 +74,8 @@ class CountedNode:
         self.folder = folder
         self.switch = folder / "slow"
         self.switch.write_bytes(b"\0")
-        # Callgrind counts `rep movsb` once for each byte. The size from which glibc copies with it depends on the
-        # processor, so a ZADD would cost a sixth more on one machine than on another.
+        # Callgrind counts `rep movsb` once for each byte. The size from which glibc copies with it depends
+        # on the processor, so the counts would differ from one machine to another.
         by_vectors = ":".join(f"glibc.cpu.x86_rep_{kind}_threshold={1 << 30}" for kind in ("movsb", "stosb"))
         callgrind = ["env", f"LD_PRELOAD={folder}/slow_clock.so", f"SLOW_CLOCK={self.switch}",
                      f"GLIBC_TUNABLES={by_vectors}",

@@ -88,13 +88,16 @@ Action any_action(Rng& rng, std::int64_t now_ms) {
     }
 }
 
-// Returns only the part of the state that storage::load_core() would load.
-KeyState core_of(const KeyState& state) {
+// Returns only the key's core and, if they are wanted and some live, the amounts of its elements.
+KeyState reduced(const KeyState& state, bool wants_amounts) {
     KeyState part;
     part.summary = state.summary;
     part.whole = false;
+    const auto lives = [&](crdt::Type type) { return state.summary.of(type) > 0; };
+    const bool amounts =
+        wants_amounts && (lives(crdt::Type::kMap) || lives(crdt::Type::kSortedSet));
     for (const crdt::Effect& cell : state.all()) {
-        if (!crdt::has_element(cell.field.tag)) {
+        if (!crdt::has_element(cell.field.tag) || (amounts && crdt::is_amount(cell.field.tag))) {
             part.put(cell);
         }
     }
@@ -117,7 +120,7 @@ public:
         if (!done) {
             return where + done.error().detail;
         }
-        KeyState part = core_of(state_);
+        KeyState part = reduced(state_, writes(action));
         const auto again = evaluate(action, part, writer);
         if (!again || again->reply != done->reply || again->effects != done->effects) {
             return where + "it depends on what it does not want";
