@@ -77,7 +77,7 @@ Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Rang
             break;
         }
     }
-    return found;
+    return Pins{std::move(found), bytes};
 }
 
 void Brought::add(Pins pins) {

@@ -2,6 +2,7 @@
 // its blocks in memory.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -39,7 +40,29 @@ using StateRef = std::shared_ptr<const State>;
 rocksdb::ReadOptions walking(bool in_one_part);
 
 // Keeps blocks in memory for as long as it is held.
-using Pins = std::shared_ptr<const void>;
+struct Pins {
+    std::shared_ptr<const void> blocks;
+    std::size_t bytes = 0;  // Of the rows that were visited.
+};
+
+// Counts the bytes of a prefetch on its way from the thread that made it to the reactor.
+class Delivery {
+public:
+    using Sum = std::shared_ptr<std::atomic<std::size_t>>;
+
+    Delivery(Pins pins, Sum under_way) : pins_(std::move(pins)), under_way_(std::move(under_way)) {
+        *under_way_ += pins_.bytes;
+    }
+    ~Delivery() { *under_way_ -= pins_.bytes; }
+    Delivery(const Delivery&) = delete;
+    Delivery& operator=(const Delivery&) = delete;
+
+    [[nodiscard]] const Pins& pins() const { return pins_; }
+
+private:
+    Pins pins_;
+    Sum under_way_;
+};
 
 Result<Pins> bring_keys(const StateRef& state, const std::vector<Bytes>& keys);
 // Also reads past the end of each range, up to the next key, because first() gets that far.

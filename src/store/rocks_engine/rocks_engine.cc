@@ -251,18 +251,14 @@ public:
     }
 
     Task<Result<void>> prefetch(std::vector<Bytes> keys, const Snapshot* at) override {
-        return keep(loaded_,
-                    world::off_reactor(world_, [keys = std::move(keys), state = state_at(at)] {
-                        return bring_keys(state, keys);
-                    }));
+        return keep(world_, loaded_, under_way_,
+                    std::bind_front(bring_keys, state_at(at), std::move(keys)));
     }
 
     Task<Result<void>> prefetch_ranges(std::vector<Range> ranges, std::size_t bytes_max,
                                        const Snapshot* at) override {
-        return keep(loaded_, world::off_reactor(world_, [state = state_at(at),
-                                                         ranges = std::move(ranges), bytes_max] {
-                        return bring_ranges(state, ranges, bytes_max);
-                    }));
+        return keep(world_, loaded_, under_way_,
+                    std::bind_front(bring_ranges, state_at(at), std::move(ranges), bytes_max));
     }
 
     Result<storage::Sequence> apply(const Batch& batch) override {
@@ -324,9 +320,25 @@ private:
         return storage::Sequence{applied_};
     }
 
+    // The thread is faster than a busy reactor, and would pin the large values of all clients at
+    // once. So it turns a prefetch away while much is under way. The reactor hears that after it
+    // has taken what was before, and asks again.
+    //
     // Static, because the engine may be gone when the blocks arrive.
-    static Task<Result<void>> keep(std::shared_ptr<Brought> brought, Task<Result<Pins>> bringing) {
-        brought->add(CO_TRY(co_await std::move(bringing)));
+    static Task<Result<void>> keep(world::World& world, std::shared_ptr<Brought> brought,
+                                   Delivery::Sum under_way, std::function<Result<Pins>()> bring) {
+        const auto attempt = [under_way, bring = std::make_shared<decltype(bring)>(std::move(
+                                             bring))]() -> Result<std::unique_ptr<Delivery>> {
+            if (*under_way >= storage::kPrefetchBytesMax / 2) {
+                return nullptr;
+            }
+            return std::make_unique<Delivery>(TRY((*bring)()), under_way);
+        };
+        std::unique_ptr<Delivery> delivery;
+        while (!delivery) {
+            delivery = CO_TRY(co_await world::off_reactor(world, attempt));
+        }
+        brought->add(delivery->pins());
         co_return Result<void>();
     }
 
@@ -417,6 +429,7 @@ private:
     StoreRef store_;
     std::uint64_t applied_;
     std::shared_ptr<Brought> loaded_ = std::make_shared<Brought>(store_);
+    Delivery::Sum under_way_ = std::make_shared<std::atomic<std::size_t>>(0);
     Bytes until_bytes_;
     rocksdb::Slice walks_until_;               // Points into until_bytes_; read by each seek.
     std::unique_ptr<rocksdb::Iterator> walk_;  // Destroyed before store_.

@@ -162,7 +162,7 @@ TEST(Ways, GiveTheSameReplies) {
 
 // Its requests end early, for the size of the reply to their writes and for that of the reads.
 // An eventual read sees the earlier writes of its own pipeline, but need not see those of the one
-// before. So BLPOP waits until all has arrived: each pipeline is then full, and begins with a write.
+// before. So BLPOP waits until all has arrived. Each pipeline is then full, and opens with a write.
 TEST(Ways, ALongPipelineKeepsItsOrder) {
     in_all_ways([](WayClient& client, const WayForm& form) -> Task<void> {
         if (form.name != "pipelined") {
