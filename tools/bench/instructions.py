@@ -32,22 +32,22 @@ REPLACED_GOES = 5  # Seconds until all replaced versions are removed.
 class Work(typing.NamedTuple):
     name: str
     recorded: int  # Lower it when a change has made the command cheaper.
-    wanted: int
+    wanted: int    # With RocksDB's memtable, which stays (decision 70).
     words: tuple   # {n} is the number of a key, and {any} a new random number.
     reactors: int = 1
     database: int = 0  # Database 1 has one partition.
 
 
 SET = ("SET", "key:{n}", VALUE)
-WORK = (Work("set", 29_600, 13_000, SET),
-        Work("get", 3_100, 3_300, ("GET", "key:{n}")),
-        Work("incr", 29_900, 15_000, ("INCR", "count:{n}")),
-        Work("hset", 20_800, 11_000, ("HSET", "hash", "field:{n}", VALUE)),
-        Work("lpush", 22_600, 13_000, ("LPUSH", "list", VALUE)),
-        Work("zadd", 67_100, 33_000, ("ZADD", "zset", "{any}", "member:{n}")),
-        Work("script", 64_800, 50_000, ("EVAL", SCRIPT, "1", "limit:{n}", "1000", VALUE), database=1),
-        Work("set-ex", 41_300, 15_600, ("SET", "cache:{n}", VALUE, "EX", "3600")),
-        Work("get-far", 9_800, 6_000, ("GET", "key:{n}"), reactors=16))
+WORK = (Work("set", 29_200, 17_500, SET),
+        Work("get", 3_150, 3_300, ("GET", "key:{n}")),
+        Work("incr", 30_200, 19_000, ("INCR", "count:{n}")),
+        Work("hset", 19_500, 15_000, ("HSET", "hash", "field:{n}", VALUE)),
+        Work("lpush", 20_600, 15_500, ("LPUSH", "list", VALUE)),
+        Work("zadd", 66_700, 50_000, ("ZADD", "zset", "{any}", "member:{n}")),
+        Work("script", 62_600, 50_000, ("EVAL", SCRIPT, "1", "limit:{n}", "1000", VALUE), database=1),
+        Work("set-ex", 40_700, 21_000, ("SET", "cache:{n}", VALUE, "EX", "3600")),
+        Work("get-far", 9_900, 6_000, ("GET", "key:{n}"), reactors=16))
 
 
 def send(clients, words, numbers):
