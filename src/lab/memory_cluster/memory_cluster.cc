@@ -7,6 +7,7 @@
 #include "commands/request.h"
 #include "commands/workspace.h"
 #include "consistency/certify.h"
+#include "consistency/need.h"
 #include "storage/change_set.h"
 
 namespace distkv::memory_cluster {

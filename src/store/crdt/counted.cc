@@ -96,6 +96,7 @@ Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag tag, Byt
 
 Result<Outcome<Bytes>> add_fraction(KeyState state, Tag tag, ByteView element, double by,
                                     const Writer& writer) {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the state changes below.
     const Header header = writer.header_for(state);
     if (!parse_fraction(counted_text(state, tag, element, header).value_or("0"))) {
         return fail(Errc::kInvalid, "ERR value is not a valid float");

@@ -68,6 +68,7 @@ std::optional<double> score_in(const KeyState& state, ByteView member, const Hea
 // not finite, the score is set instead. Among several writers, adding up matters more than
 // rounding.
 Result<Effects> add_to_score(KeyState state, ByteView member, double by, const Writer& writer) {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the state changes below.
     const Header header = writer.header_for(state);
     const double sum = score_in(state, member, header).value_or(0) + by;
     Effects setting;

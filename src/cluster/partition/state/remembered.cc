@@ -56,7 +56,10 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time
     if (id.sequence > life.gone && (next == life.answers.end() || next->sequence != id.sequence)) {
         life.bytes += answer.size();
         bytes_ += answer.size();
-        life.answers.insert(next, {id.sequence, std::move(answer)});
+        // Boost 1.81 has a wrong assertion, which an insert() before a single answer would fail.
+        const auto later = life.answers.cend() - next;
+        life.answers.push_back({id.sequence, std::move(answer)});
+        std::rotate(life.answers.end() - 1 - later, life.answers.end() - 1, life.answers.end());
     }
     while (!life.answers.empty() &&
            (life.answers.front().sequence < needs_from ||
