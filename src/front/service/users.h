@@ -94,7 +94,8 @@ public:
     [[nodiscard]] bool must_wait(std::size_t bytes) const;
     // Returns when there is room, or when it is this connection's *turn*. Requests that have half
     // arrived could fill the room and wait for each other, so one of each reactor goes on anyway.
-    // Its turn ends when it gives bytes back. kRetry: nobody has done that for a whole timeout.
+    // The turn ends when that connection holds fewer bytes. Fails with kRetry if no connection of
+    // this reactor has given bytes back for time::kDefaultTimeout.
     Task<Result<void>> await_room(std::size_t bytes);
     [[nodiscard]] std::size_t held() const { return held_; }
 
