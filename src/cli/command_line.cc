@@ -361,7 +361,9 @@ Exit written(Exit verdict, const Output& output) {
 Exit run_command_line(std::vector<std::string> words, const Output& given) {
     CommandWords command = take_shell_command(words);
     Output output = given;
-    output.json = std::ranges::find(words, "--json") != words.end();
+    // An error in the command line is JSON too, so this cannot wait for the parser.
+    output.json = std::ranges::any_of(
+        words, [](const std::string& word) { return word == "--json" || word == "--json=true"; });
     const bool too_long =
         words.size() > kWordsMax || std::ranges::any_of(words, [](const std::string& word) {
             return word.size() > kWordBytesMax;

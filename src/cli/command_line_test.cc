@@ -135,6 +135,7 @@ TEST(CommandLine, WhoReadsJsonGetsMistakesAsJson) {
     EXPECT_EQ(ran.err, "");
     EXPECT_EQ(ran.out, R"({"error":"distkv cluster has no verb 'statsu'; did you mean 'status'?"})"
                        "\n");
+    EXPECT_EQ(run_line("cluster statsu --json=true").out, ran.out);
 }
 
 TEST(CommandLine, BareVerbsAndHelpTeach) {
