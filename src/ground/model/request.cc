@@ -101,7 +101,8 @@ std::size_t bytes_of(const Op& op) {
 
 std::string reply_too_large(std::size_t bytes_max) {
     return "ERR the reply would be larger than " + std::to_string(bytes_max) +
-           " bytes (limits.reply, or the user's maxreply); ask for less at a time";
+           " bytes (limits.reply, which a small memory.limit lowers, or the user's maxreply); "
+           "ask for less at a time";
 }
 
 Result<void> check(const Request& request) {
