@@ -182,13 +182,13 @@ step_torture_judge() {
     rm -r "$TMPDIR"
 }
 
-step_active() { timeout 300 tests/system/try_page.sh docs/guide/active.md; }
+step_active() { timeout 300 tests/system/try_page.py docs/guide/active.md; }
 
-step_feeds() { timeout 180 tests/system/try_page.sh docs/guide/feeds.md; }
+step_feeds() { timeout 180 tests/system/try_page.py docs/guide/feeds.md; }
 
-step_audit() { timeout 180 tests/system/try_page.sh docs/guide/audit.md; }
+step_audit() { timeout 180 tests/system/try_page.py docs/guide/audit.md; }
 
-step_moving() { timeout 180 tests/system/try_page.sh docs/guide/moving.md; }
+step_moving() { timeout 180 tests/system/try_page.py docs/guide/moving.md; }
 step_moving_redis() { timeout 400 tests/system/moving.py; }
 step_moving_faults() { timeout 400 tests/system/moving.py failover; }
 
@@ -206,7 +206,7 @@ compare_with_newer() { DISTKV_COMPARE_NEWER=$1 timeout 400 tests/system/same_as_
 step_same_as_newer() { with_newer_servers compare_with_newer; }
 step_moving_newer() { with_newer_servers timeout 400 tests/system/moving.py; }
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
-step_backup() { timeout 180 tests/system/try_page.sh docs/operate/backup.md; }
+step_backup() { timeout 180 tests/system/try_page.py docs/operate/backup.md; }
 step_backup_faults() {
     timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned changing_mode \
         omitted children child_elsewhere exported_children damaged_stream shared_place second_place
@@ -224,9 +224,9 @@ step_monitoring() {
     timeout 300 tests/system/monitoring.py
 }
 
-step_regions() { timeout 300 tests/system/try_page.sh docs/operate/regions.md; }
+step_regions() { timeout 300 tests/system/try_page.py docs/operate/regions.md; }
 
-step_failover() { timeout 300 tests/system/try_page.sh docs/operate/failover.md; }
+step_failover() { timeout 300 tests/system/try_page.py docs/operate/failover.md; }
 
 step_packages() {
     tools/package/package.sh
@@ -282,11 +282,7 @@ step_ipv6() {
     "${alone[@]}" ip address add fd00::1 dev lo || { skip "namespaces, and IPv6" && return; }
     timeout 240 "${alone[@]}" tests/system/ipv6.py
 }
-step_tls_page() {
-    local said
-    said=$(timeout 120 tests/system/try_page.sh docs/operate/tls.md | tee /dev/stderr)
-    grep -qx hello <<<"$said" || die "a client with a certificate could not read"
-}
+step_tls_page() { timeout 120 tests/system/try_page.py docs/operate/tls.md; }
 step_deploy() {
     echo "0 0 1" >"$COUNTS"  # Skipped where no namespaces can be made.
     if [[ $EUID -eq 0 ]] && unshare --net --mount --pid --fork true 2>/dev/null; then
@@ -344,14 +340,8 @@ step_forgotten() {
     timeout 240 tests/system/forgotten.py founder
 }
 
-step_operations() {
-    local greetings
-    # The page reads its value after each fault. redis-cli exits with 0 anyway, so count them.
-    greetings=$(timeout 300 tests/system/try_page.sh docs/operate/operations.md | tee /dev/stderr | grep -c '^hello$')
-    [[ $greetings -eq $(grep -c 'get greeting' docs/operate/operations.md) ]] || die "a value was lost"
-}
-
-step_recovery() { timeout 180 tests/system/try_page.sh docs/operate/recovery.md; }
+step_operations() { timeout 300 tests/system/try_page.py docs/operate/operations.md; }
+step_recovery() { timeout 180 tests/system/try_page.py docs/operate/recovery.md; }
 
 step_page() { timeout 300 tests/system/page.py; }
 step_page_deep() { timeout 600 tests/system/page.py --deep; }
@@ -371,7 +361,7 @@ step_applications() { timeout 600 tests/system/applications.py; }
 step_examples() { timeout 400 tests/system/examples.py; }
 step_scenarios() {
     timeout 400 tests/system/scenarios.py
-    timeout 300 tests/system/try_page.sh docs/guide/scenarios.md
+    timeout 300 tests/system/try_page.py docs/guide/scenarios.md
 }
 step_scenario_seeds() { timeout 900 tests/system/scenarios.py seeds; }
 step_scenarios_dev() { timeout 900 tests/system/scenarios.py dev; }
@@ -394,58 +384,47 @@ step_buyers() { timeout 180 tests/system/buyers.py; }
 step_same_as_redis() { timeout 600 tests/system/same_as_redis.py 150; }
 step_same_as_redis_4() { timeout 600 tests/system/same_as_redis.py 600; }
 
-step_redis() { timeout 300 tests/system/try_page.sh docs/guide/redis.md; }
+step_redis() { timeout 300 tests/system/try_page.py docs/guide/redis.md; }
 
-step_readme() {
-    local folder said
-    folder=$(mktemp -d)
-    timeout 150 build/distkv dev --ready-file "$folder/ready" >"$folder/log" 2>&1 &
-    until [[ -e $folder/ready ]]; do kill -0 $! && sleep 0.05 || die "the planet did not start"; done
-    said=$(awk '/^```/ {inside = $0 == "```sh"; next} inside' README.md | bash -ex | tee /dev/stderr) || said=
-    kill $! && wait $!
-    rm -r "$folder"
-    [[ $(grep -cx hello <<<"$said") -eq 2 ]] && grep -qx 11 <<<"$said" || die "the first minute went wrong"
-}
+step_readme() { timeout 150 tests/system/try_page.py README.md; }
+step_page_checker() { timeout 120 tests/system/wrong_pages.py; }
+step_site() { ./dev docs; }
+step_site_browser() { timeout 600 tests/system/site_in_browser.py; }
 
 step_users() {
-    timeout 120 tests/system/try_page.sh docs/guide/users.md
+    timeout 120 tests/system/try_page.py docs/guide/users.md
     timeout 180 tests/system/users.py
 }
 
 step_coordination() {
-    timeout 240 tests/system/try_page.sh docs/guide/{idempotency,locks,reservations,ids,sagas}.md
+    timeout 240 tests/system/try_page.py docs/guide/{idempotency,locks,reservations,ids,sagas}.md
     echo "5 0 0" >"$COUNTS"
 }
 
-step_global() { timeout 180 tests/system/try_page.sh docs/guide/global.md; }
-step_places() { timeout 180 tests/system/try_page.sh docs/guide/places.md; }
-step_patterns() { timeout 300 tests/system/try_page.sh docs/guide/patterns.md; }
-step_compaction() { timeout 120 tests/system/try_page.sh docs/operate/compaction.md; }
-step_memory_page() { timeout 120 tests/system/try_page.sh docs/operate/memory.md; }
-step_cores() { timeout 120 tests/system/try_page.sh docs/operate/cores.md; }
-step_tutorial() { timeout 300 tests/system/try_page.sh docs/learn/tutorial.md; }
-step_clocks() { timeout 300 tests/system/try_page.sh docs/learn/clocks.md; }
-step_advise() { timeout 180 tests/system/try_page.sh docs/guide/advise.md; }
+step_global() { timeout 180 tests/system/try_page.py docs/guide/global.md; }
+step_places() { timeout 180 tests/system/try_page.py docs/guide/places.md; }
+step_patterns() { timeout 300 tests/system/try_page.py docs/guide/patterns.md; }
+step_compaction() { timeout 120 tests/system/try_page.py docs/operate/compaction.md; }
+step_memory_page() { timeout 120 tests/system/try_page.py docs/operate/memory.md; }
+step_cores() { timeout 120 tests/system/try_page.py docs/operate/cores.md; }
+step_tutorial() { timeout 300 tests/system/try_page.py docs/learn/tutorial.md; }
+step_clocks() { timeout 300 tests/system/try_page.py docs/learn/clocks.md; }
+step_advise() { timeout 180 tests/system/try_page.py docs/guide/advise.md; }
 step_explain() {
-    timeout 180 tests/system/try_page.sh docs/guide/explain.md
+    timeout 180 tests/system/try_page.py docs/guide/explain.md
     timeout 120 tests/system/traces.py
 }
 step_residency() { timeout 240 tests/system/residency.py; }
 step_observe() { timeout 300 tests/system/observe.py; }
-step_views() { timeout 180 tests/system/try_page.sh docs/guide/views.md; }
+step_views() { timeout 180 tests/system/try_page.py docs/guide/views.md; }
 
-step_events() { timeout 180 tests/system/try_page.sh docs/guide/events.md; }
+step_events() { timeout 180 tests/system/try_page.py docs/guide/events.md; }
 
-step_transactions() { timeout 180 tests/system/try_page.sh docs/guide/transactions.md; }
+step_transactions() { timeout 180 tests/system/try_page.py docs/guide/transactions.md; }
 
 step_consistency() {
-    local said
-    said=$(SOURCE=$PWD NODE_PATH=$PWD/tests/clients/node_modules CXX=clang++-19 \
-        timeout 300 tests/system/try_page.sh docs/guide/{near-cache,consistency}.md \
-        docs/operate/hot.md | tee /dev/stderr)
-    # What was written in Virginia is read in Tokyo, over RESP and over HTTP.
-    grep -qx hello-again <<<"$said" && grep -q '^{"value":"hello",.*"ASIA-PAC"' <<<"$said" ||
-        die "a client did not see what it had written"
+    NODE_PATH=$PWD/tests/clients/node_modules CXX=clang++-19 timeout 300 tests/system/try_page.py \
+        docs/guide/{near-cache,consistency}.md docs/operate/hot.md
     echo "3 0 0" >"$COUNTS"
 }
 step_cpp_client() { timeout 300 tests/system/cpp_client.py; }

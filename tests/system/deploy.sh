@@ -62,7 +62,7 @@ fail() {
     tail -n 8 "$WORK"/*/log
     echo "$1" && exit 1
 }
-timeout 150 tests/system/try_page.sh docs/operate/deploy.md | tee "$WORK/said" || fail "a command failed"
+timeout 150 tests/system/try_page.py docs/operate/deploy.md | tee "$WORK/said" || fail "a command failed"
 # redis-cli exits with 0 whatever it is told.
 grep -qx 'hello again' "$WORK/said" || fail "a write was lost"
 grep -Eq 'default +silence +us-east +(eu-west|asia-pac)' "$WORK/said" || fail "default has not failed over"
