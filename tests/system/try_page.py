@@ -42,6 +42,7 @@ planet() {
     until [[ -e planet.ready ]]; do kill -0 $!; sleep 0.1; done
     until distkv keyspace describe default | grep 'protection *protected' &&
           distkv region status --json | grep '"region":"asia-pac","state":"following"'; do sleep 0.2; done
+    while distkv region status | grep -F '?'; do sleep 0.2; done  # A round trip is not measured yet.
 } &>/dev/null
 """
 
