@@ -28,11 +28,14 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 120   # Seconds for one command.
 EVENTUALLY = 60  # Seconds in which an answer that the page calls eventual must come.
 BLOCK = re.compile(r"^<!-- test:(?P<hidden>.*?)-->$"
-                   r"|^(?P<eventually><!-- eventually -->\n)?```(?P<kind>\w*)"
-                   r'(?: title="(?P<file>[^"]+)")?\n(?P<text>.*?)^```$', re.MULTILINE | re.DOTALL)
+                   r"|^(?P<eventually> *<!-- eventually -->\n)?(?P<indent> *)(?P<fence>```+)(?P<kind>\w*)"
+                   r'(?: title="(?P<file>[^"]+)")?[^`\n]*\n(?P<text>.*?)^ *(?P=fence) *$',
+                   re.MULTILINE | re.DOTALL)
 PLACEHOLDER = r"<[a-z][a-z0-9_-]*>"
 NUMBER = r"-?\d+(?:[.,]\d+)*(?: ?(?:[µum]?s|[kMG]?B|[KMG]iB)\b)?"
 REDIS_PROMPT = r"127\.0\.0\.1:(\d+)(?:\[\d+\])?(?:\(TX\))?> "
+PROMPTS = {"console": rf"\$ |{REDIS_PROMPT}", "pycon": ">>> "}
+IN_BODY = re.compile(r"(?s):\n .*[^\n]\Z")  # Of a loop or a function of Python.
 PRELUDE = """
 set -euo pipefail
 # planet [OPTION...] starts `distkv dev`, and waits until its regions follow. Pages may share one planet.
@@ -76,6 +79,8 @@ def steps_of(text, first_line, prompts):
             last.command += "\n" + line
         elif last.prompt == ">>> " and not last.shown and line.startswith("... "):
             last.command += "\n" + line[4:]
+        elif last.prompt == ">>> " and not last.shown and line == "..." and IN_BODY.search(last.command):
+            last.command += "\n"  # Python's prompt at the end of a loop must not stand for any answer.
         else:
             last.shown.append(line)
     return steps
@@ -157,7 +162,9 @@ class Reader(contextlib.ExitStack):
         return said, int(ending[1])
 
     def must_succeed(self, commands):
-        self.in_shell(f"set -x\n{commands}\n{{ set +x; }} 2>/dev/null", f"source {{}} >&{self.log} 2>&1")
+        # `set -e` overlooks the failure of `a && b` and of `! a`. That of the last command is seen here.
+        self.in_shell(f"set -x\n{commands}\n{{ code=$?; set +x; }} 2>/dev/null\nreturn $code",
+                      f"source {{}} >&{self.log} 2>&1")
 
     def connect(self, words):
         client = Terminal(words, reads_it=True)
@@ -189,18 +196,21 @@ class Reader(contextlib.ExitStack):
                 print("Traceback (most recent call last):", *traceback.format_exception_only(error), sep="\n")
         return said.getvalue()
 
+    def filled_in(self, commands):
+        return re.sub(PLACEHOLDER, lambda name: self.known.get(name[0], name[0]), commands)
+
     def answer(self, step, opens_client):
-        command = re.sub(PLACEHOLDER, lambda name: self.known.get(name[0], name[0]), step.command)
+        command = self.filled_in(step.command)
         print(step.prompt + command, flush=True)
-        if step.prompt == ">>> ":
-            return self.in_python(command)
-        if step.prompt != "$ ":
-            return self.in_redis(step.prompt, command)
         if opens_client:
             return self.connect(shlex.split(command))
-        said, exit_code = self.in_shell(command, "source {} || code=$?")
-        if exit_code != 0 and not set(plain_lines(step.shown)) - {"..."}:
-            raise Mistake(f"it failed with exit code {exit_code}\n{said}")
+        if step.prompt == "$ ":
+            said, failed = self.in_shell(command, "source {} || code=$?")
+        else:
+            said = self.in_python(command) if step.prompt == ">>> " else self.in_redis(step.prompt, command)
+            failed = re.search(r"(?m)^(\(error\) |Traceback \()", said)
+        if failed and not set(plain_lines(step.shown)) - {"..."}:
+            raise Mistake(f"it failed, and the page shows no error\n{said}")
         return said
 
     def follow(self, steps, patience):
@@ -211,7 +221,7 @@ class Reader(contextlib.ExitStack):
                             and step.command.startswith("redis-cli "))
             while (values := match(step.shown, said := self.answer(step, opens_client), self.known)) is None:
                 if time.monotonic() >= deadline:
-                    raise Mistake("the page shows\n{}\nbut the answer is\n{}".format("\n".join(step.shown), said))
+                    raise Mistake("\n".join(["the page shows", *step.shown, "but the answer is", said]))
                 time.sleep(0.2)
             print(said.rstrip(), flush=True)
             self.known |= values
@@ -221,14 +231,14 @@ class Reader(contextlib.ExitStack):
         self.line, self.known = 1, {}
         for block in BLOCK.finditer(text):
             self.line = text.count("\n", 0, block.start("text" if block["hidden"] is None else 0)) + 1
+            content = block["hidden"] or re.sub(f"(?m)^{block['indent']}", "", block["text"] or "")
             if block["file"]:
-                pathlib.Path(block["file"]).write_text(block["text"])
+                pathlib.Path(block["file"]).write_text(content)
             elif block["hidden"] or block["kind"] == "sh":
-                commands = block["hidden"] or block["text"]
-                self.must_succeed(re.sub(PLACEHOLDER, lambda name: self.known.get(name[0], name[0]), commands))
-            elif block["kind"] in ("console", "pycon"):
-                prompts = r">>> " if block["kind"] == "pycon" else rf"\$ |{REDIS_PROMPT}"
-                self.follow(steps_of(block["text"], self.line, prompts), EVENTUALLY if block["eventually"] else 0)
+                self.must_succeed(self.filled_in(content))
+            elif block["kind"] in PROMPTS:
+                steps = steps_of(content, self.line, PROMPTS[block["kind"]])
+                self.follow(steps, EVENTUALLY if block["eventually"] else 0)
             has_commands |= block["kind"] in ("sh", "console", "pycon")
         if not has_commands:
             raise Mistake("the page has no commands")
@@ -247,7 +257,8 @@ def main():
                 reader.read(page)
             except Mistake as mistake:
                 for log in pathlib.Path().glob("*.log"):
-                    print(f"== {log}", *log.read_text(errors="replace").splitlines()[-5:], sep="\n", flush=True)
+                    last_lines = log.read_text(errors="replace").splitlines()[-5:]
+                    print(f"== {log}", *last_lines, sep="\n", flush=True)
                 sys.exit(f"{page}:{reader.line}: {mistake}")
 
 
