@@ -135,10 +135,11 @@ def search(reader):
     reader.show("desk", "light")
     reader.open("index.html")
     reader.value("document.querySelector('.md-search__input').focus()")
-    reader.tell("Input.insertText", text="saga")
-    reader.press("s")
-    reader.click(".md-search-result__link[href*='guide/sagas.html']")
-    reader.wait("the search leads to a page", says("article h1", "Saga"))
+    reader.tell("Input.insertText", text="failove")
+    reader.press("r")
+    reader.click(".md-search-result__item:first-child > a[href*='/failover.html']")
+    reader.wait("the search's first result is the page of that name",
+                "location.pathname.endsWith('/failover.html') && document.readyState === 'complete'")
     reader.click("[for=__palette_2]")
     reader.wait("the page becomes dark", count("body[data-md-color-scheme=slate]", 1))
 

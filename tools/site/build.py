@@ -10,7 +10,9 @@ import contextlib
 import functools
 import hashlib
 import http.server
+import json
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -50,6 +52,15 @@ def fetch_mermaid():
         return part.rename(script)
 
 
+def rank_by_name(index_file):
+    """Tags count most in the search. So "failover" first finds failover.md, whose title lacks that word."""
+    index = json.loads(index_file.read_text())
+    for entry in index["docs"]:
+        if page := re.fullmatch(r"docs/(?:\w+/)?(?!index)([a-z-]+)\.html", entry["location"]):
+            entry["tags"] = [page[1]]
+    index_file.write_text(json.dumps(index))
+
+
 def build(source, site):
     """Returns the mistakes of the pages."""
     pages = Pages(source)
@@ -57,6 +68,7 @@ def build(source, site):
         pages.write(pathlib.Path(folder))
         mkdocs.commands.build.build(mkdocs.config.load_config(
             str(HERE / "mkdocs.yml"), docs_dir=folder, site_dir=str(site), nav=pages.navigation))
+    rank_by_name(site / "search/search_index.json")
     shutil.copy(fetch_mermaid(), site / "assets/mermaid.min.js")
     return pages.mistakes + broken_links(site)
 
