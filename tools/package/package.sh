@@ -32,7 +32,7 @@ make_tree() {
     "$PROGRAM" completions bash >"$tree/share/bash-completion/completions/distkv"
     "$PROGRAM" completions zsh >"$tree/share/zsh/vendor-completions/_distkv"
     "$PROGRAM" completions fish >"$tree/share/fish/vendor_completions.d/distkv.fish"
-    cp -r docs/{guide,operate,reference,examples,glossary.md,limits.md} "$tree/share/doc/distkv"
+    cp -r docs/{concepts,guide,operate,reference,examples,faq.md,glossary.md,limits.md} "$tree/share/doc/distkv"
     install -D -m 644 -t "$tree/share/distkv/monitoring" monitoring/*
     cp -r tools/package/debian "$WORK"
     licences_of "${LINKED_IN[@]}" >>"$WORK/debian/copyright"
