@@ -27,7 +27,7 @@ cat >"$WORK/bin/systemctl" <<'END'
 unit() { sed -n "s/^$1=//p" "$WORK/distkv.service"; }
 case $* in
 "enable --now distkv")
-    setpriv --reuid "$(unit User)" --regid "$(unit User)" --clear-groups \
+    setsid setpriv --reuid "$(unit User)" --regid "$(unit User)" --clear-groups \
         env -i $(unit ExecStart | sed "s|/usr|$WORK|") </dev/null &>>"$MACHINE/log" &
     echo $! >"$MACHINE/pid" ;;
 "kill --signal "*" distkv") kill -s "$3" "$(cat "$MACHINE/pid")" ;;
