@@ -165,7 +165,7 @@ class Reader(contextlib.ExitStack):
     def must_succeed(self, commands):
         # `set -e` overlooks the failure of `a && b` and of `! a`. That of the last command is seen here.
         self.in_shell(f"set -x\n{commands}\n{{ code=$?; set +x; }} 2>/dev/null\nreturn $code",
-                      f"source {{}} >&{self.log} 2>&1")
+                      f"source {{}} >&{self.log} 2>&1 {self.log}>&-")  # A daemon must not keep it open.
 
     def connect(self, words):
         client = Terminal(words, reads_it=True)
