@@ -92,8 +92,9 @@ std::set<std::string> endings_with_interruptions(const std::function<void(SplitB
     return endings;
 }
 
-void lose_request(SplitBrain& shop, const std::vector<model::Op>& ops) {
-    shop.act(Split::kSplit, Split::kOldHome, [ops](Shopper one) -> Task<void> {
+// Requests that are under way together may run in any order, so each has its own `turn`.
+void lose_request(SplitBrain& shop, const std::vector<model::Op>& ops, int turn = 0) {
+    shop.act(Split::kSplit + turn * 200ms, Split::kOldHome, [ops](Shopper one) -> Task<void> {
         EXPECT_TRUE(co_await one.node.coordinator.execute({.context = one.context(), .ops = ops}));
     });
 }
@@ -244,8 +245,8 @@ TEST(OrphansLong, ARuleKnowsItsOwnEarlierRepairs) {
     for (const auto& [rule, last] : cases) {
         SplitBrain shop(Acknowledge::kAsync, rule);
         lose_request(shop, {{"n", model::Increment{1}}, {"a", large}});
-        lose_request(shop, {{"n", model::Increment{1}}, {"b", large}});
-        lose_request(shop, {{"n", last}, {"c", large}});
+        lose_request(shop, {{"n", model::Increment{1}}, {"b", large}}, 1);
+        lose_request(shop, {{"n", last}, {"c", large}}, 2);
         const std::string ending = ending_of(shop, Split::kSettled + 20s);
         EXPECT_TRUE(ending.starts_with("3 |") && !ending.contains("open")) << ending;
     }
@@ -270,7 +271,7 @@ TEST(OrphansLong, ManyTiedRequestsAreRepairedInOrder) {
         for (int i = 0; i < 400; ++i) {
             ops.push_back({fmt::format("{}:{}", request, i), model::Set{.value = "x"}});
         }
-        lose_request(shop, ops);
+        lose_request(shop, ops, request);
     }
     shop.expect(Split::kTakenOver, Split::kNewHome, {"0:0", model::Set{.value = "new"}}, "ok");
     shop.act(Split::kSettled + 10s, Split::kThird, [](Shopper clerk) -> Task<void> {
