@@ -309,8 +309,10 @@ std::string matrix_of(Acknowledge acknowledge, Arrange arrange = nullptr) {
         planet.spawn_at(struck_at - 2s, 1, write_beside_the_probe);
         planet.at(struck_at, [&](ThreeNodes&) {
             strike(planet);
-            if (planet.planet().node({1}).up()) {
-                planet.spawn(1, write_beside_the_probe(*planet.running(1)));
+            for (const std::uint64_t node : {1, 3}) {  // Either may be the probe's home.
+                if (planet.planet().node({node}).up()) {
+                    planet.spawn(node, write_beside_the_probe(*planet.running(node)));
+                }
             }
         });
         planet.at(struck_at + 10s, [&](ThreeNodes&) {
