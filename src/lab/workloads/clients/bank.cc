@@ -185,15 +185,19 @@ private:
             return (bed_.layout.stands_like(at.first).value - 1) % regions() == region &&
                    at.first != bed_.layout.leaver;
         });
+        // The second audit has a session of its own. The plain reads may show stamps that a wrong
+        // clock has left ahead, and a transaction of their session must then wait for the clock.
         RespClient client(world);
+        RespClient second(world);
         std::vector<Words> greeting{Words{"CONSISTENCY", "session"}};
         if (server == bed_.up.end() ||
-            !co_await connect(client, server->first.value - 1, std::move(greeting))) {
+            !co_await connect(client, server->first.value - 1, std::move(greeting)) ||
+            !co_await connect(second, server->first.value - 1)) {
             co_return;
         }
         const std::optional<Balances> before = co_await audit(world, client);
         const std::optional<Balances> here = co_await numbers_from(client, reads_of_all_accounts());
-        const std::optional<Balances> after = co_await audit(world, client);
+        const std::optional<Balances> after = co_await audit(world, second);
         if (before && here && before == after) {
             if (here != before) {
                 violate(fmt::format("region {} has other balances than the home", region));
