@@ -241,7 +241,9 @@ void print_answer(const CallVerb& verb, const Json& answer, const Output& output
                    << "\n";
     } else {
         for (const auto& [name, value] : members) {
-            if (value.items() != nullptr) {
+            if (name == "replies") {  // Those of a saga's steps are values, and make no table.
+                output.out << "replies: " << value.line() << "\n";
+            } else if (value.items() != nullptr) {
                 print_items(*value.items(), output);
             } else if (name != "truncated") {
                 const auto [title, text] = member_text(name, value);
