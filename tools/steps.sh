@@ -401,6 +401,7 @@ step_coordination() {
     echo "5 0 0" >"$COUNTS"
 }
 
+step_caches() { timeout 120 tests/system/try_page.py docs/guide/caches.md; }
 step_global() { timeout 180 tests/system/try_page.py docs/guide/global.md; }
 step_places() { timeout 180 tests/system/try_page.py docs/guide/places.md; }
 step_patterns() { timeout 300 tests/system/try_page.py docs/guide/patterns.md; }
