@@ -198,6 +198,12 @@ public:
         crash(where);
         machine(where).start();
     }
+    // A node's copy of the directory is empty while its replica loads a snapshot.
+    void pass_without_directory(time::Duration length) {
+        directory::State kept = std::exchange(directory_, {});
+        pass(length);
+        directory_ = std::move(kept);
+    }
     // From now on nothing can be sent to that node, as if the others had started after its removal.
     void forget_address_of(world::Address gone) {
         planet_.stage().peers_are_strangers = true;

@@ -389,15 +389,18 @@ Task<void> Driver::enqueue_later(std::vector<Member*> members) {
     }
 }
 
-// A fetch of no keys locks nothing.
+// A fetch of no keys locks nothing. It fails without waiting while the keyspace has no route, as
+// when this node reads the directory again. Repeating it at once would then hold the reactor, and
+// the route would never come.
 Task<void> Driver::probe(Partition silent, partition::AttemptId id) {
     for (;;) {
+        const auto budget = time::Budget::starting(parts_.world.mono_now(), kProbeTimeout);
         const Result<partition::TxnReply> reply = co_await parts_.coordinator.ask_partition(
-            {.keyspace = silent.first, .slot = silent.second, .attempt = id},
-            time::Budget::starting(parts_.world.mono_now(), kProbeTimeout));
+            {.keyspace = silent.first, .slot = silent.second, .attempt = id}, budget);
         if (reply || reply.error().code != Errc::kRetry) {
             break;
         }
+        co_await parts_.world.sleep_until(budget.deadline());
     }
     silent_.erase(silent);
 }

@@ -80,6 +80,15 @@ TEST_F(Transactions, OneOwnerThatCannotPrepareAbortsAll) {
     EXPECT_EQ(say("MGET d c a"), "1 1 1");
 }
 
+// Without a directory each question fails at once. A loop that did not pause would stop time here.
+TEST_F(Transactions, ADriverThatProbesASilentOwnerLetsItsNodeRun) {
+    cut(home_of("a"), home_of("d"));
+    EXPECT_NE(say(kOutsider, "INCR a, INCR d", {.timeout = 10s}), "1 1");
+    pass_without_directory(5s);
+    mend(home_of("a"), home_of("d"));
+    EXPECT_EQ(say("INCR a, INCR d"), "1 1");
+}
+
 TEST_F(Transactions, ADriverThatDiesBeforeItsDecisionHasChangedNothing) {
     send(home_of("a"), ops_of("INCR a, INCR c"), {});  // The test sends it once, with no retry.
     pass_until([&] { return has_intent("c"); });
