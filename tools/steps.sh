@@ -396,6 +396,8 @@ step_users() {
     timeout 180 tests/system/users.py
 }
 
+step_urls() { timeout 120 tests/system/try_page.py docs/guide/urls.md; }
+
 step_coordination() {
     timeout 240 tests/system/try_page.py docs/guide/{idempotency,locks,reservations,ids,sagas}.md
     echo "5 0 0" >"$COUNTS"

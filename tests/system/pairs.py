@@ -32,7 +32,7 @@ KINDS = {
     "plain": Kind("plain", "", [f"create plain {WITH_PAST} audit=on"]),
     "db0": Kind("default", "", []),
     "db1": Kind("db1", "", []),
-    "global": Kind("global", "", [f"create global {WITH_PAST} mode=global"]),
+    "global": Kind("global", "", [f"create global {WITH_PAST} mode=global database=17"]),
     "active": Kind("active", "", ["create active partitions=4 mode=active"]),
     "active-siblings": Kind("siblings", "", ["create siblings partitions=4 mode=active merge=siblings"]),
     "active-changed": Kind("became", "", ["create became partitions=4", "set became mode=active --yes"]),
@@ -44,6 +44,8 @@ KINDS = {
     "evicting": Kind("cache", "", [f"create cache {WITH_PAST} level=strong maxmemory=1gb "
                                    "maxmemory-policy=allkeys-lfu"]),
 }
+# Most keyspaces are selected by name. These are reached as a URL would reach them.
+ENTRANCES = {"db1": "SELECT 1", "global": "SELECT 17", "pinned": "AUTH owner any"}
 WAYS = ("alone", "pipelined", "multi", "script", "begin", "http")
 VALUES = {"string": "INCRBY $ 10", "expiring": "SET $ v EXAT 4000000000", "hash": "HSET $ a 1 b 2",
           "list": "RPUSH $ a b c", "set": "SADD $ a b", "zset": "ZADD $ 1 a 2 b", "sketch": "PFADD $ a b",
@@ -122,7 +124,7 @@ def ask_http(node, method, path, body=None):
 def connect(stack, node, kind):
     client = Redis(node.resp, patience=60)
     stack.callback(client.socket.close)
-    said = client.ask(["SELECT", {"db1": "1"}.get(kind.keyspace, kind.keyspace)])
+    said = client.ask(ENTRANCES.get(kind.keyspace, f"SELECT {kind.keyspace}").split())
     must(said == "+OK", said)
     return client
 
@@ -318,6 +320,8 @@ def main(only):
         node, judge = nodes[0], Judge()
         for verb in (verb for kind in KINDS.values() for verb in kind.verbs):
             distkv(f"127.0.0.1:{node.http}", f"keyspace {verb}")
+        owner = "ACL SETUSER owner on nopass keyspace=pinned allkeyspaces ~* &* +@all"
+        must((said := Redis(node.resp).ask(owner.split())) == "+OK", said)
         indexed = {kind.keyspace for kind in KINDS.values() if WITH_PAST in "".join(kind.verbs)}
         for name in indexed:
             index = {"name": f"{name}-index", "from": name, "partitions": 1, "match": "indexed:*"}
@@ -341,7 +345,8 @@ def main(only):
         own = {name: kind for name, kind in KINDS.items() if name != "child-by-parent"}
         for name, setting, example in settings_of(node):
             if not only or "settings" in only:
-                results = pool.map(lambda kind: run_setting(node, setting, example, kind), own.values())
+                each = map if setting == "database" else pool.map  # Two cannot have one number at once.
+                results = each(lambda kind: run_setting(node, setting, example, kind), own.values())
                 judge.add(name, {(kind, "route"): result for kind, result in zip(own, results)})
         must(all(each.process.poll() is None for each in nodes), "a node has ended")
     for fault, where in judge.faults.items():

@@ -227,7 +227,8 @@ void add_shell_verb(Verb program, CommandWords command) {
         .parsed({"--level", "LEVEL"}, into.level,
                 "A consistency level, such as causal or 'bounded 500ms' (default: the keyspace's)",
                 parse_level_words)
-        .option({"--keyspace", "NAME"}, into.keyspace, "The keyspace (default `default`)")
+        .option({"--keyspace", "NAME"}, into.keyspace,
+                "The keyspace (default: the user's own, or `default`)")
         .json("Print one line of JSON for each reply");
     add_login_options(verb, into.login);
     verb.runs(run_shell, into);

@@ -204,6 +204,12 @@ TEST(DirectoryBytes, OfModes) {
     }
 }
 
+TEST(DirectoryBytes, ADatabaseNumberNeedsLevel2) {
+    const SetPolicy numbered{KeyspaceId{2}, 3, {.database = 16}};
+    EXPECT_EQ(base::hex(encode(numbered)), "020c0203000110");
+    EXPECT_EQ(decode_command(encode(numbered)).value(), Command(numbered));
+}
+
 TEST(DirectoryBytes, OfDrops) {
     Contents contents;
     contents.keyspaces[KeyspaceId{1}].drops = {{{3}, {4}, 5}};

@@ -71,6 +71,12 @@ Result<void> check_journal_users(const Policy& policy) {
     if (policy.is_audited && policy.journal_ms == 0) {
         return fail(Errc::kInvalid, "the audit needs a journal; set journal=30d, or audit=off");
     }
+    // A backup has only the definition of a view, so a restore would lose the number.
+    if (!policy.view.empty() && policy.database != 0) {
+        return fail(Errc::kInvalid,
+                    "database: a view can have no number; select it by name, or make it a user's "
+                    "own keyspace");
+    }
     if (!policy.view.empty() &&
         (policy.access == model::Access::kReadWrite || !policy.rules().has_one_order ||
          policy.limit.eviction != model::Eviction::kNone ||
@@ -120,8 +126,25 @@ Result<void> State::check_policy(const Policy& policy, const std::vector<RegionI
     return check_policy(last, places, partitions);
 }
 
+Result<void> State::check_new_database(std::uint64_t number) const {
+    if (number != 0 && (number < kDatabaseNumberMin || number > kDatabaseNumberMax)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("database: must be {} to {}, or 0 for none; the lower numbers are "
+                                "those of the keyspaces default and db1 to db15",
+                                kDatabaseNumberMin, kDatabaseNumberMax));
+    }
+    if (const auto other = keyspace_numbered(number)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("database: {} is the number of '{}'; choose another, or first set "
+                                "database=0 there",
+                                number, find(*other)->name));
+    }
+    return {};
+}
+
 Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_new_child(command.policy));
+    TRY(check_new_database(command.policy.database));
     const auto is_view = [](const auto& each) {
         return !each.second.view.empty() && each.second.state == KeyspaceState::kActive;
     };
@@ -328,6 +351,9 @@ Result<Answer> State::run(const SetPolicy& command) {
     TRY(check_policy(policy, policy.is_global() ? policy.span() : keyspace.places(),
                      keyspace.partitions));
     TRY(check_family(keyspace, policy));
+    if (policy.database != keyspace.database) {
+        TRY(check_new_database(policy.database));
+    }
     const Pin pin_before = keyspace.pin;
     if (policy.pin != pin_before) {
         TRY(check_new_pin(command.keyspace, policy.pin));

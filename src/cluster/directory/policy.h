@@ -12,6 +12,7 @@
 #include "directory/places/rules.h"
 #include "directory/protection.h"
 #include "model/access.h"
+#include "model/feature_level.h"
 #include "model/level.h"
 #include "model/memory_limit.h"
 #include "model/mode.h"
@@ -23,6 +24,10 @@ namespace distkv::directory {
 inline constexpr std::uint64_t kForEver = UINT64_MAX;
 
 inline constexpr std::size_t kViewBytesMax = std::size_t{64} << 10;
+
+// Redis's databases are 0 to 15 (service/database.h). Clients keep the number in an int.
+inline constexpr std::uint64_t kDatabaseNumberMin = 16;
+inline constexpr std::uint64_t kDatabaseNumberMax = INT32_MAX;
 
 using model::Mode;
 
@@ -74,6 +79,8 @@ struct Policy {
     // If not 0, it has the keys of that keyspace that begin with `prefix`. Neither ever changes.
     model::KeyspaceId parent = {};
     Bytes prefix = {};
+    // If not 0, clients can SELECT it by this number too. No two active keyspaces have the same.
+    std::uint64_t database = 0;
 
     [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }
     [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode()); }
@@ -163,6 +170,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
                                   : span.empty() ? ModeSetting(Primary{goal})
                                                  : Global{span});
     f(policy.replication_factor);
+    f.since(model::kFeatureLevel2, policy.database, 0);
 }
 
 }  // namespace distkv::directory

@@ -66,6 +66,16 @@ std::optional<KeyspaceId> State::keyspace_named(std::string_view name) const {
     return newest;
 }
 
+std::optional<KeyspaceId> State::keyspace_numbered(std::uint64_t database) const {
+    for (const auto& [id, keyspace] : contents_.keyspaces) {
+        if (database != 0 && keyspace.database == database &&
+            keyspace.state == KeyspaceState::kActive) {
+            return id;
+        }
+    }
+    return std::nullopt;
+}
+
 std::optional<RegionId> State::region_named(std::string_view name) const {
     for (const auto& [id, region] : cluster().regions) {
         if (region.name == name) {

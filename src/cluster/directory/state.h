@@ -41,6 +41,7 @@ public:
     [[nodiscard]] const Keyspace* find(KeyspaceId keyspace) const;
     [[nodiscard]] const Branch* find(GroupId group) const;
     [[nodiscard]] std::optional<KeyspaceId> keyspace_named(std::string_view name) const;
+    [[nodiscard]] std::optional<KeyspaceId> keyspace_numbered(std::uint64_t database) const;
     [[nodiscard]] std::optional<RegionId> region_named(std::string_view name) const;
 
     // Returns the home of a slot in an active keyspace or, given a region, the branch there if any.
@@ -145,6 +146,7 @@ private:
     static Result<void> check_version(const Keyspace& keyspace, std::uint64_t expected);
     [[nodiscard]] Result<void> check_room(std::size_t partitions) const;
     [[nodiscard]] Result<void> check_new(const CreateKeyspace& command) const;
+    [[nodiscard]] Result<void> check_new_database(std::uint64_t number) const;
     [[nodiscard]] Result<void> check_placement(const std::vector<std::vector<NodeId>>& placement,
                                                std::uint64_t replication_factor,
                                                RegionId region) const;

@@ -7,6 +7,7 @@
 #include "base/digits.h"
 #include "base/format.h"
 #include "model/memory_limit.h"
+#include "time/duration_text.h"
 
 namespace distkv::access {
 
@@ -17,6 +18,8 @@ constexpr std::size_t kUserBytesMax = std::size_t{64} << 10;  // It travels with
 constexpr std::size_t kRulesMax = 2048;
 constexpr std::size_t kRuleShownMax = 128;
 constexpr std::size_t kDigestDigits = 64;
+constexpr ByteView kOwnKeyspaceRule = "keyspace=";
+constexpr ByteView kLevelRule = "level=";
 
 struct LimitRule {
     ByteView prefix;
@@ -74,6 +77,50 @@ Result<void> change_passwords(User& user, ByteView rule, ByteView salt) {
     return {};
 }
 
+// The grants that were confined to its former keyspace move with it.
+Result<void> give_keyspace(User& user, ByteView name) {
+    if (name.empty() ||
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-.") != ByteView::npos) {
+        return wrong("Name one keyspace, as in keyspace=shop. A list goes into keyspaces=");
+    }
+    for (Grant& grant : user.rights) {
+        if (grant.covers_all_keyspaces() ||
+            grant.keyspaces_text() == "keyspaces=" + user.keyspace) {
+            TRY(grant.apply(fmt::format("keyspaces={}", name)));
+        }
+    }
+    user.keyspace = name;
+    return {};
+}
+
+Result<void> give_level(User& user, ByteView text) {
+    using namespace std::chrono_literals;
+    const std::size_t colon = std::min(text.find(':'), text.size());
+    user.level = TRY(model::parse_level(text.substr(0, colon)));
+    user.age_max_ms = 0;
+    if (user.level == model::Level::kNone) {
+        return wrong("At the level none, writes are not stored. Give that level to a keyspace");
+    }
+    if (user.level != model::Level::kBounded) {
+        return colon == text.size() ? Result<void>() : wrong("Only bounded takes a staleness");
+    }
+    const auto age = time::parse_duration(text.substr(std::min(colon + 1, text.size())));
+    if (!age || *age < 1ms || *age > 24h) {
+        return wrong("Give the maximum staleness, from 1ms to 24h, as in level=bounded:500ms");
+    }
+    user.age_max_ms = static_cast<std::uint64_t>(*age / 1ms);
+    return {};
+}
+
+Result<void> add_selector(User& user, ByteView rules) {
+    if (user.rights.size() == kGrantsMax) {
+        return wrong(fmt::format("A user has at most {} selectors", kGrantsMax - 1));
+    }
+    const std::string confined = user.keyspace.empty() ? "" : "keyspaces=" + user.keyspace + ' ';
+    user.rights.push_back(TRY(parse_grant(confined + std::string(rules))));
+    return {};
+}
+
 Result<void> apply_rule(User& user, ByteView rule, ByteView salt) {
     if (is_about_password(rule)) {
         return change_passwords(user, rule, salt);
@@ -91,10 +138,16 @@ Result<void> apply_rule(User& user, ByteView rule, ByteView salt) {
     } else if (word == "clearselectors") {
         user.rights.resize(1);
     } else if (rule.starts_with('(') && rule.ends_with(')')) {
-        if (user.rights.size() == kGrantsMax) {
-            return wrong(fmt::format("A user has at most {} selectors", kGrantsMax - 1));
-        }
-        user.rights.push_back(TRY(parse_grant(rule.substr(1, rule.size() - 2))));
+        return add_selector(user, rule.substr(1, rule.size() - 2));
+    } else if (word.starts_with(kOwnKeyspaceRule)) {
+        return give_keyspace(user, rule.substr(kOwnKeyspaceRule.size()));
+    } else if (word == "resetkeyspace") {
+        user.keyspace.clear();  // Its grants stay confined: no right may grow unasked.
+    } else if (word.starts_with(kLevelRule)) {
+        return give_level(user, ByteView(word).substr(kLevelRule.size()));
+    } else if (word == "resetlevel") {
+        user.level.reset();
+        user.age_max_ms = 0;
     } else if (limit != std::end(kLimitRules)) {
         user.limits.*limit->value =
             TRY(limit_in(rule.substr(limit->prefix.size()), limit->is_size));
@@ -116,6 +169,11 @@ std::vector<std::string> UserLimits::rules() const {
     return rules;
 }
 
+std::string User::level_text() const {
+    return level == model::Level::kBounded ? fmt::format("bounded:{}ms", age_max_ms)
+                                           : std::string(level ? name_of(*level) : "");
+}
+
 std::vector<std::string> User::rules() const {
     std::vector<std::string> rules = limits.rules();
     rules.emplace(rules.begin(), is_enabled ? "on" : "off");
@@ -125,12 +183,22 @@ std::vector<std::string> User::rules() const {
     for (const std::string& each : passwords) {
         rules.push_back('#' + each);
     }
-    const std::string first = rights.front().text();
+    if (level) {
+        rules.push_back(std::string(kLevelRule) + level_text());
+    }
+    if (!keyspace.empty()) {
+        rules.push_back(std::string(kOwnKeyspaceRule) + keyspace);
+    }
+    const auto text_of = [this](const Grant& grant) {
+        const bool is_widened = !keyspace.empty() && grant.covers_all_keyspaces();
+        return (is_widened ? "allkeyspaces " : "") + grant.text();
+    };
+    const std::string first = text_of(rights.front());
     for (const ByteView each : split(first, ' ')) {
         rules.emplace_back(each);
     }
     for (const Grant& each : std::span(rights).subspan(1)) {
-        rules.push_back('(' + each.text() + ')');
+        rules.push_back('(' + text_of(each) + ')');
     }
     return rules;
 }
@@ -194,6 +262,14 @@ Result<User> with_rules(User user, std::span<const std::string> rules, ByteView 
                                      redacted(rules[i]).substr(0, kRuleShownMax),
                                      done.error().detail));
         }
+    }
+    if (!user.keyspace.empty() && std::ranges::none_of(user.rights, [&user](const Grant& each) {
+            return each.covers(user.keyspace);
+        })) {
+        return wrong(
+            fmt::format("ERR the user's rules would not hold in its own keyspace; add "
+                        "keyspaces={}, or resetkeyspace",
+                        user.keyspace));
     }
     if (to_setting(user).size() > kUserBytesMax) {
         return wrong(fmt::format("ERR the rules of a user take at most {} bytes", kUserBytesMax));

@@ -4,16 +4,23 @@
 //     >password  <password  #sha256  !sha256  adds or removes a password
 //     (rules)  clearselectors                 a further grant
 //     maxconnections=N  maxinflight=SIZE  maxreply=SIZE  maxidle=SECONDS      limits on each node
+//     keyspace=NAME  resetkeyspace            its own keyspace, which is its database 0
+//     level=strong  level=bounded:500ms  resetlevel       the level of its reads that name none
+//
+// Many programs can be given nothing but a URL. The last two kinds of rule let the user in that URL
+// choose what the program would otherwise have to say with SELECT and CONSISTENCY.
 //
 // The directory keeps each user as a shared setting: its rules, one on each line.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "access/rights.h"
+#include "model/level.h"
 #include "model/shared_settings.h"
 
 namespace distkv::access {
@@ -45,7 +52,14 @@ struct User {
     std::vector<std::string> passwords;  // As passwords.h hashes them.
     Rights rights{Grant()};              // Invariant: not empty. Rules change the first.
     UserLimits limits;
+    // Its own keyspace; empty if it has none. A keyspace may be pinned to some regions, and a write
+    // to database 1 would leave them. So grants that name no keyspaces are confined to this one.
+    std::string keyspace;
+    std::optional<model::Level> level;  // Never kNone, which would make its writes volatile too.
+    std::uint64_t age_max_ms = 0;       // Only for kBounded.
 
+    // Returns the level as its rule has it, such as "bounded:500ms"; empty if there is none.
+    [[nodiscard]] std::string level_text() const;
     // Returns rules that make this user of a new one.
     [[nodiscard]] std::vector<std::string> rules() const;
     bool operator==(const User&) const = default;

@@ -35,6 +35,17 @@ TEST(Users, RulesAreListedInOneForm) {
         {"keyspaces=a allkeyspaces (+get) clearselectors", "off resetchannels -@all "},
         {"maxreply=1mb maxidle=5", "off maxreply=1048576 maxidle=5 resetchannels -@all "},
         {"on nopass ~* +@all maxidle=5 (+get) reset", "off resetchannels -@all "},
+        {"level=STRONG", "off level=strong resetchannels -@all "},
+        {"level=bounded:1.5s", "off level=bounded:1500ms resetchannels -@all "},
+        {"level=bounded:1s resetlevel", "off resetchannels -@all "},
+        {"(+get) keyspace=a (+set)",
+         "off keyspace=a keyspaces=a resetchannels -@all (keyspaces=a resetchannels -@all +get) "
+         "(keyspaces=a resetchannels -@all +set) "},
+        {"keyspace=a allkeyspaces (allkeyspaces)",
+         "off keyspace=a allkeyspaces resetchannels -@all (allkeyspaces resetchannels -@all) "},
+        {"keyspaces=a,b keyspace=a", "off keyspace=a keyspaces=a,b resetchannels -@all "},
+        {"keyspace=a keyspace=b", "off keyspace=b keyspaces=b resetchannels -@all "},
+        {"keyspace=a resetkeyspace", "off keyspaces=a resetchannels -@all "},
     };
     for (const auto& [rules, expected] : cases) {
         EXPECT_EQ(listed(rules), expected) << rules;
@@ -50,6 +61,15 @@ TEST(Users, ABadRuleIsNamedButNoPassword) {
         {"~* ~a", "put resetkeys first"},
         {"&* &a", "put resetchannels first"},
         {"keyspaces=", "at least one keyspace"},
+        {"keyspace=", "Name one keyspace"},
+        {"keyspace=a,b", "A list goes into keyspaces="},
+        {"keyspace=a resetkeyspace keyspace=b", "add keyspaces=b"},
+        {"(keyspace=a)", "Syntax error"},
+        {"level=strict", "strong, quorum"},
+        {"level=none", "writes are not stored"},
+        {"level=bounded", "as in level=bounded:500ms"},
+        {"level=bounded:25h", "from 1ms to 24h"},
+        {"level=strong:1s", "Only bounded"},
         {"maxreply=1", "at least 64kb"},
         {"maxidle=-1", "Give a number"},
         {"(+get", "Unmatched parenthesis"},

@@ -165,11 +165,12 @@ bool may_show(const access::Rights& rights, const CommandFacts& command, ByteVie
     });
 }
 
-Permit::Permit(const access::Rights& rights, ByteView keyspace)
+Permit::Permit(const access::Rights& rights, ByteView keyspace, ByteView own_keyspace)
     : is_unlimited_(std::ranges::any_of(rights, &Grant::allows_everything)) {
     if (!is_unlimited_) {
         rights_ = rights;
         keyspace_ = keyspace;
+        own_keyspace_ = own_keyspace;
     }
 }
 
@@ -191,6 +192,16 @@ Permit Permit::of_script(ByteView rights) {
                           : Permit(access::parse_rights(rights).value_or(access::Rights()), {});
 }
 
+ByteView Permit::reach_of(const CommandFacts& command) const {
+    if (command.name == "flushall" && !own_keyspace_.empty()) {
+        return own_keyspace_;
+    }
+    if (is_among(command.name, kOfAllKeyspaces)) {
+        return "*";
+    }
+    return works_in_keyspace(command) ? ByteView(keyspace_) : ByteView();
+}
+
 Permit::Ruling Permit::rule_on(const CommandFacts& command) const {
     const KeyUse usual = (command.flags & flag::kWrite) != 0 ? KeyUse::kWrite : KeyUse::kRead;
     Ruling ruling{.is_known = true, .first_use = usual, .other_use = usual};
@@ -201,11 +212,11 @@ Permit::Ruling Permit::rule_on(const CommandFacts& command) const {
         }
     }
     const access::Categories categories = categories_of(command);
+    const ByteView reach = reach_of(command);
     for (std::size_t i = 0; i < rights_.size(); ++i) {
         const Grant& grant = rights_[i];
-        const bool is_here = is_among(command.name, kOfAllKeyspaces)
-                                 ? grant.covers_all_keyspaces()
-                                 : !works_in_keyspace(command) || grant.covers(keyspace_);
+        const bool is_here =
+            reach == "*" ? grant.covers_all_keyspaces() : reach.empty() || grant.covers(reach);
         if (is_among(command.name, kAlwaysAllowed) ||
             (is_here && grant.allows_command(command.name, categories))) {
             ruling.grants |= static_cast<std::uint16_t>(1U << i);
@@ -248,7 +259,7 @@ std::optional<Denial> Permit::judge(std::size_t index, const CommandFacts& comma
     if (!has_command) {
         return Denial{Reason::kCommand, std::string(command.name)};
     }
-    return Denial{Reason::kKeyspace, is_among(command.name, kOfAllKeyspaces) ? "*" : keyspace_};
+    return Denial{Reason::kKeyspace, std::string(reach_of(command))};
 }
 
 }  // namespace distkv::commands

@@ -46,7 +46,8 @@ bool may_show(const access::Rights& rights, const CommandFacts& command, ByteVie
 class Permit {
 public:
     Permit() = default;  // Allows everything.
-    Permit(const access::Rights& rights, ByteView keyspace);
+    // `own_keyspace` is that of the user, if it has one. FLUSHALL then empties only that.
+    Permit(const access::Rights& rights, ByteView keyspace, ByteView own_keyspace = {});
 
     [[nodiscard]] bool is_unlimited() const { return is_unlimited_; }
 
@@ -88,6 +89,8 @@ private:
     };
     static_assert(access::kGrantsMax <= 16);
 
+    // Returns the keyspace that a grant must cover for this command: "*" for all, "" for none.
+    [[nodiscard]] ByteView reach_of(const CommandFacts& command) const;
     [[nodiscard]] Ruling rule_on(const CommandFacts& command) const;
     std::optional<Denial> judge(std::size_t index, const CommandFacts& command,
                                 wire::RespArguments words);
@@ -95,6 +98,7 @@ private:
     bool is_unlimited_ = true;
     access::Rights rights_;
     std::string keyspace_;
+    std::string own_keyspace_;
     std::vector<Ruling> rulings_;  // By the index of the row.
     std::string for_scripts_;
 };

@@ -387,6 +387,9 @@ struct WholeRestore {
 
     Result<Plan> plan_for(const std::string& keyspace) const {
         Plan plan = TRY(Plan::choose(TRY(folders_of(archive, keyspace)).front(), options.moment));
+        if (!options.as.empty()) {  // The clients of the original must not write to a copy.
+            plan.manifest.settings = without(std::move(plan.manifest.settings), {"database"});
+        }
         if (options.moment && plan.moment != options.moment) {
             teller.note(fmt::format(
                 "Keyspace {} had no journal, so the copy before that moment is taken.", keyspace));

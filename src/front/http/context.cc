@@ -129,6 +129,7 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
         said = TRY(service::parse_consistency(*field));
     }
     TRY(check(said));
+    said = said.or_level_of(turn.caller->login().user());
     if (wire::find_field(turn.request.fields, kSession)) {
         context.level = consistency::level_with_token(context.level);
     }
@@ -160,6 +161,10 @@ Result<bool> http_write_options(const HttpTurn& turn, model::Context& context) {
         return base::fail(Errc::kInvalid, "only the level none changes a write; use write_level");
     }
     TRY(service::check_for_write(said));
+    // As over RESP, the user's level decides whether a keyspace at the level none stores the write.
+    if (const access::User& user = turn.caller->login().user(); !said.level && user.level) {
+        said.level = context.named_level = user.level;
+    }
     context.level = said.level.value_or(context.level);
     consistency::make_strong(context);
     context.write_level = said.write_level.value_or(model::WriteLevel::kKeyspace);

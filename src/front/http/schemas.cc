@@ -21,7 +21,7 @@ constexpr ByteView kParameterSchemas = R"json({
 "level": {"type": "string",
   "enum": ["strong", "quorum", "causal", "sequential", "session", "bounded", "prefix", "eventual",
     "none"],
-  "description": "The consistency level. Only none changes a write. Default: the keyspace's.",
+  "description": "Consistency level; only none changes a write. Default: user's or keyspace's.",
   "examples": ["eventual"]},
 "max_staleness": {"type": "string", "description": "For level=bounded.", "examples": ["500ms"]},
 "max_versions": {"type": "integer", "minimum": 1, "maximum": 100000, "examples": [100],

@@ -7,6 +7,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "commands/coordination/guard.h"
+#include "commands/words.h"
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/losses.h"
@@ -173,13 +174,19 @@ void count_lookup(RespService& service, const Connection& client, const model::O
 }
 
 model::Level level_of(const Connection& client) {
-    return client.consistency.level_in(client.keyspace ? client.keyspace->level
-                                                       : model::Level::kStrong);
+    return client.wanted_consistency().level_in(client.keyspace ? client.keyspace->level
+                                                                : model::Level::kStrong);
 }
 
 Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     if (!turn.client.keyspace) {
-        turn.client.keyspace = TRY(turn.service.cluster().find_keyspace(service::kDefaultKeyspace));
+        if (turn.client.has_no_keyspace) {
+            return commands::refuse(
+                "ERR no database is selected, because the first SELECT of this connection was "
+                "refused; correct the database in the URL, or SELECT one that exists");
+        }
+        turn.client.keyspace =
+            TRY(turn.service.cluster().find_keyspace(turn.client.keyspace_name()));
     } else if (turn.client.keyspace->is_view) {
         service::Cluster& cluster = turn.service.cluster();
         service::Keyspace found = TRY(cluster.find_keyspace(turn.client.keyspace->name));
@@ -192,10 +199,17 @@ Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     return turn.client.keyspace->id;
 }
 
+Result<model::KeyspaceId> use_keyspace(const Turn& turn) {
+    // A library sends its SELECT only when it connects. By now the database may exist.
+    turn.client.closing = turn.client.closing || turn.client.has_no_keyspace;
+    turn.client.has_used_keyspace = true;
+    return keyspace_of(turn);
+}
+
 Result<model::Context> context_of(const Turn& turn) {
     Connection& client = turn.client;
     const ByteView name = client.name.empty() ? client.peer : client.name;
-    const model::KeyspaceId keyspace = TRY(keyspace_of(turn));
+    const model::KeyspaceId keyspace = TRY(use_keyspace(turn));
     client.at_stake.seen = client.session();
     model::Context context{
         .keyspace = keyspace,
@@ -214,7 +228,7 @@ Result<model::Context> context_of(const Turn& turn) {
         context.certificate = client.outer->certificate;
         context.explanation = client.outer->explanation;
     }
-    client.consistency.apply(context);
+    client.wanted_consistency().apply(context);
     return context;
 }
 
@@ -273,7 +287,7 @@ bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot) {
                            .snapshot = client.at_stake.snapshot,
                            .client = {.region = region_of(turn)},
                            .session = &client.at_stake};
-    client.consistency.apply(context);
+    client.wanted_consistency().apply(context);
     const bool is_snapshot = consistency::is_snapshot(context.level);
     if (is_snapshot) {
         context.seen = client.session();
@@ -283,6 +297,7 @@ bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot) {
         return false;
     }
     ++turn.service.counters().answered_at_once;
+    client.has_used_keyspace = true;
     client.last_read = context.level;
     // The value may be of a transaction that only the stamp of the client's own write covers.
     remember(client, std::max(value->version.hlc, context.seen), false);

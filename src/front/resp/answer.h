@@ -18,6 +18,8 @@ bool is_keyless(const model::Op& op);
 
 // Returns the client's keyspace; fails with kNotFound or kRetry like Cluster::find_keyspace().
 Result<model::KeyspaceId> keyspace_of(const Turn& turn);
+// The same for a request that is about to go there. See note_refused_select() in rights.h.
+Result<model::KeyspaceId> use_keyspace(const Turn& turn);
 
 // Returns the consistency level of the client's reads.
 model::Level level_of(const Connection& client);

@@ -70,7 +70,8 @@ struct Subscriptions {
 
     std::array<std::set<Bytes, std::less<>>, kKinds> names;
     model::KeyspaceId space;
-    std::string keyspace;  // The one that the client had selected.
+    std::string keyspace;  // The one that the client had selected,
+    std::string database;  // and what it called that (Connection::database).
     std::size_t bytes = 0;
 
     [[nodiscard]] bool empty() const { return bytes == 0; }
@@ -116,6 +117,8 @@ struct Connection {
     // rights.h keeps these.
     std::string certified_name;        // See world::Stream.
     service::Login login;              // Empty: it is a stranger.
+    bool needs_login = false;          // See note_refused_login().
+    std::string own_keyspace;          // That of its user when it logged in, if any.
     commands::Permit permit;           // Its user's rights in its keyspace,
     std::uint64_t rights_version = 0;  // as of this version.
     bool changes_users = false;        // It waits for its own ACL SETUSER or DELUSER.
@@ -128,11 +131,15 @@ struct Connection {
     std::string name;
     std::string library;
     std::string library_version;
-    std::optional<service::Keyspace> keyspace;  // nullopt: the default one, set on first use.
-    std::set<model::KeyspaceId> selected;       // Every keyspace that it has ever selected.
-    service::Consistency consistency;  // For its reads; the keyspace supplies what is not set.
-    time::Hlc seen;                    // The latest stamp that its answers have shown.
-    OwnWrites written;                 // By commands whose answers show no other client's writes.
+    std::optional<service::Keyspace> keyspace;  // nullopt: database 0, found on first use.
+    // What the client calls that keyspace: a number, or else its name. Notifications use this word.
+    std::string database = "0";
+    bool has_used_keyspace = false;        // It has selected one, or sent a request to one.
+    bool has_no_keyspace = false;          // See note_refused_select() in rights.h.
+    std::set<model::KeyspaceId> selected;  // Every keyspace that it has ever selected.
+    service::Consistency consistency;      // For its reads; the keyspace supplies what is not set.
+    time::Hlc seen;                        // The latest stamp that its answers have shown.
+    OwnWrites written;  // By commands whose answers show no other client's writes.
     std::optional<service::Region>
         region;  // Where it is. nullopt: looked up by its address on first use.
 
@@ -183,7 +190,17 @@ struct Connection {
     }
 
     [[nodiscard]] ByteView keyspace_name() const {
-        return keyspace ? ByteView(keyspace->name) : service::kDefaultKeyspace;
+        return keyspace               ? ByteView(keyspace->name)
+               : own_keyspace.empty() ? service::kDefaultKeyspace
+                                      : ByteView(own_keyspace);
+    }
+    // Whether it has begun something that holds only in its present keyspace.
+    [[nodiscard]] bool is_tied_to_keyspace() const {
+        return open || tracked || !watched.empty() || !subscribed.empty();
+    }
+    // Returns what it has said about levels, or what its user says in its place.
+    [[nodiscard]] service::Consistency wanted_consistency() const {
+        return login ? consistency.or_level_of(login.user()) : consistency;
     }
     // Whether that command may tell it of a key that it has not named.
     template <class How>
@@ -222,6 +239,10 @@ struct Connection {
         mute.ask_for(Mute::Replies::kOn);
         name.clear();
         keyspace.reset();
+        database = "0";
+        has_used_keyspace = false;
+        has_no_keyspace = false;
+        needs_login = false;
         consistency = {};
         last_read = model::Level::kStrong;
         region.reset();

@@ -54,7 +54,7 @@ TEST(Connections, ThereAreNoUsers) {
         {"AUTH me secret", wrong},
         {"AUTH default secret more", "(error) ERR syntax error"},
         {"HELLO 3 AUTH me secret", wrong},
-        {"CONFIG GET save", "[\"save\", \"\"]"},
+        {"CONFIG GET save", "(error) NOAUTH Authentication required, since a login has failed."},
         {"HELLO 3 AUTH default secret SETNAME me",
          "{\"server\": \"distkv\", \"version\": \"7.2.0\", \"proto\": 3, \"id\": 1, "
          "\"mode\": \"standalone\", \"role\": \"master\", \"availability_zone\": \"eu-west\", "

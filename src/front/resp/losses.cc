@@ -26,6 +26,16 @@ std::optional<base::Error> take_loss(RespService& service, Connection& client) {
     return model::lost_in_failover(*lost);
 }
 
+// A program that has only a URL cannot select its keyspace again after that has been dropped and
+// restored. Its pool must get a new connection.
+bool has_outlived_its_url(RespService& service, const Connection& client) {
+    if (!client.keyspace || client.database == client.keyspace->name) {
+        return false;
+    }
+    const auto now = service.cluster().find_keyspace(client.keyspace->name);
+    return now ? now->id != client.keyspace->id : now.error().code == Errc::kNotFound;
+}
+
 }  // namespace
 
 bool tells_loss(Turn& turn) {
@@ -58,6 +68,8 @@ bool tells_loss(Turn& turn) {
 void note_failure(RespService& service, Connection& client, base::Error& error) {
     if (model::is_lost_in_failover(error)) {
         error = take_loss(service, client).value_or(error);
+    } else if (error.code == Errc::kNotFound && has_outlived_its_url(service, client)) {
+        client.closing = true;
     }
 }
 

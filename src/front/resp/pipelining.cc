@@ -92,7 +92,7 @@ Task<bool> RespSession::read_on() {
     co_return true;
 }
 
-// Returns false if the connection is broken.
+// Returns false if the connection is broken, or is to be closed.
 Task<bool> RespSession::answer_pipeline() {
     RespWriter out(replies_, client_.version);
     const Turn first{service_, client_, *command_, {}, out};
@@ -123,7 +123,7 @@ Task<bool> RespSession::answer_pipeline() {
         }
     }
     service_.count_errors(out);
-    co_return true;
+    co_return !client_.closing;
 }
 
 }  // namespace distkv::resp

@@ -7,6 +7,7 @@
 #include "resp/handlers/monitor.h"
 #include "resp/session.h"
 #include "resp/words.h"
+#include "service/database.h"
 
 namespace distkv::resp {
 
@@ -31,6 +32,10 @@ bool governs_later_commands(const Command& command) {
 
 Result<void> log_in_by_connection(RespService& service, Connection& client) {
     if (!client.login) {
+        if (client.needs_login) {
+            return base::fail(Errc::kNotFound,
+                              "Authentication required, since a login has failed.");
+        }
         log_in(service, client,
                TRY(service.logins().by_connection(client.certified_name, client.peer)));
     }
@@ -56,6 +61,25 @@ bool keeps_subscriptions(Connection& client) {
         }
     }
     return true;
+}
+
+void renew_permit(Connection& client) {
+    client.rights_version = client.login.rights_version();
+    client.permit =
+        commands::Permit(client.login.user().rights, client.keyspace_name(), client.own_keyspace);
+}
+
+void leave_keyspace(Connection& client) {
+    client.closing = client.closing || client.is_tied_to_keyspace();
+    client.keyspace.reset();
+}
+
+// A connection in database 0 stays in database 0, which may be another keyspace for its new user.
+void take_own_keyspace(Connection& client) {
+    if (has_lost_own_keyspace(client) && client.database == "0") {
+        leave_keyspace(client);
+    }
+    client.own_keyspace = client.login.user().keyspace;
 }
 
 // What the client has begun under other rights must be allowed under those that it has now.
@@ -110,22 +134,60 @@ Result<void> check_rights(RespService& service, Connection& client, const Comman
     if (is_for_strangers(command)) {
         return {};
     }
-    if (const Result<void> known = log_in_by_connection(service, client); !known) {
-        client.closing = known.error().code == Errc::kRetry && governs_later_commands(command);
-        return refuse_stranger(known.error());
+    Result<void> allowed = log_in_by_connection(service, client);
+    if (!allowed) {
+        client.closing = allowed.error().code == Errc::kRetry && governs_later_commands(command);
+        allowed = refuse_stranger(allowed.error());
+    } else if (const auto denial = client.permit.check(command_table(), command, words)) {
+        allowed = refuse(deny(service, client, *denial));
     }
-    const auto denial = client.permit.check(command_table(), command, words);
-    return denial ? refuse(deny(service, client, *denial)) : Result<void>();
+    if (!allowed && command.name == "select" && words[1] != "0") {
+        note_refused_select(client);
+    }
+    return allowed;
 }
 
-void renew_permit(Connection& client) {
-    client.rights_version = client.login.rights_version();
-    client.permit = commands::Permit(client.login.user().rights, client.keyspace_name());
+void enter_keyspace(Connection& client, service::Keyspace keyspace,
+                    std::optional<std::uint64_t> number) {
+    for (std::uint64_t each = 0; !number && each < service::kDatabases; ++each) {
+        if (keyspace.name == service::database_name(each, client.login.user())) {
+            number = each;
+        }
+    }
+    client.database = number ? std::to_string(*number) : keyspace.name;
+    client.has_used_keyspace = true;
+    client.has_no_keyspace = false;
+    client.selected.insert(keyspace.id);
+    client.keyspace = std::move(keyspace);
+    renew_permit(client);
+}
+
+void note_refused_select(Connection& client) {
+    if (!client.has_used_keyspace) {
+        leave_keyspace(client);
+        client.has_no_keyspace = true;
+    }
+}
+
+void note_refused_login(RespService& service, Connection& client, ByteView user) {
+    const bool is_anybody =
+        !client.login || (client.login.user().name == access::kDefaultUser &&
+                          client.login.proof() == service::Account::kNoPassword);
+    if (is_anybody && !client.has_used_keyspace && user != access::kDefaultUser) {
+        client.closing = client.closing || client.is_tied_to_keyspace();
+        client.needs_login = true;
+        log_in(service, client, {});
+    }
+}
+
+bool has_lost_own_keyspace(const Connection& client) {
+    return client.own_keyspace != client.login.user().keyspace;
 }
 
 void log_in(RespService& service, Connection& client, service::Login login) {
     client.login = std::move(login);
     if (client.login) {
+        take_own_keyspace(client);
         judge_again(service, client);
     }
     client.on_login(client.login ? std::chrono::seconds(client.login.user().limits.idle_seconds)
@@ -136,7 +198,7 @@ void apply_user_change(RespService& service, Connection& client) {
     if (!client.login || client.changes_users) {
         return;
     }
-    if (!client.login.is_valid()) {
+    if (!client.login.is_valid() || has_lost_own_keyspace(client)) {
         client.permit = commands::Permit({}, {});  // It may run until it next waits.
         client.hang_up();
         return;

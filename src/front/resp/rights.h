@@ -36,8 +36,23 @@ Result<void> recognise(RespService& service, Connection& client);
 // Resets the client to its identity before any AUTH; that may be a stranger.
 void start_afresh(RespService& service, Connection& client);
 
-// Call this when the client has changed its keyspace.
-void renew_permit(Connection& client);
+// Makes that the keyspace of a client that has logged in. `number` is the database number by which
+// the client has chosen it, if it has.
+void enter_keyspace(Connection& client, service::Keyspace keyspace,
+                    std::optional<std::uint64_t> number = {});
+
+// Libraries send the database of their URL as a SELECT when they connect, and some go on if that is
+// refused. What was meant for a pinned keyspace would then be written to `default`. So a connection
+// that has done nothing yet has no keyspace after a refusal, until a SELECT succeeds.
+void note_refused_select(Connection& client);
+
+// Some clients go on after a failed login too. If `default` needs no password, they would work as
+// that user, and in its keyspace. So a client that begins by trying to be another user is no longer
+// taken for `default`, until it logs in.
+void note_refused_login(RespService& service, Connection& client, ByteView user);
+
+// A connection is closed if its user gets another keyspace: it may have begun work in the old one.
+bool has_lost_own_keyspace(const Connection& client);
 
 // Ends whatever connections may no longer do, after the users have changed.
 void apply_user_changes(RespService& service);

@@ -384,7 +384,7 @@ TEST(Rights, LimitsRefuseByName) {
             co_await hears(app, {{"GET a", large}, {"MGET a a", "maxreply"}, {"PING", "PONG"}});
             Client second = co_await stage.connect();
             co_await hears(second, {{"AUTH app pw", "OK"}});
-            co_await hears(admin, {{"AUTH app pw", "maxconnections"}});
+            co_await hears(admin, {{"AUTH app pw", "maxconnections"}, {"AUTH default any", "OK"}});
             co_await second.send(set_larger);
             EXPECT_TRUE((co_await second.reply()).contains("the user's maxinflight"));
             second.hang_up();

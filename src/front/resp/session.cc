@@ -292,7 +292,7 @@ RespSession::Begun RespSession::begin(Turn& turn) {
         turn.out.error(*elsewhere);
         return Begun::kAnswered;
     }
-    if (const auto keyspace = keyspace_of(turn); !keyspace) {
+    if (const auto keyspace = use_keyspace(turn); !keyspace) {
         turn.out.error(error_text(keyspace.error(), plan_.writes()));
         return Begun::kAnswered;
     }

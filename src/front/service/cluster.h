@@ -26,6 +26,7 @@
 #include "base/id.h"
 #include "base/result.h"
 #include "model/event.h"
+#include "model/feature_level.h"
 #include "model/journal.h"
 #include "model/key_name.h"
 #include "model/losses.h"
@@ -42,7 +43,7 @@
 
 namespace distkv::service {
 
-// The keyspace of a client that has chosen none.
+// The keyspace of a client that has chosen none, unless its user has one of its own.
 inline constexpr ByteView kDefaultKeyspace = "default";
 
 struct Keyspace {
@@ -107,6 +108,7 @@ struct NodeFacts {
     base::NodeId id;
     std::string version;
     std::uint64_t members = 0;
+    std::uint64_t feature_level = model::kFeatureLevelKnown;  // Of the cluster.
     std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
 };
 
@@ -199,6 +201,10 @@ public:
     // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
     // always found: the id stands for its keyspace even if there is none yet.
     virtual Result<Keyspace> find_keyspace(ByteView name) = 0;
+    // The same for the keyspace that was given this database number, which is 16 or more.
+    virtual Result<Keyspace> find_numbered(std::uint64_t /*database*/) {
+        return base::fail(Errc::kNotFound, "this cluster numbers no keyspaces");
+    }
 
     // Whether the keyspace has the setting atomic=keyspace, as this node knows it.
     virtual bool is_atomic(model::KeyspaceId /*keyspace*/) { return false; }

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "access/users.h"
 #include "base/result.h"
 #include "consistency/need.h"
 #include "service/cluster.h"
@@ -33,6 +34,17 @@ struct Consistency {
         return level       ? *level
                : has_token ? consistency::level_with_token(of_keyspace)
                            : of_keyspace;
+    }
+
+    // A user's level counts as if the client had named it. So a token does not weaken it, and a
+    // keyspace that cannot give it refuses the request.
+    [[nodiscard]] Consistency or_level_of(const access::User& user) const {
+        Consistency all = *this;
+        if (!level && user.level) {
+            all.level = user.level;
+            all.age_max_ms = user.age_max_ms;
+        }
+        return all;
     }
 
     // Leaves those members of the context as they are that the client did not name.

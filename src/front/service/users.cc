@@ -5,6 +5,7 @@
 
 #include "base/format.h"
 #include "base/mutant.h"
+#include "service/database.h"
 #include "world/deadline.h"
 
 namespace distkv::service {
@@ -260,6 +261,33 @@ Result<SettingChange> Users::keep_manager_but(std::span<const std::string> names
     return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
 }
 
+// Checks a user's keyspace and level. The keyspace may be dropped later; its requests then fail.
+Result<void> Users::check_choices(const User& before, const User& user) const {
+    // Release 1.0 takes a user with a rule that it does not know for one who is off.
+    if ((user.level || !user.keyspace.empty()) &&
+        cluster_.facts().feature_level < model::kFeatureLevel2) {
+        return base::fail(Errc::kInvalid,
+                          "ERR keyspace= and level= need feature level 2; upgrade all nodes first");
+    }
+    if (user.keyspace.empty() || user.keyspace == before.keyspace) {
+        return {};
+    }
+    if (const auto number = database_named(user.keyspace)) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("ERR '{0}' is database {1} for every user; put {1} into the "
+                                      "URL, and confine the user with keyspaces={0}",
+                                      user.keyspace, *number));
+    }
+    const Result<Keyspace> found = cluster_.find_keyspace(user.keyspace);
+    if (!found && found.error().code == Errc::kNotFound) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("ERR {}; a user's keyspace must be created first, with "
+                                      "distkv keyspace create",
+                                      found.error().detail));
+    }
+    return found ? Result<void>() : std::unexpected(found.error());
+}
+
 // Returns a change that does nothing, but fails unless the user is as this node knows it.
 SettingChange Users::unchanged(ByteView name) const {
     SettingChange change{.name = setting_of_user(name), .only = SettingChange::Only::kIfUnchanged};
@@ -286,12 +314,14 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
     for (int attempt = 0; attempt < kUserChangeAttemptsMax; ++attempt) {
         SettingChange caller = CO_TRY(co_await confirm(by, rights_version, budget));
         const Account* const old = find(name);
+        const User before = old != nullptr ? old->user : User{.name = name};
         SettingChange change = unchanged(name);
-        auto apply = [user = old != nullptr ? old->user : User{.name = name}, rules,
+        auto apply = [user = before, rules,
                       salt = fmt::format("{} {}", world_.rng().next(), world_.rng().next())] {
             return access::with_rules(user, rules, salt);
         };
         const User user = CO_TRY(co_await compute(world_, std::move(apply)));
+        CO_TRY(check_choices(before, user));
         change.text = access::to_setting(user);
         if (MUTANT(service_overwrites_users)) {
             change = {.name = change.name, .text = change.text};

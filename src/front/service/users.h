@@ -153,6 +153,8 @@ private:
 
     Task<Result<model::SettingChange>> confirm(const Login& by, std::uint64_t rights_version,
                                                time::Budget budget);
+    [[nodiscard]] Result<void> check_choices(const access::User& before,
+                                             const access::User& user) const;
     [[nodiscard]] model::SettingChange unchanged(ByteView name) const;
     [[nodiscard]] Result<model::SettingChange> keep_manager_but(
         std::span<const std::string> names) const;

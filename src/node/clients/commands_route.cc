@@ -216,8 +216,7 @@ Result<BatchRequest> batch_request(resp::RespService& service, const HttpTurn& t
 void set_up_client(resp::Connection& client, const BatchRequest& request,
                    const http::HttpContext& context) {
     client.version = wire::RespVersion::k3;
-    client.keyspace = request.keyspace;
-    client.selected = {request.keyspace.id};
+    resp::enter_keyspace(client, request.keyspace);
     client.consistency = request.consistency;
     client.region = service::Region{.id = context.client.region};
     client.seen = context.seen;
@@ -330,9 +329,9 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     BatchStream stream(service.world(), request->batch, turn);
     resp::RespSession session(service, stream);
     resp::Connection& client = session.client();
+    resp::log_in(service, client, turn.caller->login().again());
     set_up_client(client, *request, context);
     client.outer = &outer;
-    resp::log_in(service, client, turn.caller->login().again());
     if (run.open != nullptr) {
         client.open = std::move(*run.open);  // Only now: a login fails an open transaction.
     }

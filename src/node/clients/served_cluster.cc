@@ -297,6 +297,17 @@ Result<service::Keyspace> ServedCluster::find_keyspace(ByteView name) {
                              .is_view = !directory.find(*found)->view.empty()};
 }
 
+Result<service::Keyspace> ServedCluster::find_numbered(std::uint64_t database) {
+    if (const auto found = copy_.state().keyspace_numbered(database)) {
+        return find_keyspace(copy_.state().find(*found)->name);
+    }
+    if (!copy_.was_current_since(time::MonoTime::min())) {
+        return base::fail(Errc::kRetry,
+                          "this node has just started, and may not know all keyspaces");
+    }
+    return base::fail(Errc::kNotFound, "no keyspace has that number");
+}
+
 // A database that stands in for its keyspace is not found. It has one partition anyway.
 bool ServedCluster::is_atomic(KeyspaceId keyspace) {
     const directory::Keyspace* const found = copy_.state().find(keyspace);
@@ -418,6 +429,7 @@ service::NodeFacts ServedCluster::facts() {
     return {.id = world_.node(),
             .version = std::string(base::kVersion),
             .members = members,
+            .feature_level = copy_.feature_level(),
             .databases = std::move(databases)};
 }
 

@@ -70,6 +70,15 @@ Result<void> stamp_pin(const Parts& parts, const std::string& name, directory::P
     return {};
 }
 
+Result<void> check_second_number(const std::string& name, const directory::Policy& policy) {
+    static_assert(directory::kDatabaseNumberMin == service::kDatabases);
+    const auto number = service::database_named(name);
+    return number && policy.database != 0
+               ? fail(Errc::kInvalid,
+                      fmt::format("database: '{}' is database {} already", name, *number))
+               : Result<void>();
+}
+
 // A new keyspace with a pin lies in the allowed regions that take data, unless others are named.
 Result<void> place_inside_pin(const Parts& parts, const CreateKeyspace& request,
                               KeyspaceDraft& draft) {
@@ -118,6 +127,7 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     }
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
+    TRY(check_second_number(keyspace.name, draft.policy));
     if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
         return fail(Errc::kInvalid,
                     "access: a view is closed until it is built, and then read-only");
@@ -184,6 +194,7 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     wanted.is_global = draft.policy.is_global();
     wanted.is_async = draft.policy.protection.acknowledge == directory::Acknowledge::kAsync;
     TRY(check_keyspace_name(wanted.name));
+    TRY(check_second_number(wanted.name, draft.policy));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
     if (is_database && wanted.partitions != 1) {

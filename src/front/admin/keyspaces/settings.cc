@@ -142,6 +142,13 @@ constexpr Setting kKeyspaceSettings[] = {
          return choose(value, kFlagValues, draft.policy.sun.is_dry_run);
      },
      .show = [](const Policy& policy, const State&) { return Json(policy.sun.is_dry_run); }},
+    {.name = "database", .type = kNumber, .example = "16", .by_default = "`0`",
+     .help = "A number from 16 on that selects it too, as in redis://host/16; 0 means none.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         draft.policy.database = *value.number();
+         return Result<void>();
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.database); }},
     {.name = "merge", .example = "last-writer", .by_default = "`last-writer`",
      .help = "What concurrent values of an active string become: last-writer, siblings, lua:FILE.",
      .parse = parse_merge,

@@ -48,6 +48,9 @@ std::vector<std::string> words_for(const directory::State& state,
     if (!keyspace.compensation.empty()) {
         policy.values["orphans"] = "saga:" + keyspace.compensation;
     }
+    if (keyspace.database == 0) {
+        policy.values.erase("database");  // A restore takes no number away from its keyspace.
+    }
     if (keyspace.prefix.empty()) {
         policy.values.erase("parent");
         policy.values.erase("prefix");

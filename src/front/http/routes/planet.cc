@@ -8,11 +8,13 @@
 #include "commands/plan.h"
 #include "commands/words.h"
 #include "consistency/need.h"
+#include "http/caller.h"
 #include "http/context.h"
 #include "http/guards.h"
 #include "http/problem.h"
 #include "http/routes/past.h"
 #include "http/routes/read.h"
+#include "service/database.h"
 #include "wire/json.h"
 
 namespace distkv::http {
@@ -43,8 +45,9 @@ Json millis(time::Duration span) {
            1000;
 }
 
-ByteView keyspace_asked_in(const HttpTurn& turn) {
-    return turn.target.find("keyspace").value_or(service::kDefaultKeyspace);
+std::string keyspace_asked_in(const HttpTurn& turn) {
+    const auto named = turn.target.find("keyspace");
+    return named ? std::string(*named) : service::database_name(0, turn.caller->login().user());
 }
 
 struct Write {
@@ -127,7 +130,7 @@ public:
     [[nodiscard]] Task<OrProblem<HttpReply>> write(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const Write asked = CO_TRY(parse_write(turn.request.body));
-        const ByteView keyspace = keyspace_asked_in(turn);
+        const std::string keyspace = keyspace_asked_in(turn);
         HttpContext context =
             CO_TRY(http_context(service_, turn, keyspace, {"set", asked.key, ""}));
         const bool is_certified = CO_TRY(http_write_options(turn, context));

@@ -21,6 +21,12 @@ constexpr std::size_t kAudiencesBytesMax = 4096;
 struct About {
     ByteView keyspace;
     ByteView key;
+    std::optional<ByteView> label = {};  // If set, only to those who call their keyspace that.
+
+    [[nodiscard]] bool concerns(const Connection& client, ByteView command) const {
+        return (!label || client.subscribed.database == *label) &&
+               client.may_see(*command_table().find(command), keyspace, key);
+    }
 };
 
 // The push is encoded once; versions differ only in its first byte.
@@ -36,8 +42,7 @@ void push_to(const std::map<std::uint64_t, Connection*>& clients,
             continue;
         }
         push[0] = client->version == wire::RespVersion::k3 ? '>' : '*';
-        if (!about ||
-            client->may_see(*command_table().find(command), about->keyspace, about->key)) {
+        if (!about || about->concerns(*client, command)) {
             client->push(push);
         }
     }
@@ -56,16 +61,19 @@ KeyspaceId Channels::space_of(const Keyspace& keyspace) {
     return service::database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
 }
 
-Task<Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
-    const KeyspaceId space = space_of(keyspace);
+Task<Result<void>> Channels::prepare(const Connection& client, time::Budget budget) {
+    const KeyspaceId space = space_of(*client.keyspace);
     if (space != KeyspaceId{}) {
-        heard_[space] = {space, keyspace.name, keyspace.name};
+        Heard& heard = heard_[space];
+        heard.space = space;
+        heard.name = client.keyspace->name;
+        heard.labels.insert(client.database);
         return watch_.begun({space}, budget);
     }
     std::vector<KeyspaceId> databases;
     for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
         if (const auto database = cluster_.find_keyspace(service::database_name(number))) {
-            heard_[database->id] = {space, std::to_string(number), database->name};
+            heard_[database->id] = {space, database->name, {std::to_string(number)}};
             databases.push_back(database->id);
         }
     }
@@ -76,6 +84,7 @@ void Channels::subscribe(Connection& client, Kind kind, ByteView name) {
     if (client.subscribed.empty()) {
         client.subscribed.space = space_of(*client.keyspace);
         client.subscribed.keyspace = client.keyspace->name;
+        client.subscribed.database = client.database;
     }
     if (client.subscribed.names[kind].emplace(name).second) {
         client.subscribed.bytes += Subscriptions::kBytesOfEach + name.size();
@@ -211,13 +220,18 @@ void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
     } else if (event.kind == model::Event::Kind::kPublished) {
         publish(event.name, event.text);
     } else {
-        about = {from.name, event.name};
         const ByteView wanted = cluster_.settings().text_of(model::kNotifiedSetting);
-        if (wanted.contains('K')) {
-            publish("__keyspace@" + from.label + "__:" + event.name, event.text);
-        }
-        if (wanted.contains('E')) {
-            publish("__keyevent@" + from.label + "__:" + event.text, event.name);
+        for (const std::string& label : from.labels) {
+            about = {from.name, event.name};
+            if (from.space != KeyspaceId{}) {
+                about->label = label;  // As in Redis, a subscriber hears all of databases 0 to 15.
+            }
+            if (wanted.contains('K')) {
+                publish("__keyspace@" + label + "__:" + event.name, event.text);
+            }
+            if (wanted.contains('E')) {
+                publish("__keyevent@" + label + "__:" + event.text, event.name);
+            }
         }
     }
 }

@@ -29,10 +29,10 @@ public:
     // Keyspaces with the same space share their channels. All numbered databases have the same.
     static model::KeyspaceId space_of(const service::Keyspace& keyspace);
 
-    // Returns when every later message for clients of that keyspace will be heard.
-    Task<Result<void>> prepare(const service::Keyspace& keyspace, time::Budget budget);
+    // Returns when every later message for that client will be heard. It has chosen its keyspace.
+    Task<Result<void>> prepare(const Connection& client, time::Budget budget);
 
-    // The client must have chosen its keyspace, and prepare() must have succeeded for it.
+    // prepare() must have succeeded for the client.
     void subscribe(Connection& client, Kind kind, ByteView name);
     void unsubscribe(Connection& client, Kind kind, ByteView name);
     void unsubscribe_all(Connection& client);
@@ -54,8 +54,10 @@ public:
 private:
     struct Heard {
         model::KeyspaceId space;
-        std::string label;  // In the channels of notifications: "0", or the keyspace's name.
         std::string name;
+        // What the channels of notifications call it. Subscribers of one keyspace may know it by
+        // its name, by its number, or as their database 0, and each hears only its own word.
+        std::set<std::string> labels;
     };
     using Space = std::array<Subscribers, Subscriptions::kKinds>;
 

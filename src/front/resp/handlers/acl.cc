@@ -8,6 +8,7 @@
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"
 #include "resp/words.h"
+#include "service/database.h"
 
 namespace distkv::resp::answer {
 
@@ -68,7 +69,8 @@ Task<Result<void>> set_user(Turn& turn) {
 // A client that changes its own user gets the reply, and stays logged in if the user is still on.
 void after_change(Turn& turn, bool is_done) {
     turn.client.changes_users = false;
-    turn.client.closing = !(is_done ? turn.client.login.renew() : turn.client.login.is_valid());
+    const bool is_valid = is_done ? turn.client.login.renew() : turn.client.login.is_valid();
+    turn.client.closing = !is_valid || has_lost_own_keyspace(turn.client);
     if (!turn.client.closing) {
         apply_user_change(turn.service, turn.client);
     }
@@ -117,7 +119,7 @@ void acl_getuser(Turn& turn) {
         return;
     }
     const User& user = account->user;
-    turn.out.map(8);
+    turn.out.map(10);
     turn.out.bulk("flags");
     turn.out.set(user.needs_no_password ? 2 : 1);
     turn.out.bulk(user.is_enabled ? "on" : "off");
@@ -127,6 +129,7 @@ void acl_getuser(Turn& turn) {
     say_values(turn.out, "passwords", user.passwords);
     say_grant(turn.out, user.rights.front());
     say_values(turn.out, "limits", with_blanks(user.limits.rules()));
+    say_values(turn.out, "keyspace", user.keyspace, "level", user.level_text());
     turn.out.bulk("selectors");
     turn.out.array(user.rights.size() - 1);
     for (const access::Grant& grant : std::span(user.rights).subspan(1)) {
@@ -179,10 +182,13 @@ void acl_dryrun(Turn& turn) {
                                : command.error().detail);
         return;
     }
-    commands::Permit permit(account->user.rights, turn.client.keyspace_name());
+    const User& user = account->user;
+    commands::Permit permit(user.rights,
+                            turn.client.database == "0" ? service::database_name(0, user)
+                                                        : std::string(turn.client.keyspace_name()),
+                            user.keyspace);
     const auto denial = permit.check(command_table(), **command, words);
-    denial ? turn.out.bulk("User " + account->user.name + ' ' + denial->text())
-           : turn.out.simple("OK");
+    denial ? turn.out.bulk("User " + user.name + ' ' + denial->text()) : turn.out.simple("OK");
 }
 
 // The world's random numbers can be predicted, but not what the cluster's key makes of them.

@@ -38,9 +38,9 @@ Kind kind_of_subscription(const Command& command) {
 }
 
 const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
-    return turn.service.channels().subscribers(turn.client.keyspace.value_or(service::Keyspace{
-                                                   .name = std::string(service::kDefaultKeyspace)}),
-                                               kind);
+    static const Channels::Subscribers kNobody;
+    return keyspace_of(turn) ? turn.service.channels().subscribers(*turn.client.keyspace, kind)
+                             : kNobody;
 }
 
 }  // namespace
@@ -63,8 +63,7 @@ Task<Result<void>> subscribe(Turn& turn) {
     }
     static_cast<void>(CO_TRY(keyspace_of(turn)));
     if (turn.client.subscribed.empty()) {
-        CO_TRY(
-            co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget()));
+        CO_TRY(co_await turn.service.channels().prepare(turn.client, turn.service.budget()));
     } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
         co_return base::fail(Errc::kInvalid,
                              "this connection has subscriptions in another keyspace; unsubscribe "

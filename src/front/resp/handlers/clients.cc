@@ -7,7 +7,6 @@
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
 #include "resp/words.h"
-#include "service/database.h"
 
 namespace distkv::resp::answer {
 
@@ -29,17 +28,15 @@ std::string user_of(const Connection& client) {
 
 std::string line_of(RespService& service, RespSession& session, distkv::time::MonoTime now) {
     const Connection& client = session.client();
-    const std::string keyspace(client.keyspace_name());
-    const auto database = service::database_named(keyspace);
     const Command* const last = session.watch().last();
     const auto& names = client.subscribed.names;
     return fmt::format(
         "id={} addr={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
         "watch={} cmd={} user={} resp={} lib-name={} lib-ver={}\n",
         client.id, client.peer, client.name, (now - client.since) / 1s,
-        (now - session.watch().last_began()) / 1s, flags_of(service, client),
-        database ? std::to_string(*database) : keyspace, names.at(Subscriptions::kChannel).size(),
-        names.at(Subscriptions::kPattern).size(), names.at(Subscriptions::kShard).size(),
+        (now - session.watch().last_began()) / 1s, flags_of(service, client), client.database,
+        names.at(Subscriptions::kChannel).size(), names.at(Subscriptions::kPattern).size(),
+        names.at(Subscriptions::kShard).size(),
         client.transaction ? std::ssize(client.transaction->queue) : -1, client.watched.size(),
         last == nullptr ? "NULL" : last->name, user_of(client), static_cast<int>(client.version),
         client.library, client.library_version);

@@ -29,11 +29,12 @@ constexpr ByteView kHelloNeedsLogin =
 
 using Credentials = service::Logins::Credentials;
 
-// Returns true if it has replied with an error. The client then stays who it was.
+// Returns true if it has replied with an error. A client that had logged in then stays who it was.
 Task<bool> fails_to_log_in(Turn& turn, Credentials given) {
-    auto login = co_await turn.service.logins().by_password(std::move(given), turn.client.peer,
-                                                            turn.service.budget());
+    auto login =
+        co_await turn.service.logins().by_password(given, turn.client.peer, turn.service.budget());
     if (!login) {
+        note_refused_login(turn.service, turn.client, given.user);
         turn.out.error(login.error().code == Errc::kNotFound ? "WRONGPASS " + login.error().detail
                                                              : error_text(login.error(), false));
         co_return true;
@@ -114,6 +115,44 @@ Result<Notices> notices_in(wire::RespArguments words) {
         "internal-ip|internal-fqdn|external-ip|external-fqdn|none]");
 }
 
+// `word` is what the client has called the keyspace.
+Result<void> check_may_select(const Turn& turn, const std::string& name, ByteView word) {
+    const access::User& user = turn.client.login.user();
+    if (std::ranges::any_of(user.rights, [&name](const auto& each) { return each.covers(name); })) {
+        return {};
+    }
+    std::string text =
+        deny(turn.service, turn.client, {commands::Denial::Reason::kKeyspace, std::string(word)});
+    if (!user.keyspace.empty() && name != user.keyspace) {
+        text += fmt::format(
+            "; its own keyspace '{0}' is database 0, and data in another database may leave its "
+            "regions. Use database 0 with a prefix for the keys, or grant keyspaces={0},{1}",
+            user.keyspace, word == name ? name.substr(0, 64) : "NAME");
+    }
+    return refuse(text);
+}
+
+Result<service::Keyspace> keyspace_to_select(const Turn& turn, std::optional<std::int64_t> number) {
+    service::Cluster& cluster = turn.service.cluster();
+    if (number && *number < 0) {
+        return refuse("ERR DB index is out of range");
+    }
+    if (!number || std::cmp_less(*number, service::kDatabases)) {
+        const std::string name = number
+                                     ? service::database_name(static_cast<std::uint64_t>(*number),
+                                                              turn.client.login.user())
+                                     : std::string(turn.words[1]);
+        TRY(check_may_select(turn, name, name));
+        return cluster.find_keyspace(name);
+    }
+    Result<service::Keyspace> found = cluster.find_numbered(static_cast<std::uint64_t>(*number));
+    if (!found && found.error().code == Errc::kNotFound) {
+        return refuse("ERR DB index is out of range");
+    }
+    TRY(found ? check_may_select(turn, found->name, turn.words[1]) : Result<void>());
+    return found;
+}
+
 }  // namespace
 
 void ping(Turn& turn) {
@@ -133,7 +172,11 @@ void echo(Turn& turn) {
 }
 
 Task<Result<void>> hello(Turn& turn) {
-    const Hello hello = CO_TRY(hello_in(turn.words, turn.client.version));
+    const Result<Hello> parsed = hello_in(turn.words, turn.client.version);
+    if (!parsed && turn.words.size() > 3 && says(turn.words[2], "AUTH")) {
+        note_refused_login(turn.service, turn.client, turn.words[3]);
+    }
+    const Hello hello = CO_TRY(parsed);
     if (hello.credentials && co_await fails_to_log_in(turn, *hello.credentials)) {
         co_return Result<void>();
     }
@@ -173,25 +216,14 @@ Task<void> auth(Turn& turn) {
 }
 
 void select(Turn& turn) {
-    std::string name(turn.words[1]);
-    if (const auto number = integer_in(name)) {
-        if (*number < 0 || *number >= static_cast<std::int64_t>(service::kDatabases)) {
-            turn.out.error("ERR DB index is out of range");
-            return;
-        }
-        name = service::database_name(static_cast<std::uint64_t>(*number));
-    }
-    if (std::ranges::none_of(turn.client.login.user().rights,
-                             [&name](const access::Grant& each) { return each.covers(name); })) {
-        turn.out.error(
-            deny(turn.service, turn.client, {commands::Denial::Reason::kKeyspace, name}));
-        return;
-    }
-    auto found = turn.service.cluster().find_keyspace(name);
+    const auto parsed = integer_in(turn.words[1]);
+    const auto number = parsed ? std::optional(*parsed) : std::nullopt;
+    auto found = keyspace_to_select(turn, number);
     if (!found) {
         turn.out.error(error_text(found.error(), false));
+        note_refused_select(turn.client);
         // Commands that are already on their way must not run in the keyspace from before.
-        turn.client.closing = found.error().code == Errc::kRetry;
+        turn.client.closing = turn.client.closing || found.error().code == Errc::kRetry;
         return;
     }
     const auto now = keyspace_of(turn);
@@ -199,9 +231,7 @@ void select(Turn& turn) {
         turn.out.error("ERR cannot SELECT another database while keys are watched; UNWATCH first");
         return;
     }
-    turn.client.selected.insert(found->id);
-    turn.client.keyspace = *std::move(found);
-    renew_permit(turn.client);
+    enter_keyspace(turn.client, *std::move(found), number);
     turn.out.simple("OK");
 }
 

@@ -2,6 +2,7 @@
 // of the selected keyspace in the whole cluster; the rest is about this node.
 #include <algorithm>
 
+#include "base/digits.h"
 #include "base/format.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
@@ -244,6 +245,11 @@ bool is_wanted(const Turn& turn, ByteView section) {
            });
 }
 
+std::optional<std::uint64_t> selected_number(const Connection& client) {
+    const auto number = base::to_number<std::uint64_t>(client.database);
+    return number ? std::optional(*number) : std::nullopt;
+}
+
 Task<void> count_keys(Facts& facts) {
     Turn& turn = facts.turn;
     service::Cluster& all = turn.service.cluster();
@@ -253,7 +259,7 @@ Task<void> count_keys(Facts& facts) {
     const auto count_in = [&](const service::Keyspace& keyspace) {
         model::Context context = selected.value_or(model::Context());
         context.keyspace = keyspace.id;
-        context.level = turn.client.consistency.level_in(keyspace.level);
+        context.level = turn.client.wanted_consistency().level_in(keyspace.level);
         context.budget = budget;
         context.session = nullptr;  // INFO never tells of a loss.
         return all.count_keys(std::move(context));
@@ -263,8 +269,15 @@ Task<void> count_keys(Facts& facts) {
             facts.selected = *count;
         }
     }
-    for (const std::uint64_t number : facts.node.databases) {
-        const auto database = all.find_keyspace(service::database_name(number));
+    std::vector<std::uint64_t> numbers = facts.node.databases;
+    if (const auto own = selected_number(turn.client); own >= service::kDatabases) {
+        numbers.push_back(*own);
+    }
+    for (const std::uint64_t number : numbers) {
+        const auto database =
+            number < service::kDatabases
+                ? all.find_keyspace(service::database_name(number, turn.client.login.user()))
+                : all.find_numbered(number);
         if (!database || !is_wanted(turn, "Keyspace")) {
             continue;
         }
@@ -306,7 +319,7 @@ Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted) {
         wanted_sections({turn, turn.service.cluster().facts(), turn.service.process(),
                          co_await totals_of_node(turn.service)});
     const ByteView said = std::get<model::MaybeBytes>(counted.answer).value();
-    const auto number = service::database_named(turn.client.keyspace_name());
+    const auto number = selected_number(turn.client);
     if (std::size_t at = said.find(commands::kSelectedDatabase); number && at != ByteView::npos) {
         at += commands::kSelectedDatabase.size();
         text += line(fmt::format("db{}", *number), said.substr(at, said.find('\r', at) - at));

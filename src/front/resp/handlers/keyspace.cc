@@ -61,6 +61,12 @@ Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
 
 Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
     service::Cluster& cluster = turn.service.cluster();
+    if (!turn.client.own_keyspace.empty()) {
+        const service::Keyspace own = CO_TRY(cluster.find_keyspace(turn.client.own_keyspace));
+        context.keyspace = own.id;
+        context.level = turn.client.wanted_consistency().level_in(own.level);
+        co_return co_await flush_selected(turn, context);
+    }
     std::vector<std::uint64_t> databases(service::kDatabases);
     std::iota(databases.begin(), databases.end(), 0);
     if (!consistency::is_scratch(context.level)) {

@@ -11,6 +11,7 @@
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
+#include "service/database.h"
 #include "service/last_backup.h"
 
 namespace distkv::resp::answer {
@@ -43,7 +44,7 @@ Result<std::int64_t> other_synced_replicas(const Turn& turn) {
                               : "ERR timeout is not an integer or out of range");
     }
     service::Cluster& cluster = turn.service.cluster();
-    const auto first = cluster.find_keyspace(service::kDefaultKeyspace);
+    const auto first = cluster.find_keyspace(service::database_name(0, turn.client.login.user()));
     std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
     for (const model::KeyspaceId keyspace : turn.client.selected) {
         copies = std::min(copies, cluster.copies_certain(keyspace));

@@ -199,6 +199,8 @@ TEST(Views, ARebuildUnderLoadCountsOnceAndNoReaderGoesBack) {
         const auto rebuild = [&]() -> Task<void> {
             co_await views.call("POST", "/v1/views/sums/rebuild");
         };
+        EXPECT_SAYS(co_await views.call("PUT", "/v1/keyspaces/sums/database", R"({"database":16})"),
+                    "can have no number");
         for (std::int64_t sum = 0; sum < 1024 || events < 50; ++events) {
             if (events == 20) {
                 aside.spawn("rebuild", rebuild());

@@ -1,0 +1,261 @@
+// What a client that can be given only a URL reaches: a user's own keyspace and level, and
+// keyspaces by their numbers.
+#include "scenario/nodes/talk_test.h"
+#include "wire/base64.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+// Asks node 1 over HTTP. Returns the status and the body. `login` is "user:password".
+Task<std::string> request(Talk& talk, std::string method, std::string target, std::string body = "",
+                          std::string login = "") {
+    admin::HttpQuestion question{.method = std::move(method),
+                                 .target = std::move(target),
+                                 .body = body,
+                                 .is_json = !body.empty()};
+    if (!login.empty()) {
+        question.fields.push_back({"Authorization", "Basic " + wire::to_base64(login)});
+    }
+    const auto said = co_await ask_http(talk.world, 1, std::move(question), 20s);
+    co_await talk.world.sleep_for(1s);  // All nodes hear of a change.
+    co_return fmt::format("{} {}", said.status, said.body);
+}
+
+Task<std::string> give_number(Talk& talk, std::string keyspace, int number) {
+    return request(talk, "PUT", "/v1/keyspaces/" + keyspace + "/database",
+                   fmt::format(R"({{"database":{}}})", number));
+}
+
+// Client 0 is the operator. The keyspace `patients` is database 16, and is that of the user `app`.
+void with_patients(const std::function<Task<void>(Talk&)>& story) {
+    talk([&](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces",
+                                     R"({"name":"patients","partitions":2,"database":16})"),
+                    "true");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app on >pw keyspace=patients ~* &* +@all"),
+                  "OK");
+        co_await talk.world.sleep_for(3s);
+        co_await story(talk);
+    });
+}
+
+TEST(OwnKeyspace, IsDatabase0ForItsUserAlone) {
+    with_patients([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "SET a default, SELECT 1, SET a db1, SELECT 0");
+        EXPECT_EQ(co_await talk.say(1, "GET a"), R"("default")");
+        EXPECT_EQ(co_await talk.say(1, "AUTH app pw, GET a"), "(nil)");
+        EXPECT_EQ(co_await talk.say(1, "SELECT 0, SET a own, MSET b 1 c 1, DBSIZE"), "3");
+        EXPECT_SAYS(co_await talk.say(1, "CLIENT INFO"), " db=0 ");
+        EXPECT_SAYS(co_await talk.say(1, "INFO keyspace"), "db0:keys=3,");
+        EXPECT_EQ(co_await talk.say(2, "SELECT patients, GET a"), R"("own")");
+        EXPECT_SAYS(co_await request(talk, "GET", "/read/a", "", "app:pw"), R"("value":"own")");
+        EXPECT_SAYS(
+            co_await request(talk, "POST", "/write", R"({"key":"d","value":"1"})", "app:pw"),
+            "200");
+        EXPECT_SAYS(co_await request(talk, "GET", "/v1/kv/default/a", "", "app:pw"), "403");
+        EXPECT_EQ(co_await talk.say(2, "DBSIZE"), "4");
+
+        EXPECT_EQ(co_await talk.say(1, "FLUSHALL, DBSIZE"), "0");
+        EXPECT_EQ(co_await talk.say(0, "KEYS [a-z]*"), R"(["a"])");
+        EXPECT_EQ(co_await talk.say(0, "SELECT 1, GET a"), R"("db1")");
+        EXPECT_EQ(co_await talk.say(1, "RESET, GET a"), R"("default")") << "it is `default` again";
+    });
+}
+
+TEST(OwnKeyspace, OtherDatabasesMustBeGranted) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await talk.say(1, "AUTH app pw, SELECT 1"), "grant keyspaces=patients,db1");
+        EXPECT_SAYS(co_await talk.say(1, "SELECT default"), "NOPERM");
+        EXPECT_SAYS(co_await talk.say(2, "SELECT 1, AUTH app pw, SET a 1"), "NOPERM");
+        EXPECT_EQ(co_await talk.say(0, "ACL DRYRUN app FLUSHALL"), "OK");
+
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app keyspaces=patients,db1"), "OK");
+        co_await talk.world.sleep_for(1s);
+        EXPECT_EQ(co_await talk.say(1, "SELECT 0, SET b 1, SELECT 1, SET a 1, FLUSHALL, DBSIZE"),
+                  "1");
+        EXPECT_EQ(co_await talk.say(1, "SELECT 0, DBSIZE"), "0");
+    });
+}
+
+TEST(OwnKeyspace, NothingFallsBackToDefault) {
+    with_patients([](Talk& talk) -> Task<void> {
+        const std::pair<const char*, const char*> greetings[] = {
+            {"AUTH app wrong", "NOAUTH"},
+            {"AUTH deleted pw", "NOAUTH"},
+            {"HELLO 3 AUTH app pw NONSENSE", "NOAUTH"},
+            {"SELECT 17", "no database"},
+            {"SELECT NaN", "no database"},
+            {"SELECT 16, GET a, RESET, SELECT 17", "no database"},
+            {"AUTH app wrong, SELECT 16, AUTH default any", "no database"}};
+        for (const auto& [greeting, refusal] : greetings) {
+            EXPECT_SAYS(co_await talk.say(1, fmt::format("{}, SET stray 1", greeting)), refusal);
+            EXPECT_EQ(co_await talk.say(1, "RESET") == "RESET", refusal == ByteView("NOAUTH"))
+                << "without a database it is closed: " << greeting;
+        }
+        EXPECT_EQ(co_await talk.say(1, "SELECT 17, SELECT 0, AUTH app no, AUTH app pw, SET a 1"),
+                  "OK");
+
+        EXPECT_SAYS(co_await request(talk, "DELETE", "/v1/keyspaces/patients"), "true");
+        EXPECT_SAYS(co_await talk.say(1, "SET old_connection 1"), "ERR");
+        EXPECT_SAYS(co_await talk.say(2, "AUTH app pw, SET new_connection 1"), "no keyspace");
+        EXPECT_SAYS(co_await talk.say(2, "FLUSHALL"), "no keyspace");
+        EXPECT_SAYS(
+            co_await request(talk, "POST", "/write", R"({"key":"h","value":"1"})", "app:pw"),
+            "404");
+        EXPECT_EQ(co_await talk.say(0, "KEYS [a-z]*"), "[]");
+    });
+}
+
+// Rights are checked while the commands before still wait in their pipeline.
+TEST(OwnKeyspace, ARefusedSelectDoesNotTakeItFromEarlierCommands) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app -select"), "OK");
+        RespClient client(talk.world);
+        EXPECT_TRUE(co_await client.connect("node-1:6379", 1s));
+        const auto replies = co_await client.ask_all(
+            {{"AUTH", "app", "pw"}, {"RPUSH", "a", "x"}, {"SELECT", "1"}, {"RPUSH", "a", "y"}},
+            10s);
+        EXPECT_EQ(replies.back() ? to_string(*replies.back()) : replies.back().error().detail, "2");
+    });
+}
+
+TEST(OwnKeyspace, APoolFindsItAgainAfterARestore) {
+    with_patients([](Talk& talk) -> Task<void> {
+        const std::string greetings[] = {"AUTH app pw", "SELECT 16"};
+        for (const std::size_t client : {0, 1}) {
+            EXPECT_EQ(co_await talk.say(client, greetings[client] + ", SET a 1"), "OK");
+        }
+        co_await request(talk, "DELETE", "/v1/keyspaces/patients");
+        co_await request(talk, "POST", "/v1/keyspaces",
+                         R"({"name":"patients","partitions":1,"database":16})");
+        for (const std::size_t client : {0, 1}) {
+            EXPECT_SAYS(co_await talk.say(client, "GET a"), "no keyspace");
+            EXPECT_NE(co_await talk.say(client, "PING"), "PONG");
+            EXPECT_EQ(co_await talk.say(client, greetings[client] + ", SET a 2"), "OK");
+        }
+    });
+}
+
+TEST(OwnKeyspace, ConnectionsEndWhenItChanges) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app keyspace=other"), "created first");
+        EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app keyspace=db3"), "database 3 for every");
+        co_await request(talk, "POST", "/v1/keyspaces", R"({"name":"other","partitions":1})");
+        EXPECT_EQ(co_await talk.say(1, "AUTH app pw, SET a 1"), "OK");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app keyspace=other"), "OK");
+        co_await talk.world.sleep_for(3s);
+        EXPECT_NE(co_await talk.say(1, "PING"), "PONG");
+        EXPECT_EQ(co_await talk.say(1, "AUTH app pw, SET b 1, KEYS *"), R"(["b"])");
+
+        EXPECT_EQ(co_await talk.say(2, "WATCH a, AUTH app pw"), "OK");
+        EXPECT_NE(co_await talk.say(2, "PING"), "PONG") << "it has watched a key of `default`";
+
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app resetkeyspace"), "OK");
+        co_await talk.world.sleep_for(1s);
+        EXPECT_SAYS(co_await talk.say(2, "AUTH app pw, SET c 1"), "NOPERM");
+    });
+}
+
+TEST(OwnKeyspace, EachSubscriberHearsItsOwnWordForIt) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(0, "CONFIG SET notify-keyspace-events KA"), "OK");
+        const std::pair<TxnWords, std::string> ways[] = {{{"AUTH", "app", "pw"}, "0"},
+                                                         {{"SELECT", "16"}, "16"},
+                                                         {{"SELECT", "patients"}, "patients"}};
+        std::list<RespClient> subscribers;
+        std::map<std::string, std::string> heard;
+        for (const auto& [greeting, word] : ways) {
+            RespClient& client = subscribers.emplace_back(talk.world);
+            EXPECT_TRUE(co_await client.connect("node-2:6379", 1s));
+            co_await client.ask_all({{"HELLO", "3"}, greeting, {"PSUBSCRIBE", "*"}}, 10s);
+            client.on_push = [&all = heard[word]](const wire::RespValue& push) {
+                all += push.items.at(2).text + ' ';
+            };
+        }
+        co_await talk.say(0, "SET other 1, PUBLISH others x, SELECT 16, SET a 1");
+        co_await talk.world.sleep_for(1s);
+        co_await talk.say(0, "PUBLISH news x");
+        co_await talk.world.sleep_for(1s);
+        for (RespClient& client : subscribers) {
+            EXPECT_TRUE(co_await client.ask({"PING"}, 1s));
+        }
+        for (const auto& [greeting, word] : ways) {
+            EXPECT_EQ(heard[word], "__keyspace@" + word + "__:a news ");
+        }
+    });
+}
+
+TEST(DatabaseNumbers, BelongToOneKeyspaceAtATime) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(1, "SELECT 16, SET a 1, SELECT patients, GET a"), R"("1")");
+        EXPECT_SAYS(co_await talk.say(1, "SELECT 16, CLIENT INFO"), " db=16 ");
+        EXPECT_SAYS(co_await talk.say(1, "INFO keyspace"), "db16:keys=1,");
+        EXPECT_EQ(co_await talk.say(0, "FLUSHALL, SELECT 16, DBSIZE"), "1");
+
+        const char* const other = R"({"name":"other","partitions":1,"database":16})";
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces", other), "of 'patients'");
+        EXPECT_SAYS(co_await give_number(talk, "patients", 15), "must be 16 to");
+        EXPECT_SAYS(co_await give_number(talk, "default", 20), "database 0 already");
+        EXPECT_SAYS(co_await give_number(talk, "patients", 17), "true");
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces", other), "true");
+        EXPECT_SAYS(co_await give_number(talk, "other", 17), "of 'patients'");
+        EXPECT_EQ(co_await talk.say(1, "DBSIZE"), "1") << "a connection stays in its keyspace";
+        EXPECT_SAYS(co_await talk.say(2, "AUTH app pw, SELECT 16"), "NOPERM");
+        EXPECT_EQ(co_await talk.say(2, "SELECT 17, DBSIZE"), "1");
+
+        co_await request(talk, "DELETE", "/v1/keyspaces/patients");
+        EXPECT_SAYS(co_await talk.say(0, "SELECT 17"), "out of range");
+        EXPECT_SAYS(co_await give_number(talk, "other", 17), "true");
+    });
+}
+
+TEST(OwnLevel, HoldsUnlessTheClientNamesAnother) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(1, "AUTH app pw, SET a 1, CONSISTENCY"), R"("strong")");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app level=bounded:2s"), "OK");
+        co_await talk.world.sleep_for(1s);
+        EXPECT_EQ(co_await talk.say(1, "CONSISTENCY"), R"("bounded 2000ms")");
+        EXPECT_EQ(co_await talk.say(1, "CONSISTENCY eventual, CONSISTENCY"), R"("eventual")");
+        EXPECT_EQ(co_await talk.say(1, "CONSISTENCY default, CONSISTENCY"), R"("bounded 2000ms")");
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/commands/patients?certificate=true",
+                                     R"({"command":["GET","a"]})", "app:pw"),
+                    R"("result":"1")");
+
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app level=eventual"), "OK");
+        EXPECT_SAYS(co_await request(talk, "GET", "/read/a?certificate=true", "", "app:pw"),
+                    R"("level":"eventual")");
+        EXPECT_SAYS(
+            co_await request(talk, "GET", "/read/a?certificate=true&level=strong", "", "app:pw"),
+            R"("level":"strong")");
+
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app level=strong"), "OK");
+        co_await talk.world.sleep_for(1s);
+        co_await request(talk, "POST", "/v1/keyspaces",
+                         R"({"name":"cache","partitions":1,"level":"none"})");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app allkeyspaces"), "OK");
+        EXPECT_SAYS(co_await request(talk, "PUT", "/v1/kv/cache/k", "1", "app:pw"), "201");
+        EXPECT_SAYS(co_await request(talk, "GET", "/v1/kv/cache/k", "", "app:pw"), "200 1");
+
+        // At the keyspace's level, a token would turn these reads into those of a session.
+        std::string token = co_await talk.say(1, "SESSION");
+        std::erase(token, '"');
+        EXPECT_EQ(co_await talk.say(1, "SESSION " + token + ", CONSISTENCY"), R"("strong")");
+    });
+}
+
+// A node of release 1.0 could not read the directory, and would switch the user off.
+TEST(OwnKeyspace, AndNumbersWaitForFeatureLevel2) {
+    ThreeNodes planet(1, 120s);
+    planet.stay_at_feature_level_1();
+    planet.act(12s, 1, [&](node::Running& running) -> Task<void> {
+        Talk talk(planet, running.world);
+        co_await request(talk, "POST", "/v1/keyspaces", R"({"name":"shop","partitions":1})");
+        EXPECT_SAYS(co_await give_number(talk, "shop", 16), "feature level 2");
+        EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app keyspace=shop"), "feature level 2");
+        EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app level=strong"), "feature level 2");
+    });
+    planet.play();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
