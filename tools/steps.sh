@@ -430,6 +430,14 @@ step_consistency() {
         docs/guide/{near-cache,consistency}.md docs/operate/hot.md
     echo "3 0 0" >"$COUNTS"
 }
+
+# Each page kills a region, so each needs a run of its own.
+step_languages() {
+    timeout 300 tests/system/try_page.py docs/languages/python.md
+    NODE_PATH=$PWD/tests/clients/node_modules timeout 300 tests/system/try_page.py docs/languages/javascript.md
+    echo "2 0 0" >"$COUNTS"
+}
+
 step_cpp_client() { timeout 300 tests/system/cpp_client.py; }
 
 # Uses the stored corpus and a fixed seed, so that a commit always gets the same verdict.
