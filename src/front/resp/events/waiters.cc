@@ -103,7 +103,6 @@ void Waiters::Waiter::set_awaits(bool awaits) {
 
 // The attempt waits for the answer. A change that the line has heard before is then not missed.
 Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
-    is_blocked_ = false;
     attempt_ = ++all_.last_attempt_;
     const auto begin = [client = options_.client, attempt = attempt_](Waiters& keeper) {
         const auto found = keeper.places_.find(client);

@@ -20,7 +20,7 @@ public:
     Waiters(const Waiters&) = delete;
     Waiters& operator=(const Waiters&) = delete;
 
-    // Returns the client's waiter if it has found nothing and is blocked; else null.
+    // Returns the client's waiter once it has found nothing, even while it looks again; else null.
     [[nodiscard]] Waiter* find(std::uint64_t client) const;
     [[nodiscard]] std::size_t size() const { return waiters_.size(); }
 

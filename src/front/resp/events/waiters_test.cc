@@ -87,6 +87,22 @@ TEST(Waiters, CanBeUnblocked) {
     });
 }
 
+// Otherwise CLIENT UNBLOCK and a revocation of its rights could miss it.
+TEST(Waiters, StayBlockedWhileTheyLookAgain) {
+    play([](Stage& stage) -> Task<void> {
+        Client one = co_await blocked_in(stage, "BLPOP q 0");
+        Client writer = co_await stage.connect();
+        stage.cluster.round = 1s;
+        const std::uint64_t before = stage.cluster.requests;
+        co_await writer.send("MULTI\r\nRPUSH q x\r\nDEL q\r\nEXEC\r\n");
+        for (int i = 0; i < 10; ++i) {
+            co_await stage.world.sleep_for(500ms);
+            EXPECT_NE(stage.service.waiters().find(1), nullptr) << i;
+        }
+        EXPECT_GE(stage.cluster.requests, before + 2) << "it has looked again";
+    });
+}
+
 TEST(Waiters, AllReadersOfAStreamGetWhatCameAfterTheyBegan) {
     talk([](Stage& stage, Client& writer) -> Task<void> {
         co_await speak(writer, {{"XADD s 1-1 f old", R"("1-1")"}});
