@@ -213,7 +213,9 @@ Task<Result<std::uint64_t>> MemoryEngine::write_image(std::string file_path,
 
 Task<Result<void>> MemoryEngine::compact(Range) {
     co_await wait_until_idle();
-    co_return co_await replace_image();
+    CO_TRY(co_await replace_image());
+    // A power cut must not bring the old journal back: a pin relies on its rows being gone.
+    co_return co_await world_.disk().sync_directory(options_.directory);
 }
 
 }  // namespace distkv::memory_engine

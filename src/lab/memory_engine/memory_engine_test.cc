@@ -109,6 +109,27 @@ TEST(MemoryEngine, AFullDiskLosesNothing) {
     planet.run();
 }
 
+TEST(MemoryEngine, APowerCutBringsNoCompactedRowBack) {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        sim::Planet planet(sim::one_calm_node(20s, seed), [](World& world) -> Task<void> {
+            auto opened = co_await MemoryEngine::open(world, {});
+            MemoryEngine& engine = **opened;
+            EXPECT_TRUE(engine.apply(put("k", "secret")));
+            EXPECT_TRUE((co_await engine.flush()).has_value());
+            EXPECT_TRUE(engine.apply(put("k", "other")));
+            EXPECT_TRUE((co_await engine.compact({})).has_value());
+            co_await world.sleep_for(1h);
+        });
+        planet.stage().events.schedule_in(10s, [&planet, seed] {
+            planet.node({1}).crash();  // Its next start would remove the file again.
+            for (const auto& [name, bytes] : planet.node({1}).disk().back_up()) {
+                EXPECT_FALSE(bytes.contains("secret")) << name << ", seed " << seed;
+            }
+        });
+        planet.run();
+    }
+}
+
 TEST(MemoryEngine, ACancelledFlushIsMadeGood) {
     on_one_node([&](World& world) -> Task<void> {
         auto opened = co_await MemoryEngine::open(world, {});

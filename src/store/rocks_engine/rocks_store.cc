@@ -149,6 +149,17 @@ Result<void> begin_manifest(rocksdb::DB& db) {
     return is_gone ? Result<void>() : fail(Errc::kRetry, "the store has kept its old manifest");
 }
 
+// RocksDB does not sync its directory after it has deleted a file, since it would delete the file
+// again at its next start. But a pin relies on the old rows being gone, even after a power cut.
+Result<void> sync_deletions(rocksdb::DB& db) {
+    std::unique_ptr<rocksdb::Directory> directory;
+    rocksdb::Status status = db.GetEnv()->NewDirectory(db.GetName(), &directory);
+    if (status.ok()) {
+        status = directory->Fsync();
+    }
+    return status.ok() ? Result<void>() : std::unexpected(to_error(status));
+}
+
 Result<void> check_current_is_there(const std::string& directory) {
     std::error_code error;
     if (std::filesystem::exists(directory + "/CURRENT", error)) {
@@ -309,7 +320,11 @@ Result<void> Store::compact(const storage::Range& range) const {
     const rocksdb::Slice until(range.until);
     const rocksdb::Status status =
         db_->CompactRange(how, &from, range.until.empty() ? nullptr : &until);
-    return status.ok() ? begin_manifest(*db_) : std::unexpected(to_error(status));
+    if (!status.ok()) {
+        return std::unexpected(to_error(status));
+    }
+    TRY(begin_manifest(*db_));
+    return sync_deletions(*db_);
 }
 
 Result<std::uint64_t> Store::disk_bytes(const storage::Range& range) const {
