@@ -416,7 +416,8 @@ Fields SettingValues::fields() {
     Fields all;
     for (const Setting& setting : kKeyspaceSettings) {
         if (setting.show != nullptr) {
-            all.push_back(field(setting));
+            // A node of release 1.0 does not send this one, and this program must still read it.
+            all.push_back(setting.name == "database" ? maybe(field(setting)) : field(setting));
         }
     }
     return all;
