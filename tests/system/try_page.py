@@ -62,6 +62,11 @@ class Step:
     command: str
     shown: list = dataclasses.field(default_factory=list)
 
+    @property
+    def exit_code(self):
+        told = re.search(r"# exit code (\d+)$", self.command, re.MULTILINE)
+        return int(told[1]) if told else 0
+
 
 def steps_of(text, first_line, prompts):
     steps, ends_with = [], None
@@ -201,18 +206,17 @@ class Reader(contextlib.ExitStack):
         return re.sub(PLACEHOLDER, lambda name: self.known.get(name[0], name[0]), commands)
 
     def answer(self, step, opens_client):
+        """Returns what the command says, and its exit code. Only a shell has one that is not 0."""
         command = self.filled_in(step.command)
         print(step.prompt + command, flush=True)
         if opens_client:
-            return self.connect(shlex.split(command))
+            return self.connect(shlex.split(command)), 0
         if step.prompt == "$ ":
-            said, failed = self.in_shell(command, "source {} || code=$?")
-        else:
-            said = self.in_python(command) if step.prompt == ">>> " else self.in_redis(step.prompt, command)
-            failed = re.search(r"(?m)^(\(error\) |Traceback \()", said)
-        if failed and not set(plain_lines(step.shown)) - {"..."}:
+            return self.in_shell(command, "source {} || code=$?")
+        said = self.in_python(command) if step.prompt == ">>> " else self.in_redis(step.prompt, command)
+        if re.search(r"(?m)^(\(error\) |Traceback \()", said) and not set(plain_lines(step.shown)) - {"..."}:
             raise Mistake(f"it failed, and the page shows no error\n{said}")
-        return said
+        return said, 0
 
     def follow(self, steps, patience):
         for step, after in zip(steps, [*steps[1:], None]):
@@ -220,9 +224,16 @@ class Reader(contextlib.ExitStack):
             # A redis-cli that has only options opens the connection of the prompts that follow.
             opens_client = (after and re.match(REDIS_PROMPT, after.prompt) and not step.shown
                             and step.command.startswith("redis-cli "))
-            while (values := match(step.shown, said := self.answer(step, opens_client), self.known)) is None:
+            while True:
+                said, exit_code = self.answer(step, opens_client)
+                if (values := match(step.shown, said, self.known)) is None:
+                    difference = "\n".join(["the page shows", *step.shown, "but the answer is", said])
+                elif exit_code != step.exit_code:
+                    difference = f"the exit code is {exit_code}, but the page says {step.exit_code}\n{said}"
+                else:
+                    break
                 if time.monotonic() >= deadline:
-                    raise Mistake("\n".join(["the page shows", *step.shown, "but the answer is", said]))
+                    raise Mistake(difference)
                 time.sleep(0.2)
             print(said.rstrip(), flush=True)
             self.known |= values
@@ -252,6 +263,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("the time is up"))
     os.environ |= {"PATH": f"{ROOT}/build:{os.environ['PATH']}", "SOURCE": str(ROOT), "TERM": "dumb",
                    "NO_COLOR": "1", "REDISCLI_HISTFILE": os.devnull}
+    sys.path[0] = ""  # Like an interactive Python, that of a page finds modules in the current folder.
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder), Reader() as reader:
         for page in pages:
             try:

@@ -45,7 +45,7 @@ RIGHT = {
     "words that are left out": console("$ echo one two three", "one ... three"),
     "a number that varies": console("$ echo took 1.5 s", "took ~147 ms"),
     "a placeholder": console("$ echo id 7", "id <id>", "$ expr <id> + 1", "8", "$ echo 7", "<id>"),
-    "a failure that is shown": console("$ echo refused; false", "refused"),
+    "a failure that is shown": console("$ echo refused; false  # exit code 1", "refused"),
     "a command of two lines": console("$ echo one \\", "  two", "one two"),
     "a here-document": console("$ cat <<END", "$ one", "END", "... one"),
     "a file": block('toml title="node.toml"', "a = 1") + console("$ cat node.toml", "a = 1"),
@@ -53,6 +53,7 @@ RIGHT = {
     "an answer that comes eventually": "<!-- eventually -->\n" + COUNTS,
     "a block that is only quoted": f"````markdown\n{WRONG}````\n{FINE}",
     "Python": pycon(*LOOP, "1", "2", ">>> n", "2"),
+    "a module of the page": block('python title="one.py"', "n = 1") + pycon(">>> import one; one.n", "1"),
     "an exception that is shown": pycon(">>> 1 / 0", "Traceback (most recent call last):", "...",
                                         "ZeroDivisionError: division by zero"),
     "one connection": REDIS + console(AT + "multi", "OK", IN_MULTI + "incr n", "QUEUED",
@@ -60,7 +61,7 @@ RIGHT = {
 }
 
 # The page, the line that must be named, and what must be said about it.
-DIFFERS, FAILED = "but the answer is", "it failed"
+DIFFERS, FAILED, OTHER_CODE = "but the answer is", "it failed", "the exit code is"
 WRONG_PAGES = {
     "a wrong answer": (FINE + WRONG, 6, DIFFERS),
     "a part of the answer": (console("$ echo 10", "1"), 2, DIFFERS),
@@ -72,8 +73,9 @@ WRONG_PAGES = {
     "a placeholder with another value": (console("$ echo 7", "<id>", "$ echo 8", "<id>"), 4, DIFFERS),
     "a placeholder with two values at once": (console("$ echo 7 8", "<id> <id>"), 2, DIFFERS),
     "an answer that comes only eventually": (COUNTS, 2, DIFFERS),
-    "a silent failure": (console("$ false"), 2, FAILED),
-    "a failure that is left out": (console("$ echo refused; false", "..."), 2, FAILED),
+    "a silent failure": (console("$ false"), 2, OTHER_CODE),
+    "a failure with the right answer": (console("$ echo one; false", "one"), 2, OTHER_CODE),
+    "a success that should have failed": (console("$ true  # exit code 1"), 2, OTHER_CODE),
     "a failing hidden command": (FINE + "<!-- test:\nfalse\ntrue\n-->\n", 5, FAILED),
     "a hidden condition that does not hold": (FINE + "<!-- test: false && true -->\n", 5, FAILED),
     "a hidden command that should have failed": (FINE + "<!-- test: ! true -->\n", 5, FAILED),
