@@ -431,12 +431,16 @@ step_consistency() {
     echo "3 0 0" >"$COUNTS"
 }
 
-# Each page kills a region, so each needs a run of its own.
-step_languages() {
-    timeout 300 tests/system/try_page.py docs/languages/python.md
-    NODE_PATH=$PWD/tests/clients/node_modules timeout 300 tests/system/try_page.py docs/languages/javascript.md
-    echo "2 0 0" >"$COUNTS"
+# each_page PAGE...: these do not share a planet, since a page may kill one of its regions.
+each_page() {
+    local page
+    for page in "$@"; do
+        NODE_PATH=$PWD/tests/clients/node_modules timeout 300 tests/system/try_page.py "$page"
+    done
+    echo "$# 0 0" >"$COUNTS"
 }
+step_languages() { each_page docs/languages/*.md; }
+step_frameworks() { each_page docs/frameworks/*.md; }
 
 step_cpp_client() { timeout 300 tests/system/cpp_client.py; }
 
