@@ -1,21 +1,54 @@
 """What the examples share: a client that survives the loss of its region, a load, and a verdict."""
 import argparse
+import base64
 import concurrent.futures
 import json
 import os
 import random
+import ssl
 import sys
 import threading
 import time
 import urllib.error
+import urllib.parse
 import urllib.request
 
 import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-AT = os.environ.get("DISTKV_AT", "localhost:8009")  # The HTTP port of `./dev run`, or of any node.
 PATIENCE = 120  # Seconds until a client gives up.
+
+# These variables mean what they mean to the program `distkv`: see docs/reference/cli.md.
+AT = os.environ.get("DISTKV_AT") or "localhost:8009"  # The HTTP port of `./dev run`, or of any node.
+CA = os.environ.get("DISTKV_CA") or None  # Without it, TLS trusts the system's authorities.
+URL = urllib.parse.urlsplit(AT if "://" in AT else f"{'https' if CA else 'http'}://{AT}")
+USER = urllib.parse.unquote(URL.username or "") or os.environ.get("DISTKV_USER") or "default"
+CHECK_LOGIN = "check DISTKV_USER, and DISTKV_PASSWORD_FILE or DISTKV_PASSWORD"
+CHECK_CERTIFICATE = "DISTKV_CA must name the node's authority, and its certificate this host"
+
+
+def given_password():
+    if URL.password is not None:
+        return urllib.parse.unquote(URL.password)
+    if not (path := os.environ.get("DISTKV_PASSWORD_FILE")):
+        return os.environ.get("DISTKV_PASSWORD", "")
+    try:
+        with open(path, encoding="utf-8") as file:
+            return file.readline().rstrip("\n")
+    except OSError as error:
+        sys.exit(f"cannot read DISTKV_PASSWORD_FILE: {error}")
+
+
+def given_tls():
+    try:
+        return ssl.create_default_context(cafile=CA) if URL.scheme == "https" else None
+    except OSError as error:
+        sys.exit(f"cannot read DISTKV_CA, {CA}: {error}")
+
+
+PASSWORD, TLS = given_password(), given_tls()
+LOGIN = {"username": USER, "password": PASSWORD} if PASSWORD or USER != "default" else {}
 
 
 class Client(redis.commands.CoreCommands):
@@ -43,6 +76,8 @@ class Client(redis.commands.CoreCommands):
                 self.link = self.link or self.connect()
                 return attempt(self.link)
             except redis.RedisError as error:
+                if reason := refusal(error):
+                    sys.exit(f"{self.nodes[0]['resp']}: {reason}")
                 if time.monotonic() > due:
                     raise
                 if not is_passing(error):
@@ -60,12 +95,23 @@ class Client(redis.commands.CoreCommands):
     def connect(self):
         host, port = self.nodes[0]["resp"].rsplit(":", 1)
         # The timeout is longer than a failover. redis-py itself must not reconnect or retry.
+        # Version 4.3 checks the host name in a certificate only if it is asked to.
         link = redis.Redis(host, int(port), db=self.keyspace, client_name=self.name,
                            decode_responses=True, socket_timeout=15, retry=Retry(NoBackoff(), 0),
-                           single_connection_client=True)
+                           single_connection_client=True, **LOGIN,
+                           ssl=bool(TLS), ssl_ca_certs=CA, ssl_check_hostname=True)
         if self.level:
             link.execute_command("CONSISTENCY", *self.level.split())
         return link
+
+
+def refusal(error):
+    """Explains a wrong password or certificate, which redis-py may report as a ConnectionError."""
+    if isinstance(error, redis.AuthenticationError) or str(error).startswith("WRONGPASS"):
+        return f"cannot log in as {USER} ({error}); {CHECK_LOGIN}"
+    if isinstance(error.__context__, ssl.SSLCertVerificationError):
+        return f"the certificate is refused ({error.__context__.verify_message}); {CHECK_CERTIFICATE}"
+    return None
 
 
 def is_passing(error):
@@ -80,15 +126,26 @@ def fields(reply):
     return dict(zip(reply[::2], reply[1::2]))
 
 
-def admin(path, body=None, at=AT):
+def admin(path, body=None):
     """Sends a GET to the HTTP API, or a POST if there is a body."""
-    url = f"http://{at}{path}"
+    url = f"{URL.scheme}://{URL.netloc.rpartition('@')[2]}{path}"
+    request = urllib.request.Request(url, body and json.dumps(body).encode())
+    if LOGIN:
+        credentials = base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()
+        request.add_unredirected_header("Authorization", f"Basic {credentials}")
     try:
-        with urllib.request.urlopen(url, body and json.dumps(body).encode(), PATIENCE) as answer:
+        with urllib.request.urlopen(request, timeout=PATIENCE, context=TLS) as answer:
             return json.load(answer)
     except urllib.error.HTTPError as error:
+        if error.code == 401:
+            sys.exit(f"{url}: cannot log in as {USER}; {CHECK_LOGIN}")
         sys.exit(f"{url}: {error.read().decode()}")
     except OSError as error:
+        cause = getattr(error, "reason", error)
+        if isinstance(cause, ssl.SSLCertVerificationError):
+            sys.exit(f"{url}: the certificate is refused ({cause.verify_message}); {CHECK_CERTIFICATE}")
+        if isinstance(cause, ssl.SSLError):
+            sys.exit(f"{url}: {cause}; if the node has no TLS, set DISTKV_AT to http://HOST:PORT")
         sys.exit(f"{url}: {error}; start a planet with ./dev run, or set DISTKV_AT to HOST:PORT")
 
 

@@ -43,7 +43,7 @@ def history(db, symbol):
 
 def audit(*words):
     """The program checks the signatures itself, so that it need not trust the nodes."""
-    done = subprocess.run([DISTKV, "audit", *words, "--json", "--at", planet.AT],
+    done = subprocess.run([DISTKV, "audit", *words, "--json"],  # It reads DISTKV_AT and the login too.
                           text=True, capture_output=True, check=False)
     return json.loads(done.stdout.splitlines()[0]) if done.stdout else sys.exit(done.stderr)
 

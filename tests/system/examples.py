@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Runs the programs of examples/ side by side on one planet, and kills their home under load.
 
-    tests/system/examples.py           all nine; each also runs with a fault that it must notice
+    tests/system/examples.py           all nine; each also runs with a fault that it must notice.
+                                       Before that, one runs on a node with TLS and a password
     tests/system/examples.py twelve    the auction, on servers in twelve regions
 """
 import contextlib
@@ -16,7 +17,8 @@ import tempfile
 import types
 import uuid
 
-from real_nodes import PROGRAM, ROOT, Node, Planet, distkv, expect, free_ports, http, must, wait
+from real_nodes import (PROGRAM, ROOT, Node, Planet, distkv, expect, free_ports, http, must,
+                        start_process, wait)
 
 NAMES = sorted(program.stem for program in (ROOT / "examples").glob("*/*.py"))
 ACTIVE = ("carts", "surge")  # They have no home, and their checks need all regions.
@@ -113,14 +115,14 @@ def run_wrong(name):
 class Run:
     """An example as a process. Its load goes on until `stop`."""
 
-    def __init__(self, stack, at, name, is_wrong=False):
+    def __init__(self, stack, at, name, is_wrong=False, **variables):
         self.name = f"wrong {name}" if is_wrong else name
         words = ([__file__, "wrong", name] if is_wrong else
                  [ROOT / "examples" / name / f"{name}.py", "--seconds", str(UNTIL_CTRL_C)])
         settings = {"DISTKV_AT": at, "PATH": f"{PROGRAM.parent}:{os.environ['PATH']}"}
         self.log = stack.enter_context(tempfile.NamedTemporaryFile())
         self.process = subprocess.Popen(words, stdout=self.log, stderr=self.log,
-                                        env={**os.environ, **settings})
+                                        env={**os.environ, **settings, **variables})
         stack.callback(lambda: print(f"---- {self.name}\n{self.said()}", end=""))
         stack.callback(self.process.kill)
 
@@ -176,6 +178,58 @@ def check_simulated_scripts():
         scripts = re.findall(r'= """(.*?)"""', program, re.DOTALL)
         expect(f"the simulator runs the scripts of {name}",
                scripts and all(script in workload for script in scripts))
+
+
+def call_by_address(address):
+    """Only the Redis client gets that address, so the HTTP API cannot be the one that refuses it."""
+    sys.path.insert(0, str(ROOT / "examples"))
+    client = __import__("planet").Client("ledger", "local")
+    client.nodes[0]["resp"] = address
+    client.ping()
+
+
+def tls_and_password(stack):
+    folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    peer, resp, port = free_ports(3)
+    (folder / "node.toml").write_text(
+        f'[node]\ndata = "{folder}/data"\n[disk]\nreserve = "64MiB"\n[advertise]\nresp = "localhost:{resp}"\n'
+        f'[listen]\npeer = "127.0.0.1:{peer}"\nresp = "0.0.0.0:{resp}"\nhttp = "127.0.0.1:{port}"\n')
+    start_process(stack, folder / "node.log", "server", "--config", folder / "node.toml")
+    at, ca = f"localhost:{port}", {"DISTKV_CA": f"{folder}/data/tls/ca.pem"}
+    default = {**ca, "DISTKV_PASSWORD_FILE": f"{folder}/data/password"}
+    ann = {**ca, "DISTKV_USER": "ann", "DISTKV_PASSWORD": "s3:cr@t"}
+
+    def as_default(*words):
+        return subprocess.run(words, env={**os.environ, "DISTKV_AT": at, **default}, text=True, timeout=60,
+                              stdin=subprocess.DEVNULL, capture_output=True, check=False)
+
+    def set_ann(*rules):
+        return as_default(PROGRAM, "cli", "acl", "setuser", "ann", *rules).returncode == 0
+
+    def expect_refusal(what, run, words):
+        wait(f"{run.name} ends", lambda: run.process.poll() is not None)
+        expect(f"{what} ends an example with a clear message", run.process.returncode == 1
+               and words in run.said().splitlines()[-1] and "Traceback" not in run.said())
+
+    wait("the node has the user ann", lambda: set_ann("on", ">s3:cr@t", "~*", "+@all"))
+    right = Run(stack, at, "ledger", **default)
+    right.wait_for_steps(5)
+    right.stop()
+    code, kept = right.verdict("kept")
+    expect("the ledger keeps its promises with TLS and a password", code == 0 and kept)
+
+    expect_refusal("a wrong password", Run(stack, at, "ledger", **ann | {"DISTKV_PASSWORD": "wrong"}),
+                   "cannot log in as ann")
+    expect_refusal("no password", Run(stack, at, "ledger", **ca), "cannot log in as default")
+    expect_refusal("an unknown authority", Run(stack, f"https://{at}", "ledger"), "certificate is refused")
+    stranger = as_default(__file__, "call", f"127.0.0.2:{resp}")
+    expect("the Redis client refuses a certificate for another host, and does not try again",
+           stranger.returncode == 1 and "mismatch" in stranger.stderr and "leaves" not in stranger.stdout)
+
+    revoked = Run(stack, at, "ledger", **ann)
+    revoked.wait_for_steps(1)
+    must(set_ann("resetpass", ">another"), "cannot change the password")  # That closes her connections.
+    expect_refusal("a password that is revoked under load", revoked, f"{resp}: cannot log in as ann")
 
 
 def all_examples(stack):
@@ -234,10 +288,14 @@ if __name__ == "__main__":
     with contextlib.ExitStack() as running:
         match sys.argv[1:]:
             case []:
+                with contextlib.ExitStack() as one_node:
+                    tls_and_password(one_node)
                 all_examples(running)
             case ["twelve"]:
                 twelve_regions(running)
             case ["wrong", example_name]:
                 run_wrong(example_name)
+            case ["call", resp_address]:
+                call_by_address(resp_address)
             case _:
                 sys.exit(__doc__)
