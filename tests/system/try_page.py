@@ -212,7 +212,8 @@ class Reader(contextlib.ExitStack):
         if opens_client:
             return self.connect(shlex.split(command)), 0
         if step.prompt == "$ ":  # As in the reader's shell, only the last command of a pipeline counts.
-            return self.in_shell(command, "set +o pipefail; source {} || code=$?; set -o pipefail")
+            return self.in_shell(command, f"set +o pipefail; source {{}} {self.log}>&- || code=$?\n"
+                                          "set -o pipefail")
         said = self.in_python(command) if step.prompt == ">>> " else self.in_redis(step.prompt, command)
         if re.search(r"(?m)^(\(error\) |Traceback \()", said) and not set(plain_lines(step.shown)) - {"..."}:
             raise Mistake(f"it failed, and the page shows no error\n{said}")
