@@ -87,6 +87,8 @@ def check(db, symbol, anchor, confirmed):
 
 
 def main(seconds):
+    if len(planet.regions()) < 2:
+        sys.exit("each region has one desk, so trading needs two regions that are up; ./dev run has three")
     planet.create("keyspaces", KEYSPACE, level="strong", journal="30d", audit="on", partitions=1)
     symbol, confirmed = f"TEA-{uuid.uuid4().hex[:8]}", []
     desks = {f"desk-{region}": region for region in planet.regions()}
