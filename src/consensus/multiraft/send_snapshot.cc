@@ -27,12 +27,21 @@ bool has_outgoing(const Group& group, std::uint64_t transfer) {
     return group.snapshots.outgoing && group.snapshots.outgoing->transfer == transfer;
 }
 
+// A state without an entry of the leader's term may be from the middle of a replay, in which a
+// machine cannot check it (Machine::may_have_seen). It may then pass damage on. That risk is taken
+// only for a voter without which the leader cannot commit, and so cannot end the replay.
+bool is_of_this_term(const Group& group, const Mark& mark) {
+    return mark.at.term == group.core.term();
+}
+
 }  // namespace
 
 Task<void> Snapshots::send(Group& group, raft::ReplicaId to) {
     raft::SnapshotSent sent{.to = to, .at = {}, .delivered = false};
     const auto where = host_.services.address_of(group.id, to);
-    if (where && !host_.services.has_room(group.id, *where)) {
+    const bool is_too_early =
+        !is_of_this_term(group, group.applied) && !group.core.membership().is_voter(to);
+    if (is_too_early || (where && !host_.services.has_room(group.id, *where))) {
         co_await host_.world.sleep_for(group.timeouts.election_max);
         loop_.step(group, sent);
         co_return;
@@ -72,13 +81,14 @@ Task<void> Snapshots::drop_unwanted(Group& group) {
     }
 }
 
-// Reuses the saved snapshot if the log continues from it; otherwise saves a new one.
+// Reuses the saved snapshot if the log continues from it, and a new one would not be safer.
 Task<Result<void>> Snapshots::have_outgoing(Group& group) {
     PerGroup& state = group.snapshots;
     while (state.saving) {
         co_await state.progress.wait();
     }
-    if (state.outgoing && state.outgoing->mark.at.index >= group.core.log().cut().index) {
+    if (state.outgoing && state.outgoing->mark.at.index >= group.core.log().cut().index &&
+        (is_of_this_term(group, state.outgoing->mark) || !is_of_this_term(group, group.applied))) {
         co_return Result<void>();
     }
     state.saving = true;

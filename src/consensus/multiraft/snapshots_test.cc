@@ -1,4 +1,4 @@
-// How a host receives snapshots. (Sending them: scenario/raft/run_test.cc.)
+// How a host receives snapshots, and to whom it sends which. scenario/raft/run_test.cc has more.
 #include "multiraft/host_test.h"
 #include "multiraft/snapshot_file.h"
 
@@ -6,15 +6,17 @@ namespace distkv::multiraft::rig {
 namespace {
 
 // Offers a machine's state, and sends it in one piece.
-Task<void> send_state(Rig& its, World& world, bool is_damaged) {
+Task<void> send_state(Rig& its, World& world, bool is_damaged, Mark mark = mark_at(100)) {
     Blob blob(world, "elsewhere");
-    EXPECT_TRUE(blob.BlobMachine::apply({}, mark_at(100)).has_value());
+    EXPECT_TRUE(blob.BlobMachine::apply({}, mark).has_value());
     const auto file = (co_await world.disk().open("state", world::OpenMode::kCreate)).value();
     FileSink sink(*file);
     EXPECT_TRUE((co_await blob.save(sink)).has_value());
     const Bytes bytes = (co_await file->read(0, sink.size())).value();
     its.say(raft::MessageKind::kHeartbeat, kTwo, 1);  // The core must know the term.
-    its.say(offer_of(sink.size(), sink.crc() + (is_damaged ? 1 : 0)));
+    SnapshotOffer offer = offer_of(sink.size(), sink.crc() + (is_damaged ? 1 : 0));
+    offer.mark = std::move(mark);
+    its.say(offer);
     co_await world.sleep_for(50ms);
     its.say(SnapshotChunk{kGroup, 7, 0, bytes});
     co_await world.sleep_for(1s);
@@ -51,6 +53,45 @@ TEST(Snapshots, ASnapshotWithoutRoomTakesNone) {
         its.say(SnapshotChunk{kGroup, 7, 0, "first"});
         co_await world.sleep_for(50ms);
         EXPECT_EQ(co_await files_of_snapshots(world), 0);
+    });
+}
+
+// Answers the host's latest append: the member has the log up to `has`, or nothing at all.
+Task<void> answer_append(Rig& its, World& world, raft::ReplicaId from, std::uint64_t has) {
+    Item item = Rig::message(raft::MessageKind::kAppendAnswer, from, 2);
+    raft::Message& answer = std::get<GroupMessage>(item).message;
+    answer.rejected = has == 0;
+    answer.at.index = has == 0 ? 100 : has;
+    its.say(item);
+    co_await world.sleep_for(20ms);
+}
+
+// Mixed seed 13897: a leader was damaged during its replay, and gave that state to two others.
+TEST(Snapshots, AStateFromBeforeTheLeadersFirstCommitGoesOnlyToVotersAndOnlyUntilThen) {
+    constexpr raft::ReplicaId kLearner{4};
+    Rig rig;
+    rig.addresses = {{kTwo, kStranger}, {kThree, kStranger}, {kLearner, kStranger}};
+    rig.run([&](Rig& its, World& world, Host& host) -> Task<void> {
+        Mark mark = mark_at(100);
+        mark.membership.learners = {{.id = kLearner}};
+        co_await send_state(its, world, false, mark);
+        while (!host.find(kGroup)->is_leader()) {
+            its.say(raft::MessageKind::kPreVoteAnswer, kTwo, 2);
+            if (host.find(kGroup)->core.term() == 2) {
+                its.say(raft::MessageKind::kVoteAnswer, kTwo, 2);
+            }
+            co_await world.sleep_for(10ms);
+        }
+        const auto& outgoing = inside(host).snapshots.outgoing;
+        const auto saved = [&] { return outgoing ? outgoing->mark.at.index : 0; };
+        co_await answer_append(its, world, kLearner, 0);
+        EXPECT_EQ(saved(), 0);
+        co_await answer_append(its, world, kTwo, 0);
+        EXPECT_EQ(saved(), 100);
+        co_await answer_append(its, world, kTwo, 101);
+        EXPECT_EQ(host.find(kGroup)->applied.at.index, 101);
+        co_await answer_append(its, world, kThree, 0);
+        EXPECT_EQ(saved(), 101);
     });
 }
 
