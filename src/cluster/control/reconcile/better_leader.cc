@@ -24,16 +24,17 @@ raft::ReplicaId better_leader(const Leadership& now) {
     if (preferred != raft::kNobody) {
         return preferred;
     }
-    const bool may_lead = now.clock_is_right && !now.damaged;
-    if (may_lead && (now.stays || now.awaits_successor)) {
+    if (now.damaged) {
+        // Even a voter that is leaving can send snapshots to the next ones. The nearest may be
+        // damaged too, and would hand the lead back for ever, so chance decides.
+        std::vector<Voter> able = now.others;
+        std::erase_if(able, [](const Voter& voter) { return !voter.can; });
+        return able.empty() ? raft::kNobody : able[now.lot % able.size()].id;
+    }
+    if (now.clock_is_right && (now.stays || now.awaits_successor)) {
         return raft::kNobody;
     }
-    const raft::ReplicaId next = nearest(now.others, stays);
-    if (next != raft::kNobody || !now.damaged) {
-        return next;
-    }
-    // The leader is damaged. Even a voter that is leaving can send snapshots to the next ones.
-    return nearest(now.others, [](const Voter&) { return true; });
+    return nearest(now.others, stays);
 }
 
 }  // namespace distkv::control

@@ -1,6 +1,7 @@
 // Chooses the voter that should take over from a group's leader. Pure.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "raft/membership.h"
@@ -20,7 +21,8 @@ struct Leadership {
     raft::ReplicaId preferred;  // By the directory. kNobody: no preference.
     bool stays = false;         // Voter::stays, for the leader itself.
     bool clock_is_right = true;
-    bool damaged = false;  // The leader cannot make a snapshot of its state.
+    bool damaged = false;   // The leader cannot make a snapshot of its state.
+    std::uint64_t lot = 0;  // A random number, with which a damaged leader chooses.
     // The leader is leaving the group, but its node could go on leading, and its replacement does
     // not vote yet.
     bool awaits_successor = false;

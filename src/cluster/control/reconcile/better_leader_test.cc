@@ -55,5 +55,15 @@ TEST(BetterLeader, ADamagedOneHandsOverToWhoLeavesAndThatOneLeadsOn) {
     EXPECT_EQ(better_leader(leaving), kNear);
 }
 
+// The nearest voter is damaged too, and the only sound one is about to leave.
+TEST(BetterLeader, ADamagedOneMayChooseAnyOther) {
+    Leadership now = of_three();
+    now.damaged = true;
+    now.others.front().stays = false;
+    EXPECT_EQ(better_leader(now), kFar);
+    now.lot = 1;
+    EXPECT_EQ(better_leader(now), kNear);
+}
+
 }  // namespace
 }  // namespace distkv::control

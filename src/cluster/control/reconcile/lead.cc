@@ -310,7 +310,8 @@ Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
     std::set<ReplicaId> wanted;
     Leadership now{.preferred = raft::kNobody,
                    .clock_is_right = !probes_.clocks().off().contains(world_.node()),
-                   .damaged = group.damaged};
+                   .damaged = group.damaged,
+                   .lot = group.damaged ? world_.rng().next() : 0};
     if (group.id == kDirectoryGroup) {
         for (const auto& [node, member] : state.contents().members) {
             if (member.directory_voter && may_lead(node)) {
