@@ -84,6 +84,9 @@ void write_groups(const Running& node, MetricsText& text) {
     text.one("distkv_audits_replaced_total", Kind::kCounter,
              "Replicas that differed from the others, and were replaced.",
              node.auditor.counts().replaced);
+    text.one("distkv_audits_undecided_total", Kind::kCounter,
+             "Comparisons that found a damaged replica, but could not replace it.",
+             node.auditor.counts().undecided);
 }
 
 void write_log(const Running& node, MetricsText& text) {

@@ -175,20 +175,29 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
         co_return Result<void>();
     }
     CHECK(!is_decided || right.is_sound(), "a damaged replica outvotes no other");
-    counts_.undecided += is_decided ? 0 : 1;
+    // A change may have begun or ended while the sums were gathered, so each is looked up again.
+    const bool are_voters =
+        !directory::is_changing(*branch) && std::ranges::all_of(sums, [branch](const auto& at) {
+            const auto replica = branch->replicas.find(at.first);
+            return replica != branch->replicas.end() && replica->second.votes();
+        });
+    const raft::ReplicaId dispensable =
+        are_voters ? dispensable_of(sums, voters_of(*branch)) : raft::kNobody;
+    counts_.undecided += is_decided || dispensable != raft::kNobody ? 0 : 1;
     std::vector<directory::ReplicaLost> differ;
     for (const auto& [id, sum] : sums) {
         const auto replica = branch->replicas.find(id);
-        if (sum != right && replica != branch->replicas.end()) {
+        if ((sum != right || !sum.is_sound()) && replica != branch->replicas.end()) {
             differ.push_back({.group = group, .replica = id, .node = replica->second.node});
         }
     }
     for (const directory::ReplicaLost& one : differ) {
+        const bool is_replaced = is_decided || one.replica == dispensable;
         world_.log().error("replica_differs", {{"group", group},
                                                {"replica", one.replica},
                                                {"node", one.node},
-                                               {"is_replaced", is_decided}});
-        if (is_decided) {
+                                               {"is_replaced", is_replaced}});
+        if (is_replaced) {
             static_cast<void>(CO_TRY(co_await client_.submit(
                 one, time::Budget::starting(world_.mono_now(), kPeerCallTimeout))));
             ++counts_.replaced;

@@ -21,6 +21,14 @@ ChecksumVerdict verdict_of(const Sums& sums, std::size_t voters) {
         .right = most->second, .all_agree = agree == sums.size(), .is_decided = 2 * agree > voters};
 }
 
+raft::ReplicaId dispensable_of(const Sums& sums, std::size_t voters) {
+    const auto is_sound = [](const auto& at) { return at.second.is_sound(); };
+    const auto damaged = std::ranges::find_if_not(sums, is_sound);
+    const bool may_go = damaged != sums.end() && 2 * (sums.size() - 1) > voters &&
+                        std::ranges::any_of(sums, is_sound);
+    return may_go ? damaged->first : raft::kNobody;
+}
+
 bool is_settled(const Sums& sums, std::size_t voters) {
     if (sums.size() < 2) {
         return false;

@@ -22,6 +22,11 @@ struct ChecksumVerdict {
 // `sums` must not be empty.
 [[nodiscard]] ChecksumVerdict verdict_of(const Sums& sums, std::size_t voters);
 
+// A replica that miscounts its keys is damaged even if no majority says so. Returns one such voter
+// that can be given up, because the others are a majority and a sound one is among them. Returns
+// kNobody if there is none. Only voters may be in `sums`.
+[[nodiscard]] raft::ReplicaId dispensable_of(const Sums& sums, std::size_t voters);
+
 // Whether some sums differ, and it is decided which are wrong.
 [[nodiscard]] bool is_settled(const Sums& sums, std::size_t voters);
 

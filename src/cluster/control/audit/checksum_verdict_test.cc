@@ -32,6 +32,7 @@ TEST(ChecksumVerdict, ADamagedReplicaIsKeptWhileItsVoteIsNeeded) {
     EXPECT_FALSE(verdict_of(sums, 3).is_decided);
     EXPECT_FALSE(is_settled(sums, 3));
     EXPECT_EQ(verdict_of(sums, 3).right, sum(9, 9));
+    EXPECT_EQ(dispensable_of(sums, 3), raft::kNobody);
 }
 
 TEST(ChecksumVerdict, ReplicasThatAreDamagedAlikeAreNotRight) {
@@ -39,6 +40,14 @@ TEST(ChecksumVerdict, ReplicasThatAreDamagedAlikeAreNotRight) {
         verdict_of({{kFirst, sum(8, 9)}, {kSecond, sum(8, 9)}, {kThird, sum(9, 9)}}, 3);
     EXPECT_EQ(verdict.right, sum(9, 9));
     EXPECT_FALSE(verdict.is_decided);
+}
+
+TEST(ChecksumVerdict, OneOfTwoDamagedReplicasCanGoIfASoundOneStays) {
+    Sums sums{{kFirst, sum(9, 9)}, {kSecond, sum(8, 9)}, {kThird, sum(8, 9)}};
+    EXPECT_EQ(dispensable_of(sums, 3), kSecond);
+    EXPECT_EQ(dispensable_of(sums, 4), raft::kNobody);
+    sums[kFirst] = sum(8, 9);
+    EXPECT_EQ(dispensable_of(sums, 3), raft::kNobody);
 }
 
 }  // namespace
