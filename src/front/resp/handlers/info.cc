@@ -246,8 +246,7 @@ bool is_wanted(const Turn& turn, ByteView section) {
 }
 
 std::optional<std::uint64_t> selected_number(const Connection& client) {
-    const auto number = base::to_number<std::uint64_t>(client.database);
-    return number ? std::optional(*number) : std::nullopt;
+    return base::to_number<std::uint64_t>(client.database);
 }
 
 Task<void> count_keys(Facts& facts) {
