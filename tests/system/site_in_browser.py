@@ -134,6 +134,9 @@ def read_the_sample(reader):
 def search(reader):
     reader.show("desk", "light")
     reader.open("index.html")
+    # While its worker is busy, the theme keeps only the last message for it. So a key that comes
+    # before the worker has started can push out the index.
+    reader.until("the search is ready", says(".md-search-result__meta", "Type to start searching"))
     reader.value("document.querySelector('.md-search__input').focus()")
     reader.tell("Input.insertText", text="failove")
     reader.press("r")
