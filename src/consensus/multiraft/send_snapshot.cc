@@ -88,7 +88,7 @@ Task<Result<void>> Snapshots::have_outgoing(Group& group) {
         co_await state.progress.wait();
     }
     if (state.outgoing && state.outgoing->mark.at.index >= group.core.log().cut().index &&
-        (is_of_this_term(group, state.outgoing->mark) || !is_of_this_term(group, group.applied))) {
+        (state.outgoing->is_checked || !is_of_this_term(group, group.applied))) {
         co_return Result<void>();
     }
     state.saving = true;
@@ -137,6 +137,7 @@ Task<Result<void>> Snapshots::save(Group& group) {
         co_return std::unexpected(mark.error());
     }
     outgoing.mark = *std::move(mark);
+    outgoing.is_checked = is_of_this_term(group, outgoing.mark);
     outgoing.size = sink.size();
     outgoing.crc = sink.crc();
     group.snapshots.outgoing = std::move(outgoing);

@@ -33,6 +33,7 @@ struct Outgoing {
     std::uint64_t size = 0;
     std::uint32_t crc = 0;
     Mark mark;
+    bool is_checked = false;  // It was saved after the first commit of the leader of that time.
     std::shared_ptr<world::File> file;
     time::MonoTime wanted{};                               // When a member last wanted it.
     std::map<raft::ReplicaId, std::optional<bool>> taken;  // Each receiver's answer.

@@ -57,13 +57,24 @@ TEST(Snapshots, ASnapshotWithoutRoomTakesNone) {
 }
 
 // Answers the host's latest append: the member has the log up to `has`, or nothing at all.
-Task<void> answer_append(Rig& its, World& world, raft::ReplicaId from, std::uint64_t has) {
-    Item item = Rig::message(raft::MessageKind::kAppendAnswer, from, 2);
+Task<void> answer_append(Rig& its, World& world, raft::ReplicaId from, std::uint64_t has,
+                         std::uint64_t term = 2) {
+    Item item = Rig::message(raft::MessageKind::kAppendAnswer, from, term);
     raft::Message& answer = std::get<GroupMessage>(item).message;
     answer.rejected = has == 0;
     answer.at.index = has == 0 ? 100 : has;
     its.say(item);
     co_await world.sleep_for(20ms);
+}
+
+Task<void> elect(Rig& its, World& world, Host& host, std::uint64_t term) {
+    while (!host.find(kGroup)->is_leader() || host.find(kGroup)->core.term() != term) {
+        its.say(raft::MessageKind::kPreVoteAnswer, kTwo, term);
+        if (host.find(kGroup)->core.term() == term) {
+            its.say(raft::MessageKind::kVoteAnswer, kTwo, term);
+        }
+        co_await world.sleep_for(10ms);
+    }
 }
 
 // Mixed seed 13897: a leader was damaged during its replay, and gave that state to two others.
@@ -75,13 +86,7 @@ TEST(Snapshots, AStateFromBeforeTheLeadersFirstCommitGoesOnlyToVotersAndOnlyUnti
         Mark mark = mark_at(100);
         mark.membership.learners = {{.id = kLearner}};
         co_await send_state(its, world, false, mark);
-        while (!host.find(kGroup)->is_leader()) {
-            its.say(raft::MessageKind::kPreVoteAnswer, kTwo, 2);
-            if (host.find(kGroup)->core.term() == 2) {
-                its.say(raft::MessageKind::kVoteAnswer, kTwo, 2);
-            }
-            co_await world.sleep_for(10ms);
-        }
+        co_await elect(its, world, host, 2);
         const auto& outgoing = inside(host).snapshots.outgoing;
         const auto saved = [&] { return outgoing ? outgoing->mark.at.index : 0; };
         co_await answer_append(its, world, kLearner, 0);
@@ -92,6 +97,19 @@ TEST(Snapshots, AStateFromBeforeTheLeadersFirstCommitGoesOnlyToVotersAndOnlyUnti
         EXPECT_EQ(host.find(kGroup)->applied.at.index, 101);
         co_await answer_append(its, world, kThree, 0);
         EXPECT_EQ(saved(), 101);
+
+        // That state stays good when the leader is elected again, so its receiver need not restart.
+        its.say(raft::MessageKind::kHeartbeat, kTwo, 3);
+        co_await elect(its, world, host, 4);
+        co_await answer_append(its, world, kTwo, 102, 4);
+        EXPECT_EQ(host.find(kGroup)->applied.at.index, 102);
+        Item nothing = Rig::message(raft::MessageKind::kAppendAnswer, kThree, 4);
+        std::get<GroupMessage>(nothing).message.rejected = true;
+        std::get<GroupMessage>(nothing).message.at.index = 101;
+        its.say(nothing);
+        co_await world.sleep_for(20ms);
+        EXPECT_EQ(saved(), 101);
+        EXPECT_GT(outgoing->offers, 0);
     });
 }
 
