@@ -115,6 +115,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} finishes no write."
           runbook: docs/operate/monitoring.md#distkvdiskhangs
 
+      - alert: DistKVReplicaDamaged
+        expr: distkv_damaged_partitions > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found a damaged replica that it cannot replace."
+          runbook: docs/operate/monitoring.md#distkvreplicadamaged
+
       # +Inf is a keyspace that has never had a backup. A cache needs none.
       - alert: DistKVBackupOld
         expr: min by (job, keyspace) (distkv_backup_age_seconds) > 2 * 3600 < +Inf

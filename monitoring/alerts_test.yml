@@ -162,6 +162,20 @@ tests:
               summary: The disk of b finishes no write.
               runbook: docs/operate/monitoring.md#distkvdiskhangs
 
+  - name: the damage that a has found stays, and that of b is mended
+    interval: 1m
+    input_series:
+      - {series: 'distkv_damaged_partitions{instance="a"}', values: 1x6}
+      - {series: 'distkv_damaged_partitions{instance="b"}', values: 1 1 0x4}
+    alert_rule_test:
+      - alertname: DistKVReplicaDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: a has found a damaged replica that it cannot replace.
+              runbook: docs/operate/monitoring.md#distkvreplicadamaged
+
   - name: the backups of shop stop; node b has missed one of cart; cache never had one
     interval: 1m
     input_series:

@@ -50,6 +50,7 @@ struct PermissionWatch {
                                          return its.peering.is_outdated;
                                      }));
         running.probes.set_condition(kRegionsDiffer, running.replicator.anti_entropy().has_alarm());
+        running.probes.set_condition(kDamageStays, running.auditor.unmended() > 0);
         running.probes.set_condition(
             kFutureStamps, std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
                 const partition::Leading* const led = running.partitions.replicas.last_led(group);

@@ -87,6 +87,9 @@ void write_groups(const Running& node, MetricsText& text) {
     text.one("distkv_audits_undecided_total", Kind::kCounter,
              "Comparisons that found a damaged replica, but could not replace it.",
              node.auditor.counts().undecided);
+    text.one("distkv_damaged_partitions", Kind::kGauge,
+             "Partitions in which this node has found a damaged replica that it could not replace.",
+             node.auditor.unmended());
 }
 
 void write_log(const Running& node, MetricsText& text) {

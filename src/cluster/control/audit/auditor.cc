@@ -1,6 +1,7 @@
 #include "control/audit/auditor.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -24,27 +25,23 @@ constexpr std::uint8_t kVersion = 1;
 constexpr time::Duration kPeerCallTimeout = 2s;
 constexpr time::Duration kAskAgainAfter = 1s;
 constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
+constexpr time::Duration kAuditAgainAfter = 1min;
 
 // A replica without a sum after kAuditTimeout is left out; a silent one already after kSilentFor.
 constexpr time::Duration kAuditTimeout = 10min;
 constexpr time::Duration kSilentFor = 10s;
 
-// Counts the present or the wanted voters, whichever are more: a majority must hold for both.
-std::size_t voters_of(const directory::Branch& branch) {
-    const auto voting =
-        std::ranges::count_if(branch.replicas, [](const auto& at) { return at.second.votes(); });
-    return std::max(directory::wanted_voters(branch), static_cast<std::size_t>(voting));
-}
-
 }  // namespace
 
 Auditor::Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
-                 partition::Partitions& partitions, DirectoryClient& client, time::Duration every)
+                 partition::Partitions& partitions, DirectoryClient& client, const Probes& probes,
+                 time::Duration every)
     : world_(world),
       host_(host),
       calls_(calls),
       partitions_(partitions),
       client_(client),
+      probes_(probes),
       every_(every) {
     calls_.serve(peer::Service::kAudits, [this](world::Address, Bytes question, time::Budget) {
         return serve(std::move(question));
@@ -77,15 +74,27 @@ Task<void> Auditor::run() {
     GroupId last = kDirectoryGroup;
     for (;;) {
         const auto led = static_cast<std::int64_t>(std::max<std::size_t>(1, host_.groups().size()));
-        co_await world_.sleep_for(std::max(kBusyAtLeast, every_ / led));
+        const time::MonoTime due = world_.mono_now() + std::max(kBusyAtLeast, every_ / led);
+        // What has kept a damaged replica from being replaced may pass soon.
+        while (unmended() > 0 && world_.mono_now() + kAuditAgainAfter < due) {
+            co_await world_.sleep_for(kAuditAgainAfter);
+            for (const auto& [group, change] : std::map(damaged_)) {
+                co_await audit(group);
+            }
+        }
+        co_await world_.sleep_for(std::max(due - world_.mono_now(), kBusyAtLeast));
         const auto next = next_led(last).or_else([this] { return next_led(kDirectoryGroup); });
         last = next.value_or(kDirectoryGroup);
         if (next) {
-            if (const auto compared = co_await compare(*next); !compared) {
-                world_.log().debug("audit_failed",
-                                   {{"group", *next}, {"why", to_string(compared.error())}});
-            }
+            co_await audit(*next);
         }
+    }
+}
+
+Task<void> Auditor::audit(GroupId group) {
+    if (const auto compared = co_await compare(group); !compared) {
+        world_.log().debug("audit_failed",
+                           {{"group", group}, {"why", to_string(compared.error())}});
     }
 }
 
@@ -169,30 +178,31 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
     if (branch == nullptr || sums.size() < 2) {
         co_return Result<void>();
     }
-    const auto [right, all_agree, is_decided] = verdict_of(sums, voters_of(*branch));
-    if (all_agree) {
+    const ChecksumVerdict verdict = verdict_of(sums, voters_of(*branch));
+    damaged_.erase(group);
+    if (verdict.all_agree) {
         ++counts_.compared;
         co_return Result<void>();
     }
-    CHECK(!is_decided || right.is_sound(), "a damaged replica outvotes no other");
-    // A change may have begun or ended while the sums were gathered, so each is looked up again.
-    const bool are_voters =
-        !directory::is_changing(*branch) && std::ranges::all_of(sums, [branch](const auto& at) {
-            const auto replica = branch->replicas.find(at.first);
-            return replica != branch->replicas.end() && replica->second.votes();
-        });
-    const raft::ReplicaId dispensable =
-        are_voters ? dispensable_of(sums, voters_of(*branch)) : raft::kNobody;
-    counts_.undecided += is_decided || dispensable != raft::kNobody ? 0 : 1;
+    CHECK(!verdict.is_decided || verdict.right.is_sound(), "a damaged replica outvotes no other");
+    std::set<raft::ReplicaId> may_lead;
     std::vector<directory::ReplicaLost> differ;
-    for (const auto& [id, sum] : sums) {
-        const auto replica = branch->replicas.find(id);
-        if ((sum != right || !sum.is_sound()) && replica != branch->replicas.end()) {
-            differ.push_back({.group = group, .replica = id, .node = replica->second.node});
+    for (const auto& [id, replica] : branch->replicas) {
+        const auto sum = sums.find(id);
+        if (sum != sums.end() && (sum->second != verdict.right || !sum->second.is_sound())) {
+            differ.push_back({.group = group, .replica = id, .node = replica.node});
+        }
+        if (probes_.is_fit_to_lead(client_.state(), replica.node)) {
+            may_lead.insert(id);
         }
     }
+    const std::set<raft::ReplicaId> dispensable = dispensable_of(*branch, sums, may_lead);
+    if (dispensable.empty() && !differ.empty()) {
+        ++counts_.undecided;
+        damaged_.emplace(group, branch->change);
+    }
     for (const directory::ReplicaLost& one : differ) {
-        const bool is_replaced = is_decided || one.replica == dispensable;
+        const bool is_replaced = dispensable.contains(one.replica);
         world_.log().error("replica_differs", {{"group", group},
                                                {"replica", one.replica},
                                                {"node", one.node},
@@ -204,6 +214,13 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
         }
     }
     co_return Result<void>();
+}
+
+std::size_t Auditor::unmended() const {
+    return static_cast<std::size_t>(std::ranges::count_if(damaged_, [this](const auto& at) {
+        const directory::Branch* const branch = client_.state().find(at.first);
+        return branch != nullptr && branch->change == at.second;
+    }));
 }
 
 }  // namespace distkv::control

@@ -2,17 +2,19 @@
 // disk may return wrong data without an error, and software has bugs.
 //
 // A replica that differs from a majority of its group is reported as lost, and is replaced by a new
-// one filled from the others. If no majority agrees, the auditor only logs an error. The replica
-// may be damaged, but it still votes, and without its vote the group might be unable to commit.
+// one filled from the others. If the group might be unable to commit without its vote, it stays,
+// and the auditor raises an alarm (checksum_verdict.h).
 //
 // A question (Service::kAudits): byte version, 1; varint group; varint index. The answer is a sum
 // (partition/upkeep/sum.h), or empty if the replica has not computed it yet.
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "control/audit/checksum_verdict.h"
 #include "control/directory_client.h"
+#include "control/probes/probes.h"
 #include "partition/partitions.h"
 
 namespace distkv::control {
@@ -27,16 +29,21 @@ class Auditor {
 public:
     // `every` is the interval at which each partition is compared.
     Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
-            partition::Partitions& partitions, DirectoryClient& client, time::Duration every);
+            partition::Partitions& partitions, DirectoryClient& client, const Probes& probes,
+            time::Duration every);
 
     // Runs until it is cancelled.
     Task<void> run();
 
     [[nodiscard]] const AuditCounts& counts() const { return counts_; }
+    // Counts the partitions in which it has left a damaged replica, and that still have the same
+    // replicas. Another node may lead them by now, and be the one that mends them.
+    [[nodiscard]] std::size_t unmended() const;
 
 private:
     Task<Result<Bytes>> serve(Bytes question) const;
     [[nodiscard]] std::optional<base::GroupId> next_led(base::GroupId after) const;
+    Task<void> audit(base::GroupId group);
     Task<Result<void>> compare(base::GroupId group);
     Task<Sums> gather(base::GroupId group, std::uint64_t index);
     // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
@@ -48,8 +55,10 @@ private:
     peer::Calls& calls_;
     partition::Partitions& partitions_;
     DirectoryClient& client_;
+    const Probes& probes_;
     time::Duration every_;
     AuditCounts counts_;
+    std::map<base::GroupId, std::uint64_t> damaged_;  // Each with its Branch::change at that time.
 };
 
 }  // namespace distkv::control

@@ -3,7 +3,9 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 
+#include "directory/contents.h"
 #include "partition/upkeep/sum.h"
 #include "raft/membership.h"
 
@@ -22,10 +24,16 @@ struct ChecksumVerdict {
 // `sums` must not be empty.
 [[nodiscard]] ChecksumVerdict verdict_of(const Sums& sums, std::size_t voters);
 
-// A replica that miscounts its keys is damaged even if no majority says so. Returns one such voter
-// that can be given up, because the others are a majority and a sound one is among them. Returns
-// kNobody if there is none. Only voters may be in `sums`.
-[[nodiscard]] raft::ReplicaId dispensable_of(const Sums& sums, std::size_t voters);
+// Counts the present or the wanted voters, whichever are more: a majority must hold for both.
+[[nodiscard]] std::size_t voters_of(const directory::Branch& branch);
+
+// Returns the replicas that are wrong and can be given up. A damaged replica still votes, so it
+// stays if the voters that have answered would be no majority without it.
+//
+// Without a verdict, a replica that miscounts its keys is damaged all the same. One such voter may
+// go if a sound one is among `may_lead`, because only a sound leader can fill its successor.
+[[nodiscard]] std::set<raft::ReplicaId> dispensable_of(directory::Branch branch, const Sums& sums,
+                                                       const std::set<raft::ReplicaId>& may_lead);
 
 // Whether some sums differ, and it is decided which are wrong.
 [[nodiscard]] bool is_settled(const Sums& sums, std::size_t voters);

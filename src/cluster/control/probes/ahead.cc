@@ -58,13 +58,18 @@ bool Probes::runs_ahead(const directory::Branch& branch) const {
     return has_such_voter;
 }
 
+bool Probes::is_fit_to_lead(const directory::State& state, NodeId node) const {
+    const directory::Member* const member = state.find(node);
+    return member != nullptr && member->state == directory::MemberState::kActive &&
+           !conditions_of(node).bar_leading() && !clocks_.off().contains(node);
+}
+
 bool Probes::has_other_leader(const directory::State& state, GroupId group) const {
     const auto is_fit = [&](const auto& at) {
         const NodeId node = at.second.node;
         const bool may_be_up = is_up(node) || silence_of(node) == time::Duration::zero();
         return node != here() && at.second.votes() && at.second.is_wanted() && may_be_up &&
-               state.find(node)->state == directory::MemberState::kActive &&
-               !conditions_of(node).bar_leading() && !clocks_.off().contains(node);
+               is_fit_to_lead(state, node);
     };
     const directory::Branch* const branch = state.find(group);
     return branch != nullptr && std::ranges::any_of(branch->replicas, is_fit);

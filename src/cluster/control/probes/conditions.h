@@ -27,6 +27,7 @@ enum class Condition : std::uint8_t {
     // Probes carry these only from feature level 2 on: they would bar leading at release 1.0.
     kSagaIsParked = 14,
     kViewIsParked = 15,
+    kDamageStays = 16,  // It has found replicas that differ, and could give up none of them.
 };
 
 class Conditions {
@@ -40,7 +41,8 @@ public:
                 ~bit(Condition::kRegionsDiffer) & ~bit(Condition::kFutureStamps) &
                 ~bit(Condition::kUnsigned) & ~bit(Condition::kRefusesWrites) &
                 ~bit(Condition::kUnconfirmed) & ~bit(Condition::kDiverged) &
-                ~bit(Condition::kSagaIsParked) & ~bit(Condition::kViewIsParked)) != 0;
+                ~bit(Condition::kSagaIsParked) & ~bit(Condition::kViewIsParked) &
+                ~bit(Condition::kDamageStays)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

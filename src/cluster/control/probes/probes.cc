@@ -199,6 +199,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
     } else {
         probe.conditions.set(Condition::kSagaIsParked, false);
         probe.conditions.set(Condition::kViewIsParked, false);
+        probe.conditions.set(Condition::kDamageStays, false);
     }
     const time::MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));

@@ -68,6 +68,8 @@ public:
     [[nodiscard]] bool runs_ahead(base::NodeId node) const;
     // Whether the branch has only such nodes to lead it.
     [[nodiscard]] bool runs_ahead(const directory::Branch& branch) const;
+    // Whether the node is an active member with a right clock, and nothing bars it from leading.
+    [[nodiscard]] bool is_fit_to_lead(const directory::State& state, base::NodeId node) const;
     // Whether another voter of the group is fit to lead it, or has not had time to say otherwise.
     [[nodiscard]] bool has_other_leader(const directory::State& state, base::GroupId group) const;
 

@@ -248,6 +248,9 @@ std::string alarms_of_regions(const ClusterStatus& status) {
         {kRegionsDiffer,
          "Regions differ although they have the same writes. The log of {} names the keys, "
          "under regions_differ. For an active keyspace, see `distkv conflicts list`."},
+        {kDamageStays,
+         "A replica is damaged, and cannot be replaced until enough sound ones are up. The log of "
+         "{} names it, under replica_differs. If none is sound, restore a backup."},
         {kFutureStamps,
          "Writes of another region are stamped over a minute ahead, and wait to be merged on {}. "
          "Check that region's clocks."},

@@ -2,6 +2,7 @@
 // not be checked can cause that (decision 14).
 #include <gtest/gtest.h>
 
+#include "admin/status/cluster_status.h"
 #include "crdt/merge.h"
 #include "partition/upkeep/sum.h"
 #include "scenario/nodes/three_nodes_test.h"
@@ -28,6 +29,8 @@ struct AfterDamage {
     std::uint64_t replaced = 0;
     std::uint64_t undecided = 0;
     std::size_t complaints = 0;  // In the log.
+    std::string status;          // What all nodes say, one after the other.
+    std::string metrics;
 };
 
 AfterDamage damage(const std::vector<std::uint64_t>& nodes) {
@@ -41,7 +44,12 @@ AfterDamage damage(const std::vector<std::uint64_t>& nodes) {
         planet.act(15s, node, plant_a_key);
     }
     for (std::uint64_t node = 1; node <= kServers; ++node) {
-        planet.act(60s, node, [&after](node::Running& running) -> Task<void> {
+        planet.act(60s, node, [&after, node](node::Running& running) -> Task<void> {
+            after.status +=
+                admin::verdict_on(admin::gather_status(running.directory.state(), running.probes))
+                    .text;
+            const admin::HttpQuestion metrics{.method = "GET", .target = "/metrics"};
+            after.metrics += (co_await ask_http(running.world, node, metrics, 1s)).body;
             after.replaced += running.auditor.counts().replaced;
             after.undecided += running.auditor.counts().undecided;
             const partition::Record record = running.store.find(kDamagedGroup)->now();
@@ -59,6 +67,8 @@ TEST(Damage, OneSoundReplicaMendsTheOtherTwo) {
     const AfterDamage after = damage({1, 2});
     EXPECT_EQ(after.sound, 3);
     EXPECT_EQ(after.replaced, 2);
+    EXPECT_FALSE(after.status.contains("damaged")) << after.status;
+    EXPECT_FALSE(after.metrics.contains("distkv_damaged_partitions 1"));
 }
 
 TEST(Damage, OfAllReplicasIsReportedAndNoneIsGivenUp) {
@@ -67,6 +77,9 @@ TEST(Damage, OfAllReplicasIsReportedAndNoneIsGivenUp) {
     EXPECT_EQ(after.replaced, 0);
     EXPECT_GT(after.undecided, 0);
     EXPECT_GE(after.complaints, 3);
+    EXPECT_FALSE(after.status.contains("Healthy")) << after.status;
+    EXPECT_TRUE(after.status.contains("A replica is damaged")) << after.status;
+    EXPECT_TRUE(after.metrics.contains("distkv_damaged_partitions 1"));
 }
 
 }  // namespace
