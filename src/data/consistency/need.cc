@@ -46,11 +46,7 @@ Result<void> check_for_active(const model::Context& context) {
 void catch_up(model::Context& context, time::Hlc until) {
     context.seen = std::max(context.seen, until);
     context.on_partition = model::OnPartition::kConsistent;
-    if (context.level == Level::kEventual) {
-        context.level = Level::kSession;
-    } else if (context.level == Level::kPrefix) {
-        context.level = Level::kCausal;
-    }
+    context.level = level_with_token(context.level);
     context.shows_seen = context.level == Level::kBounded;
     if (context.on_lag == OnLag::kDowngrade) {
         context.on_lag = OnLag::kRedirect;

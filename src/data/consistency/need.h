@@ -90,12 +90,12 @@ std::unexpected<base::Error> needs_primary(std::string_view what);
 // Refuses what the client has asked for if it needs one order of all writes.
 Result<void> check_for_active(const model::Context& context);
 
-// Returns the level of a client that brings a session token, and names none.
-inline model::Level level_with_token(model::Level of_keyspace) {
-    if (is_scratch(of_keyspace)) {
-        return of_keyspace;
-    }
-    return is_snapshot(of_keyspace) ? model::Level::kCausal : model::Level::kSession;
+// Returns the weakest level that keeps the promise of this one, and also shows what a session has
+// seen. A client that brings a token reads at it, unless it names a level. Many clients send their
+// token with every request, so it must never weaken a read.
+inline model::Level level_with_token(model::Level level) {
+    using enum model::Level;
+    return level == kEventual ? kSession : level == kPrefix ? kCausal : level;
 }
 
 // For a write, and for a read that a write or a transaction depends on. It is never downgraded.

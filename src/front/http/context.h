@@ -40,7 +40,7 @@ HttpReply http_failure(service::Service& service, HttpContext& context, const ba
                        bool writes);
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
-// its user's, else session if it has a token, else the one that `context` had.
+// its user's, else the one that `context` had, which a token raises to at least session.
 Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
                                    model::Context& context);
 
