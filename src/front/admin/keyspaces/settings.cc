@@ -144,6 +144,7 @@ constexpr Setting kKeyspaceSettings[] = {
      .show = [](const Policy& policy, const State&) { return Json(policy.sun.is_dry_run); }},
     {.name = "database", .type = kNumber, .example = "16", .by_default = "`0`",
      .help = "A number from 16 on that selects it too, as in redis://host/16; 0 means none.",
+     .is_new = true,
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          draft.policy.database = *value.number();
          return Result<void>();
@@ -416,8 +417,7 @@ Fields SettingValues::fields() {
     Fields all;
     for (const Setting& setting : kKeyspaceSettings) {
         if (setting.show != nullptr) {
-            // A node of release 1.0 does not send this one, and this program must still read it.
-            all.push_back(setting.name == "database" ? maybe(field(setting)) : field(setting));
+            all.push_back(setting.is_new ? maybe(field(setting)) : field(setting));
         }
     }
     return all;

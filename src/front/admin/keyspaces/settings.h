@@ -37,6 +37,7 @@ struct Setting {
     std::string_view by_default;
     std::string_view help;
     bool is_fixed = false;  // Only a new keyspace can be given it.
+    bool is_new = false;    // A node of release 1.0 does not know it, and so does not show it.
 
     // Checks a value of that type, and stores it.
     Result<void> (*parse)(const wire::Json& value, KeyspaceDraft& draft);
