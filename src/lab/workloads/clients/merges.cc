@@ -12,6 +12,7 @@
 // partition that a corrupted replica has led (faults/replacement.cc), and none at the end.
 #include <set>
 
+#include "access/users.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "base/format.h"
 #include "workloads/support/merged_keyspace.h"
@@ -95,6 +96,13 @@ public:
     // With short logs, a region that was cut off needs a difference.
     void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
         options.compare_regions_every = 5s;
+        options.keeps_users = true;
+        if (options.enrolment.founds) {
+            const Words rules{fmt::format("keyspace={}", kMergedKeyspace), "level=session"};
+            options.enrolment.founds->settings.push_back(
+                {std::string(access::kUserSetting) + kMergedUser,
+                 access::to_setting(access::with_rules(access::open_user(), rules, "").value())});
+        }
         if (run_.seed % 2 == 0) {
             options.host.flush_bytes = 16 << 10;
             options.host.laggard_bytes_max = 2 << 10;
@@ -135,6 +143,7 @@ private:
             if (command && running.directory.leads_in_term() != 0) {
                 command->policy.set_mode(directory::Active{});
                 command->policy.merge = keeps_siblings_ ? "siblings" : "";
+                command->policy.database = kMergedDatabase;
                 static_cast<void>(co_await submit(running, *std::move(command), 2s));
             }
         }

@@ -1,8 +1,22 @@
 #include "workloads/support/merged_keyspace.h"
 
+#include <array>
+
 #include "storage/version_walk.h"
 
 namespace distkv::workloads {
+
+Task<bool> MergingApplication::enter(RespClient& client, std::uint64_t server,
+                                     std::string_view greeting) {
+    const std::array<std::vector<Words>, 3> ways{{
+        {{"SELECT", kMergedKeyspace}},
+        {{"SELECT", std::to_string(kMergedDatabase)}},
+        {{"AUTH", kMergedUser, "any"}, {"SELECT", "0"}},
+    }};
+    std::vector<Words> requests = ways.at(server / bed_.layout.endpoints.size() % ways.size());
+    requests.push_back(split(greeting));
+    return connect(client, server, std::move(requests));
+}
 
 Task<Result<KeyStates>> all_keys_of(partition::Store& store, partition::GroupState state) {
     using Place = storage::VersionWalk::Place;

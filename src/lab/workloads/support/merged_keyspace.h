@@ -6,6 +6,8 @@
 namespace distkv::workloads {
 
 inline constexpr const char* kMergedKeyspace = "merged";
+inline constexpr std::uint64_t kMergedDatabase = 17;
+inline constexpr const char* kMergedUser = "shopper";  // The keyspace is its own.
 
 inline bool changes_modes(const ClusterRun& run) {
     return run.active && run.seed % 3 == 2;
@@ -28,9 +30,9 @@ protected:
     [[nodiscard]] bool is_excused() const final { return false; }
     [[nodiscard]] bool has_ended() const { return bed_.now() > merges_end_at(run_); }
 
-    Task<bool> enter(RespClient& client, std::uint64_t server, std::string_view greeting = "PING") {
-        return connect(client, server, {{"SELECT", kMergedKeyspace}, split(greeting)});
-    }
+    // Connects to that server, and reaches the keyspace by its name, by its number, or as its user.
+    // A large `server`, such as a random one, chooses among these too.
+    Task<bool> enter(RespClient& client, std::uint64_t server, std::string_view greeting = "PING");
 };
 
 }  // namespace distkv::workloads
