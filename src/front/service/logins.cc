@@ -117,9 +117,14 @@ Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer) {
     if (named != nullptr && named->accepts(Account::kCertificate)) {
         return seat(*named, Bytes(Account::kCertificate), "certificate", peer);
     }
+    // If it became the default user, turning a user off would give its holder all rights.
+    if (!certified_name.empty()) {
+        return turn_away(
+            certified_name, "certificate", peer,
+            "Authentication required. The certificate names a user that does not exist or is off.");
+    }
     if (!users_.is_open()) {
-        return turn_away(certified_name, certified_name.empty() ? "no credentials" : "certificate",
-                         peer, "Authentication required.");
+        return turn_away({}, "no credentials", peer, "Authentication required.");
     }
     return seat(*users_.find(access::kDefaultUser), Bytes(Account::kNoPassword), {}, peer);
 }

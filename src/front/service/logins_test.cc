@@ -46,6 +46,16 @@ TEST(Logins, ATokenEndsWithItsTimeAndEverythingWithItsPassword) {
     });
 }
 
+TEST(Logins, ACertificateIsNeverTakenForTheDefaultUser) {
+    tell<Entrance>([](Entrance& it) -> Task<void> {
+        EXPECT_FALSE(it.logins.by_connection("app", "host:1"));
+        co_await it.set_rules({"on"});
+        EXPECT_EQ(it.logins.by_connection("app", "host:1").value().user().name, "app");
+        co_await it.set_rules({"off"});
+        EXPECT_FALSE(it.logins.by_connection("app", "host:1"));
+    });
+}
+
 // If the right password were answered at once, a guesser would not have to wait for a refusal.
 TEST(Logins, AWrongGuessDelaysEvenTheRightPasswordButOnlyFromItsHost) {
     tell<Entrance>([](Entrance& it) -> Task<void> {
