@@ -110,6 +110,7 @@ struct NodeFacts {
     std::uint64_t members = 0;
     std::uint64_t feature_level = model::kFeatureLevelKnown;  // Of the cluster.
     std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
+    std::optional<base::NodeId> silent = {};  // A member that it does not hear, if there is one.
 };
 
 // A member that is not set stays as it is.

@@ -269,7 +269,19 @@ Result<void> Users::check_choices(const User& before, const User& user) const {
         return base::fail(Errc::kInvalid,
                           "ERR keyspace= and level= need feature level 2; upgrade all nodes first");
     }
-    if (user.keyspace.empty() || user.keyspace == before.keyspace) {
+    if (user.keyspace == before.keyspace) {
+        return {};
+    }
+    // A node serves the users that it knows, also while it is cut off and just after a start.
+    if (const auto silent = cluster_.facts().silent; silent && accounts_.contains(user.name)) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format(
+                "ERR node {} does not answer, and would go on sending this user's writes to its "
+                "present keyspace; start or remove that node first, or create a new user",
+                *silent));
+    }
+    if (user.keyspace.empty()) {
         return {};
     }
     if (const auto number = database_named(user.keyspace)) {

@@ -417,8 +417,10 @@ std::optional<service::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, m
 
 service::NodeFacts ServedCluster::facts() {
     std::uint64_t members = 0;
+    std::optional<base::NodeId> silent;
     for (const auto& [node, member] : copy_.state().contents().members) {
         members += member.is_removed() ? 0 : 1;
+        silent = member.is_removed() || probes_.is_up(node) ? silent : node;
     }
     std::vector<std::uint64_t> databases;
     for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
@@ -430,7 +432,8 @@ service::NodeFacts ServedCluster::facts() {
             .version = std::string(base::kVersion),
             .members = members,
             .feature_level = copy_.feature_level(),
-            .databases = std::move(databases)};
+            .databases = std::move(databases),
+            .silent = silent};
 }
 
 Task<Result<void>> ServedCluster::change_settings(std::vector<model::SettingChange> changes,

@@ -174,6 +174,20 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
                                  .pauses_sun = names_home};
 }
 
+// A node serves the numbers that it knows, also while it is cut off and just after a start. If one
+// went to another keyspace without it, its clients would write into the wrong one.
+Result<void> check_number_can_go(const Parts& parts, const directory::SetPolicy& command) {
+    const std::uint64_t number = parts.state().find(command.keyspace)->database;
+    const auto silent = parts.service.cluster().facts().silent;
+    if (number == 0 || number == command.policy.database || !silent) {
+        return {};
+    }
+    return fail(Errc::kInvalid,
+                fmt::format("database: node {} does not answer, and would go on taking {} for this "
+                            "keyspace; start or remove that node first",
+                            *silent, number));
+}
+
 }  // namespace
 
 Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKeyspace& request) {
@@ -226,6 +240,7 @@ Result<directory::Command> command_for(const Parts& parts, const ChangeSetting& 
     directory::Command command = TRY(unchecked_command_for(parts, request));
     if (const auto* const set = std::get_if<directory::SetPolicy>(&command)) {
         TRY(check_scripts(parts, set->policy));
+        TRY(check_number_can_go(parts, *set));
         if (set->policy.commit_wait && !parts.state().find(set->keyspace)->commit_wait) {
             TRY(check_clock_bounds(parts));
         }
