@@ -180,7 +180,7 @@ model::Level level_of(const Connection& client) {
 
 Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     if (!turn.client.keyspace) {
-        if (turn.client.has_no_keyspace) {
+        if (turn.client.choice == Connection::Choice::kRefused) {
             return commands::refuse(
                 "ERR no database is selected, because the first SELECT of this connection was "
                 "refused; correct the database in the URL, or SELECT one that exists");
@@ -201,8 +201,11 @@ Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
 
 Result<model::KeyspaceId> use_keyspace(const Turn& turn) {
     // A library sends its SELECT only when it connects. By now the database may exist.
-    turn.client.closing = turn.client.closing || turn.client.has_no_keyspace;
-    turn.client.has_used_keyspace = true;
+    if (turn.client.choice == Connection::Choice::kRefused) {
+        turn.client.closing = true;
+    } else {
+        turn.client.choice = Connection::Choice::kMade;
+    }
     return keyspace_of(turn);
 }
 
@@ -297,7 +300,7 @@ bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot) {
         return false;
     }
     ++turn.service.counters().answered_at_once;
-    client.has_used_keyspace = true;
+    client.choice = Connection::Choice::kMade;
     client.last_read = context.level;
     // The value may be of a transaction that only the stamp of the client's own write covers.
     remember(client, std::max(value->version.hlc, context.seen), false);

@@ -108,6 +108,13 @@ struct Connection {
     // A client with more unsent pushes than this is disconnected.
     static constexpr std::size_t kPushesBytesMax = std::size_t{32} << 20;
 
+    // Whether it has chosen its keyspace. Until then, a refusal may mean a mistake in its URL.
+    enum class Choice : std::uint8_t {
+        kOpen,
+        kRefused,  // See note_refused_select() in rights.h.
+        kMade,     // It has selected one, or sent a request to one.
+    };
+
     std::uint64_t id = 0;
     bool chooses_nodes = false;  // It picks nodes by key, and wants MOVED for a wrong one.
     std::string peer;
@@ -134,8 +141,7 @@ struct Connection {
     std::optional<service::Keyspace> keyspace;  // nullopt: database 0, found on first use.
     // What the client calls that keyspace: a number, or else its name. Notifications use this word.
     std::string database = "0";
-    bool has_used_keyspace = false;        // It has selected one, or sent a request to one.
-    bool has_no_keyspace = false;          // See note_refused_select() in rights.h.
+    Choice choice = Choice::kOpen;
     std::set<model::KeyspaceId> selected;  // Every keyspace that it has ever selected.
     service::Consistency consistency;      // For its reads; the keyspace supplies what is not set.
     time::Hlc seen;                        // The latest stamp that its answers have shown.
@@ -240,8 +246,7 @@ struct Connection {
         name.clear();
         keyspace.reset();
         database = "0";
-        has_used_keyspace = false;
-        has_no_keyspace = false;
+        choice = Choice::kOpen;
         needs_login = false;
         consistency = {};
         last_read = model::Level::kStrong;

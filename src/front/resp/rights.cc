@@ -155,17 +155,16 @@ void enter_keyspace(Connection& client, service::Keyspace keyspace,
         }
     }
     client.database = number ? std::to_string(*number) : keyspace.name;
-    client.has_used_keyspace = true;
-    client.has_no_keyspace = false;
+    client.choice = Connection::Choice::kMade;
     client.selected.insert(keyspace.id);
     client.keyspace = std::move(keyspace);
     renew_permit(client);
 }
 
 void note_refused_select(Connection& client) {
-    if (!client.has_used_keyspace) {
+    if (client.choice != Connection::Choice::kMade) {
         leave_keyspace(client);
-        client.has_no_keyspace = true;
+        client.choice = Connection::Choice::kRefused;
     }
 }
 
@@ -173,7 +172,7 @@ void note_refused_login(RespService& service, Connection& client, ByteView user)
     const bool is_anybody =
         !client.login || (client.login.user().name == access::kDefaultUser &&
                           client.login.proof() == service::Account::kNoPassword);
-    if (is_anybody && !client.has_used_keyspace && user != access::kDefaultUser) {
+    if (is_anybody && client.choice != Connection::Choice::kMade && user != access::kDefaultUser) {
         client.closing = client.closing || client.is_tied_to_keyspace();
         client.needs_login = true;
         log_in(service, client, {});

@@ -36,13 +36,14 @@ struct Consistency {
                            : of_keyspace;
     }
 
-    // A user's level counts as if the client had named it. So a token does not weaken it, and a
-    // keyspace that cannot give it refuses the request.
+    // A user's level counts as if the client had named it. So a keyspace that cannot give it
+    // refuses the request, also one that would otherwise answer from a stale replica (ap).
     [[nodiscard]] Consistency or_level_of(const access::User& user) const {
         Consistency all = *this;
         if (!level && user.level) {
             all.level = user.level;
             all.age_max_ms = user.age_max_ms;
+            all.on_partition = on_partition.value_or(model::OnPartition::kConsistent);
         }
         return all;
     }

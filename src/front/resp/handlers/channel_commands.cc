@@ -3,6 +3,7 @@
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
+#include "resp/losses.h"
 #include "resp/words.h"
 
 namespace distkv::resp::answer {
@@ -61,7 +62,15 @@ Task<Result<void>> subscribe(Turn& turn) {
                 std::to_string(kSubscribedBytesMax) + " bytes in total");
         }
     }
-    static_cast<void>(CO_TRY(keyspace_of(turn)));
+    // No request to a partition follows, so nothing else would notice that it has been dropped.
+    const model::KeyspaceId chosen = CO_TRY(keyspace_of(turn));
+    if (const auto now = turn.service.cluster().find_keyspace(turn.client.keyspace->name);
+        !now || now->id != chosen) {
+        say_failure(
+            turn, now ? base::Error{Errc::kNotFound, "the keyspace has been dropped"} : now.error(),
+            false);
+        co_return Result<void>();
+    }
     if (turn.client.subscribed.empty()) {
         CO_TRY(co_await turn.service.channels().prepare(turn.client, turn.service.budget()));
     } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {

@@ -173,8 +173,10 @@ void echo(Turn& turn) {
 
 Task<Result<void>> hello(Turn& turn) {
     const Result<Hello> parsed = hello_in(turn.words, turn.client.version);
-    if (!parsed && turn.words.size() > 3 && says(turn.words[2], "AUTH")) {
-        note_refused_login(turn.service, turn.client, turn.words[3]);
+    for (std::size_t i = 2; !parsed && i + 1 < turn.words.size(); ++i) {
+        if (says(turn.words[i], "AUTH")) {
+            note_refused_login(turn.service, turn.client, turn.words[i + 1]);
+        }
     }
     const Hello hello = CO_TRY(parsed);
     if (hello.credentials && co_await fails_to_log_in(turn, *hello.credentials)) {
@@ -207,6 +209,7 @@ Task<void> auth(Turn& turn) {
     const ByteView user = turn.words.size() == 2 ? access::kDefaultUser : turn.words[1];
     Credentials given{std::string(user), std::string(turn.words.back())};
     if (turn.words.size() > 3) {
+        note_refused_login(turn.service, turn.client, user);
         turn.out.error(kSyntaxError);
     } else if (turn.words.size() == 2 && turn.service.users().is_open()) {
         turn.out.error(kNoUsers);

@@ -254,7 +254,10 @@ Task<void> count_keys(Facts& facts) {
     service::Cluster& all = turn.service.cluster();
     const auto budget =
         distkv::time::Budget::starting(turn.service.world().mono_now(), kInfoTimeout);
+    // Libraries may send INFO before their login or SELECT, so it is no use of the keyspace.
+    const Connection::Choice choice = turn.client.choice;
     const auto selected = context_of(turn);
+    turn.client.choice = choice;
     const auto count_in = [&](const service::Keyspace& keyspace) {
         model::Context context = selected.value_or(model::Context());
         context.keyspace = keyspace.id;
@@ -277,7 +280,9 @@ Task<void> count_keys(Facts& facts) {
             number < service::kDatabases
                 ? all.find_keyspace(service::database_name(number, turn.client.login.user()))
                 : all.find_numbered(number);
-        if (!database || !is_wanted(turn, "Keyspace")) {
+        if (!database || !is_wanted(turn, "Keyspace") ||
+            std::ranges::none_of(turn.client.login.user().rights,
+                                 [&](const auto& grant) { return grant.covers(database->name); })) {
             continue;
         }
         if (facts.selected && database->id == selected->keyspace) {

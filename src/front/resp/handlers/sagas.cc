@@ -117,6 +117,7 @@ Task<void> answer_after_move(Turn& turn, Result<model::Op> move) {
         commands::say_saga(turn.words[2], *saga, {user, turn.client.permit.is_unlimited()},
                            turn.out);
     } else if (saga.error().code == Errc::kNotFound) {
+        note_failure(turn.service, turn.client, saga.error());
         turn.out.error("NOTFOUND " + saga.error().detail);
     } else {
         say_failure(turn, std::move(saga).error(), true);

@@ -47,6 +47,7 @@ TEST(OwnKeyspace, IsDatabase0ForItsUserAlone) {
         EXPECT_EQ(co_await talk.say(1, "SELECT 0, SET a own, MSET b 1 c 1, DBSIZE"), "3");
         EXPECT_SAYS(co_await talk.say(1, "CLIENT INFO"), " db=0 ");
         EXPECT_SAYS(co_await talk.say(1, "INFO keyspace"), "db0:keys=3,");
+        EXPECT_FALSE((co_await talk.say(1, "INFO keyspace")).contains("db1:"));
         EXPECT_EQ(co_await talk.say(2, "SELECT patients, GET a"), R"("own")");
         EXPECT_SAYS(co_await request(talk, "GET", "/read/a", "", "app:pw"), R"("value":"own")");
         EXPECT_SAYS(
@@ -83,6 +84,10 @@ TEST(OwnKeyspace, NothingFallsBackToDefault) {
             {"AUTH app wrong", "NOAUTH"},
             {"AUTH deleted pw", "NOAUTH"},
             {"HELLO 3 AUTH app pw NONSENSE", "NOAUTH"},
+            {"HELLO 3 SETNAME \x7f AUTH app pw", "NOAUTH"},
+            {"AUTH app pw more", "NOAUTH"},
+            {"INFO server, AUTH app wrong", "NOAUTH"},
+            {"INFO server, SELECT 17", "no database"},
             {"SELECT 17", "no database"},
             {"SELECT NaN", "no database"},
             {"SELECT 16, GET a, RESET, SELECT 17", "no database"},
@@ -121,15 +126,16 @@ TEST(OwnKeyspace, ARefusedSelectDoesNotTakeItFromEarlierCommands) {
 
 TEST(OwnKeyspace, APoolFindsItAgainAfterARestore) {
     with_patients([](Talk& talk) -> Task<void> {
-        const std::string greetings[] = {"AUTH app pw", "SELECT 16"};
-        for (const std::size_t client : {0, 1}) {
+        const std::string greetings[] = {"AUTH app pw", "SELECT 16", "AUTH app pw"};
+        const std::string requests[] = {"GET a", "SUBSCRIBE news", "SAGA ABANDON order"};
+        for (const std::size_t client : {0, 1, 2}) {
             EXPECT_EQ(co_await talk.say(client, greetings[client] + ", SET a 1"), "OK");
         }
         co_await request(talk, "DELETE", "/v1/keyspaces/patients");
         co_await request(talk, "POST", "/v1/keyspaces",
                          R"({"name":"patients","partitions":1,"database":16})");
-        for (const std::size_t client : {0, 1}) {
-            EXPECT_SAYS(co_await talk.say(client, "GET a"), "no keyspace");
+        for (const std::size_t client : {0, 1, 2}) {
+            EXPECT_SAYS(co_await talk.say(client, requests[client]), "keyspace");
             EXPECT_NE(co_await talk.say(client, "PING"), "PONG");
             EXPECT_EQ(co_await talk.say(client, greetings[client] + ", SET a 2"), "OK");
         }
@@ -209,6 +215,21 @@ TEST(DatabaseNumbers, BelongToOneKeyspaceAtATime) {
     });
 }
 
+// That node would go on with the old meaning, and so put the writes into the wrong keyspace.
+TEST(OwnKeyspace, AndNumbersKeepTheirMeaningWhileANodeIsAway) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER plain on >pw"), "OK");
+        talk.planet.cut({1}, {3});
+        talk.planet.cut({2}, {3});
+        co_await talk.world.sleep_for(10s);
+        EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER plain keyspace=patients"), "node 3 does not");
+        EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app resetkeyspace"), "node 3 does not");
+        EXPECT_SAYS(co_await give_number(talk, "patients", 0), "node 3 does not");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app off"), "OK");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER new on >pw keyspace=patients"), "OK");
+    });
+}
+
 TEST(OwnLevel, HoldsUnlessTheClientNamesAnother) {
     with_patients([](Talk& talk) -> Task<void> {
         EXPECT_EQ(co_await talk.say(1, "AUTH app pw, SET a 1, CONSISTENCY"), R"("strong")");
@@ -217,9 +238,13 @@ TEST(OwnLevel, HoldsUnlessTheClientNamesAnother) {
         EXPECT_EQ(co_await talk.say(1, "CONSISTENCY"), R"("bounded 2000ms")");
         EXPECT_EQ(co_await talk.say(1, "CONSISTENCY eventual, CONSISTENCY"), R"("eventual")");
         EXPECT_EQ(co_await talk.say(1, "CONSISTENCY default, CONSISTENCY"), R"("bounded 2000ms")");
-        EXPECT_SAYS(co_await request(talk, "POST", "/v1/commands/patients?certificate=true",
-                                     R"({"command":["GET","a"]})", "app:pw"),
-                    R"("result":"1")");
+        EXPECT_EQ(co_await talk.say(1, "READONLY, CONSISTENCY"), R"("bounded 2000ms")");
+        co_await request(talk, "PUT", "/v1/keyspaces/patients/on_partition",
+                         R"({"on_partition":"ap"})");
+        EXPECT_SAYS(co_await talk.say(2, "SELECT 16, CONSISTENCY"), "onpartition ap");
+        EXPECT_EQ(co_await talk.say(1, "SELECT 0, CONSISTENCY"), R"("bounded 2000ms")");
+        EXPECT_SAYS(co_await request(talk, "GET", "/read/a?certificate=true", "", "app:pw"),
+                    R"("level":"bounded")");
 
         EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app level=eventual"), "OK");
         EXPECT_SAYS(co_await request(talk, "GET", "/read/a?certificate=true", "", "app:pw"),
@@ -235,11 +260,28 @@ TEST(OwnLevel, HoldsUnlessTheClientNamesAnother) {
         EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app allkeyspaces"), "OK");
         EXPECT_SAYS(co_await request(talk, "PUT", "/v1/kv/cache/k", "1", "app:pw"), "201");
         EXPECT_SAYS(co_await request(talk, "GET", "/v1/kv/cache/k", "", "app:pw"), "200 1");
+    });
+}
 
-        // At the keyspace's level, a token would turn these reads into those of a session.
-        std::string token = co_await talk.say(1, "SESSION");
+TEST(SessionToken, RaisesTheLevelOfAKeyspaceAndNeverLowersIt) {
+    with_patients([](Talk& talk) -> Task<void> {
+        std::string token = co_await talk.say(1, "SELECT patients, SET a 1, SESSION");
         std::erase(token, '"');
-        EXPECT_EQ(co_await talk.say(1, "SESSION " + token + ", CONSISTENCY"), R"("strong")");
+        for (const auto& [usual, raised] : {std::pair{"strong", "strong"},
+                                            {"quorum", "quorum"},
+                                            {"causal", "causal"},
+                                            {"prefix", "causal"},
+                                            {"eventual", "session"}}) {
+            co_await request(talk, "PUT", "/v1/keyspaces/patients/level",
+                             fmt::format(R"({{"level":"{}"}})", usual));
+            EXPECT_EQ(co_await talk.say(2, "SELECT patients, SESSION " + token + ", CONSISTENCY"),
+                      fmt::format(R"("{}")", raised));
+            admin::HttpQuestion read{.method = "GET", .target = "/read/a?certificate=true"};
+            read.fields = {{"X-DistKV-Session", token},
+                           {"Authorization", "Basic " + wire::to_base64("app:pw")}};
+            EXPECT_SAYS((co_await ask_http(talk.world, 1, std::move(read), 20s)).body,
+                        fmt::format(R"("level":"{}")", raised).c_str());
+        }
     });
 }
 
