@@ -35,7 +35,7 @@ const row = (step, index, {steps, total_us: total}) => h('li', {style: {'--depth
       h('span.layer', step.layer), ' ', step.decision, ' ',
       step.node !== steps[index - 1]?.node && badge(`${step.region}, node ${step.node}`),
       hint(step.reason),
-      step.stamp && hint('stamp ', h('code', step.stamp.replace(/^.*T/, '')))),
+      step.stamp && hint('timestamp ', h('code', step.stamp.replace(/^.*T/, '')))),
     bar(steps, index, total),
     h('div.number', micros(step.own_us), step.light_us > 0 &&
       hint(`${micros(step.light_us)} light`)));

@@ -123,7 +123,7 @@ inline constexpr std::string_view kClusterSimExamples =
     R"(Try:
   distkv sim cluster --nodes 5 --seed 7      one run
   distkv sim cluster --seeds 2000            a swarm: clusters of 1, 3, 5 and 9 nodes
-  distkv sim cluster --regions 3 --seed 7    keys have branches on three continents
+  distkv sim cluster --regions 3 --seed 7    keys have copies on three continents
   distkv sim cluster --regions 5 --seeds 99  a swarm of planets, and all levels of reads
   distkv sim cluster --seed 7 --trace log    the logs of its nodes)";
 

@@ -129,7 +129,7 @@ std::string warning(const Running& running, const admin::TlsFacts& tls) {
     const auto leaderless = std::ranges::count_if(
         here, [&](GroupId group) { return running.probes.leader_of(group) == NodeId{}; });
     return leaderless == 0 ? ""
-                           : fmt::format("{} of the {} groups on this node have no leader{}",
+                           : fmt::format("{} of the {} Raft groups on this node have no leader{}",
                                          leaderless, here.size(), unheard(running));
 }
 

@@ -20,7 +20,7 @@ void write_levels(const Running& node, MetricsText& text) {
     const partition::Reads::Counts& reads = node.partitions.reads.counts();
     const coordinator::CoordinatorCounts& asked = node.coordinator.counts();
     text.one("distkv_follower_reads_total", Kind::kCounter,
-             "Reads that a replica here answered without being its group's leader.",
+             "Reads that a replica here answered without being its Raft group's leader.",
              reads.by_followers);
     text.one("distkv_freshness_polls_total", Kind::kCounter,
              "Calls that asked leaders how recent the replicas here are.",
@@ -28,7 +28,8 @@ void write_levels(const Running& node, MetricsText& text) {
     text.one("distkv_snapshot_reads_total", Kind::kCounter,
              "Reads of a partition here at the level prefix or causal.", reads.snapshots);
     text.one("distkv_journal_changes_read_total", Kind::kCounter,
-             "Changes that feeds have read from the journals here.", reads.journal_changes);
+             "Changes that feeds (change data capture) have read from the journals here.",
+             reads.journal_changes);
     text.one("distkv_snapshot_second_rounds_total", Kind::kCounter,
              "Snapshots of several partitions that had to read one again.", asked.second_rounds);
     text.one("distkv_reads_downgraded_total", Kind::kCounter,
@@ -51,7 +52,7 @@ void write_groups(const Running& node, MetricsText& text) {
     for (const base::GroupId group : node.host.groups()) {
         led += node.host.find(group)->is_leader() ? 1 : 0;
     }
-    text.one("distkv_replicas", Kind::kGauge, "Replicas of groups on this node.",
+    text.one("distkv_replicas", Kind::kGauge, "Replicas of Raft groups on this node.",
              node.host.groups().size());
     text.one("distkv_replicas_leading", Kind::kGauge, "Of these, how many lead.", led);
     text.one("distkv_replicas_asleep", Kind::kGauge, "Of these, how many are idle.",
@@ -59,24 +60,24 @@ void write_groups(const Running& node, MetricsText& text) {
     text.one("distkv_replicas_lost", Kind::kGauge,
              "Replicas that may have forgotten promises, and wait to be replaced.",
              node.host.lost().size());
-    text.one("distkv_entries_applied_total", Kind::kCounter, "Entries of groups' logs.",
+    text.one("distkv_entries_applied_total", Kind::kCounter, "Entries of Raft logs.",
              host.entries_applied);
     text.one("distkv_group_messages_total", Kind::kCounter,
-             "Messages of groups, sent to other nodes.", host.messages_sent);
-    text.one("distkv_group_frames_total", Kind::kCounter, "Frames that carried messages of groups.",
-             host.frames_sent);
+             "Messages of Raft groups, sent to other nodes.", host.messages_sent);
+    text.one("distkv_group_frames_total", Kind::kCounter,
+             "Frames that carried messages of Raft groups.", host.frames_sent);
     text.one("distkv_snapshots_sent_total", Kind::kCounter, "Snapshots sent to other replicas.",
              host.snapshots_sent);
     text.one("distkv_snapshots_installed_total", Kind::kCounter,
              "Snapshots received from other replicas.", host.snapshots_installed);
     text.one("distkv_elections_won_total", Kind::kCounter,
-             "Times that a replica on this node became the leader of its group.",
+             "Times that a replica on this node became the leader of its Raft group.",
              host.elections_won);
     text.family("distkv_elections_seconds_total", Kind::kCounter,
                 "How long these groups had no leader before, together.");
     text.sample({}, time::to_seconds(host.elections_took));
     text.one("distkv_leaderships_lost_total", Kind::kCounter,
-             "Times that a replica on this node lost the leadership of its group.",
+             "Times that a replica on this node lost the leadership of its Raft group.",
              host.leaderships_lost);
     text.one("distkv_audits_equal_total", Kind::kCounter,
              "Comparisons of a partition's replicas that found them equal.",
@@ -170,7 +171,8 @@ void write_transactions(const Running& node, MetricsText& text) {
     text.one("distkv_txn_resumed_total", Kind::kCounter,
              "Decisions whose finish had to be taken up again.", driven.resumed);
     text.one("distkv_txn_abandoned_total", Kind::kCounter,
-             "Intents that were aborted because their driver was gone.", driven.abandoned);
+             "Prepared parts of transactions that were aborted because their coordinator was gone.",
+             driven.abandoned);
 }
 
 void write_sagas(const Running& node, MetricsText& text) {
@@ -203,7 +205,8 @@ void write_locks(const Running& node, MetricsText& text) {
         }
     }
     text.one("distkv_txn_locks", Kind::kGauge,
-             "Keys that are locked in the homes led here, without those of intents.", locks);
+             "Keys that are locked in the homes led here, without those of prepared transactions.",
+             locks);
     text.one("distkv_txn_intents", Kind::kGauge,
              "Prepared parts of transactions in these homes. Each keeps its keys locked.", intents);
     text.one("distkv_txn_decisions", Kind::kGauge,
@@ -223,16 +226,16 @@ void write_locks(const Running& node, MetricsText& text) {
 void write_commit_wait(const Running& node, MetricsText& text) {
     const auto& counts = node.partitions.replicas.commit_wait().counts();
     text.one("distkv_commit_waits_total", Kind::kCounter,
-             "Answers that had to wait until true time had passed a stamp.", counts.waits);
+             "Answers that had to wait until true time had passed a timestamp.", counts.waits);
     text.family("distkv_commit_wait_seconds_total", Kind::kCounter,
                 "How long these waits took beyond replication, together.");
     text.sample({}, time::to_seconds(counts.waited));
     text.one("distkv_commit_wait_refusals_total", Kind::kCounter,
              "Attempts that failed because the clock had no error bound.", counts.refusals);
-    text.one(
-        "distkv_commit_intervals_overlapping_max", Kind::kPeak,
-        "The most writes that were between their stamp and the end of their commit-wait at once.",
-        counts.intervals.most());
+    text.one("distkv_commit_intervals_overlapping_max", Kind::kPeak,
+             "The most writes that were between their timestamp and the end of their commit-wait "
+             "at once.",
+             counts.intervals.most());
     const std::optional<time::Duration> epsilon = node.clock.epsilon();
     text.family("distkv_clock_epsilon_seconds", Kind::kPeak,
                 "The bound on the error of this node's clock; +Inf: none can be trusted.");
@@ -293,7 +296,7 @@ void write_merges(const Running& node, MetricsText& text) {
              "Differences and large writes that were merged while their partition waited.",
              counts.backlogs);
     text.one("distkv_merges_from_the_future_total", Kind::kCounter,
-             "Merges that were put off, because their stamp is over a minute ahead.",
+             "Merges that were put off, because their timestamp is over a minute ahead.",
              counts.from_the_future);
     const auto& compared = node.replicator.anti_entropy().counts();
     text.one("distkv_regions_equal_total", Kind::kCounter,
@@ -350,12 +353,13 @@ Task<void> write_reactor_metrics(const Running& node, MetricsText& text) {
              "Writes refused because their sender's messages come faster than light.",
              node.probes.light().refusals());
     const std::string reactor = to_string(node.world.reactor());
-    text.family("distkv_reactor_replicas", Kind::kGauge, "Replicas on each reactor.");
+    text.family("distkv_reactor_replicas", Kind::kGauge, "Replicas on each event loop thread.");
     text.sample({{"reactor", reactor}}, node.host.groups().size());
-    text.family("distkv_reactor_clients", Kind::kGauge, "RESP connections on each reactor.");
+    text.family("distkv_reactor_clients", Kind::kGauge,
+                "RESP connections on each event loop thread.");
     text.sample({{"reactor", reactor}}, node.service.counters().connections_open);
     text.one("distkv_lane_requests_total", Kind::kCounter,
-             "Requests that one reactor passed to another without encoding them.",
+             "Requests that one event loop thread passed to another without encoding them.",
              node.coordinator.lanes().trips());
     text.one("distkv_lane_messages_total", Kind::kCounter,
              "Messages that carried them and their answers.", node.coordinator.lanes().messages());

@@ -46,7 +46,8 @@ def cut_off_administrator(stack, folder, far, other):
 
     (folder / "password").write_text("root-secret")
     added = cluster("add", "--region", "local", "--host", "127.0.0.1")
-    expect("it makes no join token", not added.stdout and "cannot reach the directory" in added.stderr)
+    expect("it makes no join token", not added.stdout and
+           "cannot reach the leader of the metadata group" in added.stderr)
     server = stack.enter_context(HTTPServer(("127.0.0.1", other.http), KnowsOtherUsers))
     threading.Thread(target=server.serve_forever, daemon=True).start()
     stack.callback(server.shutdown)

@@ -77,7 +77,7 @@ void print_nodes(const ClusterInfo& status, const Output& output) {
                  {"Redis clients"},
                  {"HTTP"},
                  {"rack"},
-                 {"directory"},
+                 {"metadata"},
                  {"clock"}});
     for (const NodeInfo& node : status.nodes) {
         table.row({shown(node.node), state_cell(node), shown(node.region),
@@ -442,8 +442,8 @@ void add_cluster_verbs(AdminVerbs& verbs) {
         .help("The cluster balances itself. This shows what is left to move, and waits for it.",
               {"--dry-run", ""});
     verbs
-        .add("recover", "Recover from the loss of most voters of the directory", options.confirm,
-             cluster_recover)
+        .add("recover", "Recover from the loss of most voters of the metadata group",
+             options.confirm, cluster_recover)
         .option({"--confirm", "CODE"}, options.confirm,
                 "The code of the plan; without it, the plan is only shown")
         .help(

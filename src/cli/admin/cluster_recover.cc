@@ -174,8 +174,8 @@ RecoveryPlan plan_of(const node::Recovery& recovery, const Usable& usable) {
 }
 
 void print_recovery(const RecoveryPlan& plan, const Output& output) {
-    output.out << "The directory has no majority. The survivors can restart as a cluster of their "
-                  "own.\n\n";
+    output.out << "The metadata group has no majority. The survivors can restart as a cluster of "
+                  "their own.\n\n";
     Table nodes({{"node", Align::kRight}, {"region"}, {"HTTP"}, {"fate"}});
     for (const NodeFate& each : plan.nodes) {
         nodes.row(

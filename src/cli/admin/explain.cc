@@ -57,11 +57,11 @@ void print_waterfall(const Waterfall& all, const Output& output) {
                  {"light", Align::kRight},
                  {"decision"}});
     for (const admin::WaterfallStep& step : all.steps) {
+        const bool shows_stamp = step.stamp && step.layer.ends_with("stamp");  // 1.0 says "stamp".
         table.row({std::string(std::min<std::uint64_t>(step.depth, 4), ' ') + shown(step.layer),
                    fmt::format("{} {}", shown(step.region), step.node), bar_of(step, all.total_us),
                    millis_or_blank(step.own_us), millis_or_blank(step.light_us),
-                   shown(step.decision) +
-                       (step.layer == "stamp" && step.stamp ? " " + shown(step.stamp) : "")});
+                   shown(step.decision) + (shows_stamp ? " " + shown(step.stamp) : "")});
         if (!step.reason.empty()) {
             table.row({"", "", "", "", "", {"  " + shown(step.reason), Tone::kFaint}});
         }

@@ -87,8 +87,8 @@ void print_plan(const FailoverPlan& plan, const Output& output) {
                           "acknowledge=semi-sync.\n";
         }
     }
-    output.out << "Without " << region << " the directory has " << plan.directory.left << " of "
-               << counted(plan.directory.voters, "voter")
+    output.out << "Without " << region << " the metadata group has " << plan.directory.left
+               << " of " << counted(plan.directory.voters, "voter")
                << (plan.directory.keeps_majority
                        ? ", and keeps its majority.\n"
                        : ". That is no majority: no failover\ncan be decided while the region "
@@ -167,9 +167,9 @@ void print_failovers(const FailoverReport& all, const Output& output) {
         } else if (each.may_be_torn) {
             output.out << fmt::format(
                 "The failover of {} from {} may have torn transactions: its partitions were not "
-                "cut at\none moment, so some keys may have a transaction's writes while others "
-                "lack them. Check your\ndata. `distkv orphans list` shows lost parts if {} "
-                "returns.\n",
+                "rolled\nback to one point in time, so some keys may have a transaction's writes "
+                "while others lack\nthem. Check your data. `distkv orphans list` shows lost parts "
+                "if {} returns.\n",
                 shown(each.keyspace), shown(each.from), shown(each.from));
         }
     }
@@ -265,8 +265,8 @@ Task<Result<void>> failover_run(const AdminClient& client, const admin::RegionSc
     if (auto begun = co_await client.ask(admin::kRunFailover, request); !begun) {
         if (!plan.directory.keeps_majority) {
             begun.error().detail +=
-                "; a failover needs a majority of the directory, and this node reaches none in the "
-                "other regions; if it is cut off, ask one of them with --at";
+                "; a failover needs a majority of the metadata group, and this node reaches none "
+                "in the other regions; if it is cut off, ask one of them with --at";
         }
         co_return std::unexpected(begun.error());
     }
@@ -292,8 +292,8 @@ Task<Result<void>> failover_report(const AdminClient& client, const Output& outp
         }
     }
     co_return base::fail(Errc::kRetry,
-                         "this node reaches no majority of the directory, so it may not know of a "
-                         "failover; ask a node of another region with --at");
+                         "this node reaches no majority of the metadata group, so it may not know "
+                         "of a failover; ask a node of another region with --at");
 }
 
 }  // namespace

@@ -90,7 +90,8 @@ void add_feed_verb(AdminVerbs& verbs) {
   distkv keyspace set default journal=1h
   distkv feed
   distkv feed --keyspace shop --from -10m --match 'order:*' --json)");
-    verbs.add("feed", "Follow the changes of a keyspace", options, follow_feed)
+    verbs
+        .add("feed", "Follow the changes of a keyspace (change data capture)", options, follow_feed)
         .option({"--keyspace", "NAME"}, options.keyspace, "The keyspace (default: default)")
         .option({"--from", "WHEN"}, options.from, "now, snapshot, a moment like -10m, or a cursor")
         .option({"--match", "PATTERN"}, options.match, "Only keys that match, like 'user:*'")

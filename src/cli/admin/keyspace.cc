@@ -119,6 +119,14 @@ void print_keyspace(const admin::KeyspaceDetails& details, const Output& output)
         if (name == "backup_age_s" && text.empty()) {
             text = "never";
         }
+        if (name == "state" && text == "active") {
+            text = "in service";  // Beside the line `mode`, "active" would mislead.
+        }
+        if (name == "spreads") {
+            output.out << (keyspace.spreads ? "new regions  get a copy\n"
+                                            : "new regions  get no copy\n");
+            continue;
+        }
         const char* const if_empty = name.starts_with("rpo_") ? "unknown" : "-";
         output.out << fmt::format("{:12} {}\n", name, text.empty() ? if_empty : text);
     }

@@ -100,6 +100,8 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace create shop regions=ireland,us-east partitions=2", "shop is created");
     planet.says("keyspace describe shop", "home         eu-west");
     planet.says("keyspace describe shop", "regions      eu-west, us-east");
+    planet.says("keyspace describe shop", "state        in service");
+    planet.says("keyspace describe shop", "new regions  get no copy");
     planet.says("orphans list --keyspace shop", "No orphans are listed");
     planet.says("orphans show 12", "no orphan has that id");
     planet.says("orphans resolve --keyspace shop --rule most", "must be discard, newest");

@@ -58,7 +58,7 @@ void print_what_is_missing(const TransactionList& list, const Output& output) {
 void print_transactions(const TransactionList& list, const Output& output) {
     Table table({{"attempt"},
                  {"keyspace"},
-                 {"driver", Align::kRight},
+                 {"coordinator", Align::kRight},
                  {"age", Align::kRight},
                  {"state"},
                  {"partitions", Align::kRight},

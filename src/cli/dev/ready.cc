@@ -58,7 +58,7 @@ Task<Result<void>> check_planet(const AdminClient& client, std::size_t nodes) {
                            region.region + " does not follow the home"));
     }
     const auto plan = CO_TRY(co_await client.ask(admin::kPlanFailover, {shown(keyspace->home)}));
-    CO_TRY(expect_that(plan.voters_settled, "the directory is choosing its voters"));
+    CO_TRY(expect_that(plan.voters_settled, "the metadata group is choosing its voters"));
     const auto failover = of_default(plan.keyspaces, &admin::KeyspaceFailover::keyspace);
     const bool can_move =
         failover && failover->way == admin::FailoverWay::kPlanned && plan.directory.keeps_majority;

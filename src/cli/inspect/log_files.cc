@@ -152,8 +152,8 @@ Result<Inspection> look(const LogQuestion& question, const Output& output,
                         const OnRecord& on_record) {
     const fs::path second = fs::path(question.directory) / world::folder_of({1});
     if (std::error_code ignored; fs::exists(second, ignored)) {
-        output.err << "This is only the first reactor's log; name " << printable(second.string())
-                   << " for the next.\n";
+        output.err << "This is only the log of the first event loop thread; name "
+                   << printable(second.string()) << " for the next.\n";
     }
     const auto segments = TRY(read_segments(question.directory));
     return wal::inspect(segments, on_record);

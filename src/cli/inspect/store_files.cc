@@ -62,7 +62,7 @@ std::string owner_of(std::uint64_t space) {
 void print_census(const storage::Inspection& inspection, const Output& output) {
     Table table({{"of", Align::kLeft},
                  {"keys", Align::kRight},
-                 {"cells", Align::kRight},
+                 {"values", Align::kRight},
                  {"versions", Align::kRight},
                  {"gone", Align::kRight},
                  {"bytes", Align::kRight}});

@@ -177,10 +177,11 @@ Result<ReactorCounts> count_reactors(const ServerOptions& options, const Identit
     const std::size_t running = std::max(had, reactors_wanted(options.settings));
     const std::size_t wanted = options.settings.reactors == 0 ? running : options.settings.reactors;
     if (wanted < had && identity.member->seats.size() <= 1) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("node.reactors cannot be {}: this node has data on {} "
-                                      "reactors, and no other node to move it to; use {} or more",
-                                      wanted, had, had));
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("node.reactors cannot be {}: this node has data on {} event loop threads, "
+                        "and no other node to move it to; use {} or more",
+                        wanted, had, had));
     }
     return ReactorCounts{wanted, running};
 }

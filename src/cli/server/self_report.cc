@@ -100,13 +100,14 @@ struct SelfReport {
     admin::Fields fields() {
         return {{"version", version},
                 {"settings", settings},
-                {"directory", directory, "One line for each group."},
+                {"directory", directory, "One line for each Raft group."},
                 {"log", log, "The last lines. Fields that may hold a user's data are withheld."}};
     }
 };
 constexpr admin::Operation<admin::NoFields, SelfReport> kDescribeSelf{
     {"getDebugInfo", "GET", "/v1/debug", admin::Permission::kClusterAdmin,
-     "Shows this node's settings, directory and recent log, without keys, values or secrets."}};
+     "Shows this node's settings, cluster metadata and recent log, without keys, values or "
+     "secrets."}};
 
 }  // namespace
 

@@ -31,7 +31,8 @@ Result<time::Hlc> decode_ceiling(ByteView bytes) {
     const std::uint32_t found = TRY(in.fixed<std::uint32_t>());
     TRY(in.finish());
     if (found != expected) {
-        return base::fail(Errc::kCorrupt, "the checksum of a clock ceiling does not match");
+        return base::fail(Errc::kCorrupt,
+                          "the checksum of the clock's saved upper bound does not match");
     }
     return ceiling;
 }
@@ -51,10 +52,11 @@ Task<Result<time::Hlc>> CeilingFile::load() {
     if (a.error().code == Errc::kNotFound && b.error().code == Errc::kNotFound) {
         co_return time::Hlc{};
     }
-    co_return base::fail(Errc::kCorrupt, "both copies of the clock ceiling are unreadable (" +
-                                             a.error().detail + "; " + b.error().detail +
-                                             "): without it this node's clock could go back. "
-                                             "Restore the file, or join as a new node");
+    co_return base::fail(Errc::kCorrupt,
+                         "both copies of the clock's saved upper bound are unreadable (" +
+                             a.error().detail + "; " + b.error().detail +
+                             "): without it this node's clock could go back. "
+                             "Restore the file, or join as a new node");
 }
 
 Task<Result<time::Hlc>> CeilingFile::load_copy(std::string path) {

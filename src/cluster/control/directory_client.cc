@@ -89,7 +89,8 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         }
         if (budget.spent(world_.mono_now())) {
             co_return std::unexpected(
-                reply ? base::Error{Errc::kRetry, "the directory has no leader"} : reply.error());
+                reply ? base::Error{Errc::kRetry, "the metadata group has no leader"}
+                      : reply.error());
         }
         if (reply) {
             addresses_.learn(reply->seats);
@@ -142,7 +143,7 @@ Task<Result<void>> DirectoryClient::catch_up() {
         CO_TRY(co_await reactors_.ask(world::kFirstReactor, work));
     }
     if (copy_.life() != life) {
-        co_return base::fail(Errc::kRetry, "this node's copy of the directory was reset");
+        co_return base::fail(Errc::kRetry, "this node's copy of the cluster's metadata was reset");
     }
     fresh_in_life_ = life;
     copy_.note_current(began);
@@ -153,8 +154,8 @@ Task<Result<void>> DirectoryClient::catch_up(time::Budget budget) {
     while (!co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up())) {
         if (budget.left(world_.mono_now()) <= kAgainAfter) {
             co_return base::fail(Errc::kRetry,
-                                 "this node cannot reach the directory's leader; `distkv cluster "
-                                 "status` lists unreachable nodes");
+                                 "this node cannot reach the leader of the metadata group; `distkv "
+                                 "cluster status` lists unreachable nodes");
         }
         co_await world_.sleep_for(kAgainAfter);
     }
@@ -206,7 +207,7 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
     }
     const NodeId instead = leader();
     if (instead == NodeId{} || instead == world_.node()) {
-        co_return base::fail(Errc::kRetry, "the directory has no known leader");
+        co_return base::fail(Errc::kRetry, "the metadata group has no known leader");
     }
     co_return Reply{.ask_instead = instead, .answer = {}, .seats = addresses_.seats()};
 }

@@ -146,7 +146,7 @@ Task<Result<void>> Enrolment::join() {
 Task<Result<void>> Enrolment::rejoin() {
     const multiraft::GroupView& here = *host_.find(kDirectoryGroup);
     if (here.applied.at.index < here.core.commit()) {
-        co_return base::fail(Errc::kRetry, "the directory has not applied its log yet");
+        co_return base::fail(Errc::kRetry, "the metadata group has not applied its log yet");
     }
     const directory::Answer answer = CO_TRY(
         co_await client_.submit(directory::Rejoin::of(world_.node(), client_.state().contents()),
@@ -156,8 +156,8 @@ Task<Result<void>> Enrolment::rejoin() {
     }
     world_.log().error("directory_diverged",
                        {{"why",
-                         "the other nodes have lost changes of the directory, as after a start on "
-                         "an old disk; this node takes their directory"}});
+                         "the other nodes have lost changes of the cluster's metadata, as after a "
+                         "start on an old disk; this node takes their metadata"}});
     co_return Result<void>();
 }
 

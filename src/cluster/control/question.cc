@@ -58,7 +58,7 @@ void fields(auto& f, Like<Question> auto& question) {
     if (version == 2 && probe() != nullptr) {
         f(probe()->ahead.of_clock, probe()->ahead.group, probe()->ahead.of_group);
     }
-    f.check(is_ahead() == (version == 2), "version 2 is for stamps that are ahead");
+    f.check(is_ahead() == (version == 2), "version 2 is for timestamps that are ahead");
 }
 
 // Does not check that the readings are plausible: time/offset.h judges that.

@@ -114,7 +114,8 @@ void Errand::send(NodeId node, time::MonoTime now) {
 void Errand::send_by_lane(base::ReactorId to) {
     trip_->due = due_;
     if (!owner_.lanes_.send(to, trip_)) {
-        return take(base::fail(Errc::kRetry, "a reactor of this node is stuck or overloaded"));
+        return take(
+            base::fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded"));
     }
     trip_->sender = this;
     if (context_ != nullptr) {

@@ -259,7 +259,7 @@ Result<Errand::Route> Errand::route_home() {
     home_ = home.group;
     if (home.rules().has_peers) {
         CHECK(context_->branch == GroupId{} || context_->branch == home.group,
-              "only the branch that may have run a write knows its id");
+              "only the region that may have run a write knows its id");
         owner_.prepare_for_active(*context_, home);
     }
     return home;

@@ -114,7 +114,8 @@ void Lanes::arrive(ReactorId from, Trips asked, Trips answered) {
 void Lanes::serve(ReactorId from, std::shared_ptr<Trip> trip) {
     const time::MonoTime came = world_.pass_began();
     if (came >= trip->due) {
-        trip->answer = base::fail(Errc::kRetry, "a reactor of this node is stuck or overloaded");
+        trip->answer =
+            base::fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded");
     } else if (!read_at_once(partitions_, *trip)) {
         const auto guest = guests_.emplace(guests_.end(), from, std::move(trip), came);
         guest->attempt.emplace(partitions_, *guest->trip, [this, guest] { let_go(guest); });

@@ -31,7 +31,7 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
         // The copy is empty while its replica loads a snapshot, or is replaced.
         return directory.exists()
                    ? base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace))
-                   : base::fail(Errc::kRetry, "this node is reading the directory again");
+                   : base::fail(Errc::kRetry, "this node is reading the cluster's metadata again");
     }
     if (found->is_opening) {
         return base::fail(Errc::kRetry, "the prefix is being given to '" + found->name + "'");

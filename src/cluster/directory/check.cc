@@ -308,7 +308,7 @@ private:
                  followed->second.keyspace == branch.keyspace &&
                  followed->second.slots == branch.slots && followed->second.mode == branch.mode &&
                  followed->second.region != branch.region),
-            name + " follows what is no branch of the same partition");
+            name + " follows what is no copy of the same partition");
     }
 
     const Contents& contents_;

@@ -98,7 +98,7 @@ void fields(auto& f, Like<SetRegions> auto& command) {
     f.bits(command.spreads, command.pauses_sun);
     if (f.goes_on(!command.kept_until.empty())) {
         f.table(command.kept_until, kRegionsMax, "region");
-        f.check(!command.kept_until.empty(), "the command ends with no stamps of regions");
+        f.check(!command.kept_until.empty(), "the command ends with no timestamps of regions");
     }
 }
 
@@ -221,7 +221,7 @@ std::string_view name_of(const Command& command) {
         "replica gone",
         "replica lost",
         "set regions",
-        "open branches",
+        "open copies in regions",
         "add region",
         "pause region",
         "move home",

@@ -178,7 +178,8 @@ void State::give_regions(KeyspaceId id, std::vector<RegionId> regions) {
 
 Result<Answer> State::drop_branches(const SetRegions& command, Keyspace& keyspace) {
     if (!command.regions.empty()) {
-        return fail(Errc::kInvalid, "'" + keyspace.name + "' is global, and gets no branches");
+        return fail(Errc::kInvalid,
+                    "'" + keyspace.name + "' is global, and gets no separate copies in regions");
     }
     if (keyspace.regions.empty()) {
         return Answer{.number = keyspace.policy_version};
@@ -187,7 +188,8 @@ Result<Answer> State::drop_branches(const SetRegions& command, Keyspace& keyspac
     const std::vector<GroupId> homes = branches_in(command.keyspace);
     const auto is_ready = [this](GroupId home) { return can_do_without_branches(*this, home); };
     if (!std::ranges::all_of(homes, is_ready)) {
-        return fail(Errc::kInvalid, "'" + keyspace.name + "' still needs its branches: plan again");
+        return fail(Errc::kInvalid,
+                    "'" + keyspace.name + "' still needs its regions' copies: plan again");
     }
     for (const GroupId group : homes) {
         for (const GroupId follower : others_of(group)) {

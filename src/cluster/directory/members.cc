@@ -227,8 +227,8 @@ Result<Answer> State::run(const Undrain& command) {
 
 Result<Answer> State::run(const SetDirectoryVoters& command) {
     if (command.nodes.empty() || command.nodes.size() > kDirectoryVotersMax) {
-        return fail(Errc::kInvalid,
-                    "the directory has 1 to " + std::to_string(kDirectoryVotersMax) + " voters");
+        return fail(Errc::kInvalid, "the metadata group has 1 to " +
+                                        std::to_string(kDirectoryVotersMax) + " voters");
     }
     for (const NodeId node : command.nodes) {
         const Member& member = *TRY(member_at(node));

@@ -54,9 +54,9 @@ Result<Answer> State::run(const ChangeMode& command) {
     Branch& home = *TRY(changing_home(command.group, command.epoch));
     std::vector<GroupId> all = others_of(command.group);
     if (!home.is_sealed || command.level != all) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("partition {} is not sealed, or has other branches by now", command.group));
+        return fail(Errc::kInvalid,
+                    fmt::format("partition {} is not sealed, or has copies in other regions by now",
+                                command.group));
     }
     all.push_back(command.group);
     for (const GroupId group : all) {

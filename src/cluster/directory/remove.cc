@@ -30,9 +30,9 @@ Result<Answer> State::run(const Remove& command) {
     const auto voters = std::ranges::count_if(
         contents_.members, [](const auto& at) { return at.second.directory_voter; });
     if (member.directory_voter && voters == 1) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " is the directory's last voter: let another one vote "
-                                        "first");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) +
+                        " is the last voter of the metadata group: let another one vote first");
     }
     if (!has_room_for_tombstone()) {
         return fail(Errc::kRetry, "partitions that have lost their majority still name " +

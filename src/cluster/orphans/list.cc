@@ -67,7 +67,7 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch, 
     const directory::Branch* const home =
         found == nullptr || found->is_home() ? found : state.find(found->follows);
     if (home == nullptr) {
-        co_return base::fail(Errc::kRetry, "the branch follows no home");
+        co_return base::fail(Errc::kRetry, "this region's copy follows no home");
     }
     const KeyspaceId keyspace = home->keyspace;
     directory::Keyspace wanted = *state.find(keyspace);

@@ -81,11 +81,13 @@ public:
         CO_TRY(co_await read_log());
         if (is_voter_ ? !must_be_replaced(parts_, branch_)
                       : parts_.partitions.follower.unlisted(branch_) != loss_) {
-            co_return base::fail(Errc::kRetry, "the branch has another leader or home");
+            co_return base::fail(Errc::kRetry, "this region's copy has another leader or home");
         }
         if (search_.end_log()) {
             if (makes_cut(parts_, branch_, loss_)) {
-                co_return base::fail(Errc::kNotFound, "the log lacks writes above the cut");
+                co_return base::fail(
+                    Errc::kNotFound,
+                    "the log lacks writes after the point to which the failover rolled back");
             }
             const partition::StoreMachine::TakeRow take =
                 [this](partition::Copied::Row row) -> Task<Result<void>> {
@@ -174,7 +176,7 @@ private:
     Task<Result<void>> report_forgotten(const std::vector<Orphan>& lost) {
         const directory::Member* const self = parts_.directory.state().find(parts_.world.node());
         if (self == nullptr) {
-            co_return base::fail(Errc::kRetry, "this node is still reading the directory");
+            co_return base::fail(Errc::kRetry, "this node is still reading the cluster's metadata");
         }
         directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
                                    .homes = {{branch_, 0}},
@@ -312,7 +314,7 @@ private:
     Task<Result<void>> list_and_take_back(GroupId branch, Loss& loss, bool cuts) {
         const directory::Branch* const found = parts_.directory.state().find(branch);
         if (found == nullptr) {
-            co_return base::fail(Errc::kRetry, "the branch was dropped");
+            co_return base::fail(Errc::kRetry, "this region's copy was dropped");
         }
         Listing listing(parts_, branch, loss, found->keyspace);
         const std::uint64_t count = CO_TRY(co_await listing.run());

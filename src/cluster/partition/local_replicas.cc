@@ -60,7 +60,8 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     }
     // Raft may elect any voter. One write before the handover would take the group ahead too.
     if (clock_.is_ahead() && options_.has_other_leader(id)) {
-        return base::fail(Errc::kRetry, "the stamps of this node are ahead, so another will lead");
+        return base::fail(Errc::kRetry,
+                          "the timestamps of this node are ahead, so another will lead");
     }
     Leading& leading = leading_[id];
     if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
@@ -72,8 +73,8 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
             !state.rules().serves_cut_off && !options_.confirms_only_voter(here.group)) {
             leading_.erase(id);
             return base::fail(Errc::kRetry,
-                              "the directory has not confirmed yet that this node still has the "
-                              "only replica of the partition");
+                              "the metadata group has not confirmed yet that this node still has "
+                              "the only replica of the partition");
         }
         begin_tenure(leading, here);
     }

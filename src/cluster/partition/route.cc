@@ -31,7 +31,8 @@ Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
 Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch) {
     if (epoch > 0 && epoch < reigns.last().epoch) {
         return base::fail(Errc::kRetry,
-                          "the partition has a new home, and this node's directory is out of date");
+                          "the partition has a new home, and this node's copy of the cluster's "
+                          "metadata is out of date");
     }
     return {};
 }

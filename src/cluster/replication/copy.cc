@@ -115,7 +115,7 @@ Task<Result<void>> Replicator::send(Piece piece) {
     const auto target = targets_.find(piece.group);
     const NodeId leader = target == targets_.end() ? NodeId{} : target->second.leader;
     if (leader == NodeId{}) {
-        co_return base::fail(Errc::kRetry, "the branch has no known leader");
+        co_return base::fail(Errc::kRetry, "the region's copy has no known leader");
     }
     const Bytes bytes = encode(piece);
     const auto size = static_cast<std::int64_t>(std::min(bytes.size(), kPieceBytes));

@@ -96,7 +96,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
             f.derive(one.permits, status == kPermits);
         } else if (status == kLedBy) {
             f(one.leader);
-            f.check(one.leader != base::NodeId{}, "no node leads the branch");
+            f.check(one.leader != base::NodeId{}, "no node leads the region's copy");
         }
     });
 }

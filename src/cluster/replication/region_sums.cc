@@ -69,7 +69,7 @@ Result<partition::Leading*> RegionSums::lead(const Inquiry& asked) {
             : state.is_home() || record.followed.source == state.follows;
     if (!state.is_decided() || !is_whole || state.epoch != asked.epoch ||
         state.policy_version != asked.policy_version) {
-        return base::fail(Errc::kRetry, "the branch is changing");
+        return base::fail(Errc::kRetry, "this region's copy is changing");
     }
     return leading;
 }
@@ -82,7 +82,7 @@ Task<Result<Bytes>> RegionSums::serve(Bytes bytes) {
     }
     Round& round = rounds_.at(asked.group);
     if (round.first.at != asked.at || (asked.kind != Inquiry::Kind::kSlots && !round.cells.at)) {
-        co_return base::fail(Errc::kRetry, "the branch is in another comparison");
+        co_return base::fail(Errc::kRetry, "this region's copy is in another comparison");
     }
     round.asked_at = parts_.world.mono_now();
     if (asked.kind == Inquiry::Kind::kSlots) {
@@ -117,7 +117,7 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
     const partition::Leading* leading = CO_TRY(lead(asked));
     const auto began = std::pair(leading->tenure, leading->active.proposed.backlog.end);
     if (leading->writes.newest() > asked.at) {
-        co_return base::fail(Errc::kRetry, "the stamp has passed");
+        co_return base::fail(Errc::kRetry, "the timestamp has passed");
     }
     for (const auto due = parts_.world.mono_now() + kStampClosedWithin;
          parts_.world.mono_now() < due;) {
@@ -141,7 +141,8 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
             co_return Result<void>();
         }
     }
-    co_return base::fail(Errc::kRetry, "the branch has not reached the stamp through its log");
+    co_return base::fail(Errc::kRetry,
+                         "this region's copy has not reached the timestamp through its log");
 }
 
 Task<Result<Bytes>> RegionSums::sum(partition::CellRange cells, bool by_key) {
@@ -193,7 +194,7 @@ Task<Result<Bytes>> RegionSums::log(Inquiry asked) {
     };
     const partition::GroupState& state = parts_.store.find(asked.group)->now().state;
     if (!state.rules().merges || !state.holds(model::slot_of(asked.key))) {
-        co_return base::fail(Errc::kInvalid, "the branch has no conflict log for that key");
+        co_return base::fail(Errc::kInvalid, "this region's copy has no conflict log for that key");
     }
     CO_TRY(co_await parts_.partitions.writes.write_merged(asked.group, make));
     co_return Bytes();

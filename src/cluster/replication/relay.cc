@@ -136,7 +136,8 @@ Task<Result<Part>> Relay::entries_after(const CatchUpRequest& lacking, GroupId m
     if (machine == nullptr || group == nullptr ||
         machine->now().followed.source != lacking.source ||
         machine->now().tip().reign != lacking.reign) {
-        co_return base::fail(Errc::kNotFound, "this node has no replica of that reign");
+        co_return base::fail(Errc::kNotFound,
+                             "this node has no replica that has the writes of that home region");
     }
     const std::uint64_t life = group->life;
     const std::uint64_t have = machine->now().followed.index;
@@ -303,7 +304,8 @@ Task<Result<bool>> Relay::take(Bytes answer, time::MonoTime asked_at,
     for (std::size_t i = 0; i < relayed.parcel.parts.size(); ++i) {
         Part& part = relayed.parcel.parts[i];
         if (std::ranges::find(lacking, part.group, &CatchUpRequest::group) == lacking.end()) {
-            co_return base::fail(Errc::kCorrupt, "the reply names a branch that was not requested");
+            co_return base::fail(Errc::kCorrupt,
+                                 "the reply names a region's copy that was not requested");
         }
         const auto current_at =
             part.is_all ? std::optional(asked_at - relayed.ages[i]) : std::nullopt;

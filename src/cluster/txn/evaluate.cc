@@ -172,8 +172,8 @@ Result<void> Attempt::take(Owner& owner) {
         std::max(time::Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
     if (fetched.floor > now.ahead_by(time::SkewLimits{}.refusal)) {
         return base::fail(Errc::kInvalid,
-                          fmt::format("TRYAGAIN the partition of slot {} has stamps up to {}, but "
-                                      "the clock of node {} shows {}; wait until then",
+                          fmt::format("TRYAGAIN the partition of slot {} has timestamps up to {}, "
+                                      "but the clock of node {} shows {}; wait until then",
                                       owner.call.slot, to_string(fetched.floor.physical()),
                                       parts_.world.node(), to_string(now.physical())));
     }
@@ -181,8 +181,8 @@ Result<void> Attempt::take(Owner& owner) {
     if (parts_.clock.is_ahead() && fetched.floor.ahead_by(clock::kAheadFrom) < now) {
         return base::fail(
             Errc::kInvalid,
-            fmt::format("TRYAGAIN the stamps of node {} are ahead until {}, so it drives no "
-                        "transaction with other nodes; see `distkv cluster status`",
+            fmt::format("TRYAGAIN the timestamps of node {} are ahead until {}, so it coordinates "
+                        "no transaction with other nodes; see `distkv cluster status`",
                         parts_.world.node(), to_string(now.physical())));
     }
     if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.

@@ -134,7 +134,7 @@ Task<Result<void>> Snapshot::fetch_from(SlotId partition, WantedKeys keys, time:
     } while (reply.status == partition::TxnReply::Status::kBusy);
     if (reply.status == partition::TxnReply::Status::kLost) {
         moved_to_ = reply.at;
-        co_return base::fail(Errc::kRetry, "the moment is within the stamps of a request");
+        co_return base::fail(Errc::kRetry, "the moment is within the timestamps of a request");
     }
     seen_.join(reply.fetched.seen);
     origins_[partition] = reply.fetched.origin;

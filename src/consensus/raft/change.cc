@@ -106,7 +106,8 @@ Result<Position> Core::change(const Change& change) {
         if (asleep_) {
             wake();
         }
-        return std::unexpected(retry("not all members have the clock ceiling yet"));
+        return std::unexpected(
+            retry("not all members have the upper bound of the leader's timestamps yet"));
     }
     const Membership next = TRY(apply(change, membership_));
     if (!keeps_the_state(next)) {

@@ -52,12 +52,12 @@ struct TracedWrite {
     Fields fields() {
         return {{"number", number},
                 {"time", time},
-                {"home", home, "The region that has stamped it. These three may be empty."},
+                {"home", home, "The region that gave it its timestamp. These three may be empty."},
                 {"client", client},
                 {"client_region", client_region},
                 {"changes", changes},
                 {"causes", causes, "Numbers of writes."},
-                {"other_cause", other_cause, "Its session's stamp, if no write here has that."},
+                {"other_cause", other_cause, "Its session's timestamp, if no write here has that."},
                 {"concurrent", is_concurrent, "No known cause links it to the write before."},
                 {"before_its_cause", is_before_its_cause}};
     }
@@ -131,7 +131,7 @@ struct ReadCopy {
         return {{"keyspace", keyspace},
                 admin::in_query({"slot", copy.slot}, "0"),
                 admin::in_query({"node", copy.node}, "1"),
-                admin::in_query({"after", after, "A stamp, as a number."}, "0")};
+                admin::in_query({"after", after, "A timestamp, as a number."}, "0")};
     }
 };
 

@@ -73,8 +73,9 @@ public:
         world::Scope reading(parts_.world.scheduler());
         if (!has_journal_) {
             notes_.insert(
-                "An active keyspace has no journal. These writes are still in its cells or in its "
-                "conflict log. Their clients are not known, and a cause only if it was replaced.");
+                "An active keyspace has no journal. These writes are still part of the key's "
+                "value, or in the conflict log. Their clients are not known, and a cause only if "
+                "it was replaced.");
             for (const RegionId region : keyspace.regions) {
                 reading.spawn("trace", attempt(name_of(region), read_region(region)));
             }

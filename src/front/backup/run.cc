@@ -85,8 +85,8 @@ private:
         if (until_before > saved_.until.ahead_by(kAheadFrom)) {
             co_return base::fail(
                 Errc::kInvalid,
-                fmt::format("a restore would prefer an earlier backup, which a wrong clock has "
-                            "stamped {}; use another place until then",
+                fmt::format("a restore would prefer an earlier backup, to which a wrong clock has "
+                            "given the timestamp {}; use another place until then",
                             until_before));
         }
         CO_TRY(co_await keep_anchor());
@@ -253,7 +253,7 @@ private:
         }
         is_ahead_ = true;
         co_return base::fail(Errc::kRetry,
-                             fmt::format("its stamps are ahead until {}, so only a copy of no "
+                             fmt::format("its timestamps are ahead until {}, so only a copy of no "
                                          "single moment is saved; see `distkv cluster status`",
                                          newest));
     }

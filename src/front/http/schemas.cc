@@ -73,7 +73,7 @@ constexpr ByteView kParameterSchemas = R"json({
 "ETag": {"type": "string", "description": "The version of the key, in quotes."},
 "X-DistKV-Version": {"type": "string", "description": "The version of the key."},
 "X-DistKV-Time": {"type": "string",
-  "description": "The stamp of this write, or that up to which this read includes all writes."},
+  "description": "The timestamp of this write, or that up to which this read includes all writes."},
 "X-DistKV-Expires": {"type": "integer", "format": "int64",
   "description": "When the key expires, in milliseconds since 1970."},
 "Retry-After": {"type": "integer", "description": "The seconds to wait before a retry."},

@@ -67,7 +67,7 @@ void fields(auto& f, Like<Reply> auto& reply) {
     }
     if (is_snapshot) {
         f(reply.holds_until);
-        f.check(reply.holds_until != time::Hlc{}, "a stamp is announced, and it is zero");
+        f.check(reply.holds_until != time::Hlc{}, "a timestamp is announced, and it is zero");
     }
     if (has_age) {
         f.field(f.present(reply.age_us), "age");
@@ -78,7 +78,7 @@ void fields(auto& f, Like<Reply> auto& reply) {
     }
     if (is_transacted) {
         f(reply.transacted);
-        f.check(reply.transacted != time::Hlc{}, "a stamp is announced, and it is zero");
+        f.check(reply.transacted != time::Hlc{}, "a timestamp is announced, and it is zero");
     }
     f(reply.at);
     f.list(reply.answers, limits::kCommandElementsMax, "answer");

@@ -258,7 +258,7 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
            request.is_pipeline);
     if (has_elsewhere) {
         f(context.elsewhere);
-        f.check(!context.elsewhere.empty(), "stamps of regions are announced, and none follow");
+        f.check(!context.elsewhere.empty(), "timestamps of regions are announced, and none follow");
     }
     if (has_as_of) {
         f.field(f.present(context.as_of), "as of");
@@ -266,7 +266,7 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     const auto stamp_if = [&f](bool is_there, auto& stamp, const char* name) {
         if (is_there) {
             f.field(stamp, name);
-            f.check(stamp != time::Hlc{}, "a stamp is announced, and it is zero");
+            f.check(stamp != time::Hlc{}, "a timestamp is announced, and it is zero");
         }
     };
     stamp_if(has_seen, context.seen, "seen");

@@ -75,7 +75,7 @@ void fields(auto& f, Like<Scan> auto& scan) {
     f.check(scan.bytes_max > 0, "bytes: a page has room for a key");
     if (f.goes_on(!scan.context.elsewhere.empty())) {
         f(scan.context.elsewhere);
-        f.check(!scan.context.elsewhere.empty(), "a scan ends with no stamps of regions");
+        f.check(!scan.context.elsewhere.empty(), "a scan ends with no timestamps of regions");
     }
 }
 

@@ -94,8 +94,9 @@ Result<VersionVector> VersionVector::decode(base::Decoder& in) {
         const time::Hlc stamp = TRY(time::Hlc::decode(in));
         const bool ascends = vector.empty() || vector.entries().back().origin < origin;
         if (!ascends || stamp == time::Hlc{}) {
-            return base::fail(Errc::kCorrupt,
-                              "a version vector whose origins do not ascend, or with a zero stamp");
+            return base::fail(
+                Errc::kCorrupt,
+                "a version vector whose origins do not ascend, or with a zero timestamp");
         }
         vector.raise({stamp, origin});
     }

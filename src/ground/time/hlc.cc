@@ -74,7 +74,7 @@ std::string to_string(const Stamp& stamp) {
 Result<Hlc> parse_hlc(std::string_view text) {
     const auto wrong = [&] {
         return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 64)) +
-                                        "' is not a stamp like 2026-11-20T10:15:00.123456Z+42");
+                                        "' is not a timestamp like 2026-11-20T10:15:00.123456Z+42");
     };
     const std::size_t plus = text.find('+');
     if (plus == std::string_view::npos) {
@@ -87,7 +87,7 @@ Result<Hlc> parse_hlc(std::string_view text) {
     }
     if (*micros < 0 || static_cast<std::uint64_t>(*micros) > Hlc::kMicrosMax ||
         *counter > Hlc::kCounterMax) {
-        return fail(Errc::kInvalid, "stamp '" + std::string(text) +
+        return fail(Errc::kInvalid, "timestamp '" + std::string(text) +
                                         "' is out of range: 1970 to 2112, counter to 4095");
     }
     return Hlc{(static_cast<std::uint64_t>(*micros) << Hlc::kCounterBits) | *counter};

@@ -76,7 +76,7 @@ TEST(HlcClock, RunsOutJustBelowTheCeiling) {
     EXPECT_EQ(clock.now(kStart).value(), Hlc{3});
     const base::Error error = error_of(clock.now(kStart));
     EXPECT_EQ(error.code, Errc::kRetry);
-    EXPECT_NE(error.detail.find("ceiling"), std::string::npos);
+    EXPECT_NE(error.detail.find("upper bound"), std::string::npos);
     EXPECT_EQ(clock.last(), Hlc{3});
 }
 

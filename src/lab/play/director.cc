@@ -146,7 +146,7 @@ Task<Result<void>> Director::is_settled() {
         }
     }
     const auto plan = CO_TRY(co_await admin.ask(admin::kPlanFailover, {regions.front()}));
-    co_return holds_if(plan.voters_settled, "the directory is choosing its voters");
+    co_return holds_if(plan.voters_settled, "the metadata group is choosing its voters");
 }
 
 }  // namespace distkv::play

@@ -241,11 +241,11 @@ constexpr ByteView kCoordinationAnswers = R"json({
     "key": {"$ref": "#/components/schemas/Name"},
     "term": {"$ref": "#/components/schemas/Name"}}}},
   "cursor": {"type": ["string", "null"], "description": "Null on the last page."},
-  "mark": {"type": "string", "description": "The index has all changes up to this stamp."},
+  "mark": {"type": "string", "description": "The index has all changes up to this timestamp."},
   "lag_ms": {"type": "integer", "format": "int64"}}},
 "ViewPosition": {"title": "ViewPosition", "type": "object", "required": ["mark", "lag_ms"],
   "properties": {
-  "mark": {"type": "string", "description": "The view has all changes up to this stamp."},
+  "mark": {"type": "string", "description": "The view has all changes up to this timestamp."},
   "lag_ms": {"type": "integer", "format": "int64"}}},
 
 "Counter": {"title": "Counter", "type": "object", "required": ["value"], "properties": {

@@ -62,8 +62,9 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
         }
     }
     if (!newest) {
-        co_return base::fail(Errc::kRetry, "the directory does not say whether there is a " +
-                                               name_of(chosen) + ": " + newest.error().detail);
+        co_return base::fail(Errc::kRetry,
+                             "the cluster's metadata does not say whether there is a " +
+                                 name_of(chosen) + ": " + newest.error().detail);
     }
     co_return known(chosen);
 }

@@ -457,7 +457,7 @@ Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budge
 
 Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
     if (!co_await directory_.catch_up(budget)) {
-        co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
+        co_return base::fail(Errc::kUnknown, "this node does not hear the metadata group");
     }
     // The question arrives behind the change, so all connections of this node then have it.
     static_cast<void>(co_await reactors_.ask_all([](ServedCluster&) { return true; }));

@@ -27,6 +27,10 @@ std::string count_text(std::uint64_t count, std::string_view noun) {
     return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
+std::string company_text(std::uint64_t requests) {
+    return requests > 1 ? ", together with " + count_text(requests - 1, "other request") : "";
+}
+
 std::string failure_text(const base::Error& error) {
     if (!error.detail.empty()) {
         return error.detail;
@@ -76,7 +80,8 @@ WaterfallStep words_for(const Step& step) {
         case StepKind::kChecked:
             return {"conflict", "found none", "no lock and no earlier attempt is in its way"};
         case StepKind::kStamped:
-            return {"stamp", "stamped the write", "above all that group and client have seen"};
+            return {"timestamp", "gave the write its timestamp",
+                    "later than all that the partition and the client have seen"};
         case StepKind::kAppended:
             return {"transaction", "ran as one log entry, without locks",
                     "all keys lie in one partition"};
@@ -92,11 +97,11 @@ WaterfallStep words_for(const Step& step) {
         case StepKind::kAwaitedWrite:
             return {"conflict", "waited for an earlier write", "it was not committed yet"};
         case StepKind::kAwaitedCeiling:
-            return {"stamp", "waited for the group to raise its ceiling",
-                    "no later leader may stamp below this answer"};
+            return {"timestamp", "waited for the replicas to reserve more timestamps",
+                    "no later leader may use a timestamp before this answer"};
         case StepKind::kAwaitedClock:
-            return {"stamp", "waited for the node to raise its clock's ceiling",
-                    "no stamp may come twice after a restart"};
+            return {"timestamp", "waited for the node to reserve more timestamps on its disk",
+                    "no timestamp may come twice after a restart"};
         case StepKind::kAwaitedStandby:
             return {"regions", "waited for the standby to have the value",
                     "a read shows nothing that a failover could lose"};
@@ -105,10 +110,10 @@ WaterfallStep words_for(const Step& step) {
         case StepKind::kAwaitedLock:
             return {"conflict", "waited for a lock", "a transaction holds a key"};
         case StepKind::kCommitWait:
-            return {"stamp", "waited until true time had passed the stamp", "commit_wait=true"};
+            return {"timestamp", "waited until true time had passed the timestamp",
+                    "commit_wait=true"};
         case StepKind::kQueued:
-            return {"transaction",
-                    fmt::format("began a two-phase commit, in a convoy of {}", step.count),
+            return {"transaction", "began a two-phase commit" + company_text(step.count),
                     "the keys lie in several partitions"};
         case StepKind::kFetched:
             return {"conflict", "locked and fetched keys of " + count_text(step.count, "partition"),
@@ -257,7 +262,7 @@ private:
 
     void add_partition(Level& level, const Step& step, base::NodeId node) {
         const Step& attempt = attempt_ == nullptr ? step : *attempt_;
-        WaterfallStep row{"partition", fmt::format("group {} {} the request", step.group,
+        WaterfallStep row{"partition", fmt::format("Raft group {} {} the request", step.group,
                                                    step.error ? "failed" : "ran")};
         if (step.error) {
             row.reason = failure_text(*step.error);
@@ -377,7 +382,7 @@ std::vector<std::string> lines_of(const admin::Waterfall& waterfall) {
         lines.push_back(fmt::format(
             "{}{}, node {} in {}: {}{}{}{} ({})", std::string(2 * step.depth, ' '), step.layer,
             step.node, step.region, step.decision, step.reason.empty() ? "" : ": ", step.reason,
-            step.stamp ? "; stamp " + *step.stamp : "", time_text(step.own_us, step.light_us)));
+            step.stamp ? "; timestamp " + *step.stamp : "", time_text(step.own_us, step.light_us)));
     }
     lines.push_back("total: " + time_text(waterfall.total_us, waterfall.light_us));
     if (waterfall.error) {

@@ -64,7 +64,7 @@ Task<Result<void>> flush_directory(Running& node) {
     node.host.flush_soon(directory::kDirectoryGroup);
     while (node.host.flushed(directory::kDirectoryGroup) < applied) {
         if (budget.spent(node.world.mono_now())) {
-            co_return base::fail(Errc::kRetry, "the directory is not flushed");
+            co_return base::fail(Errc::kRetry, "the cluster's metadata is not flushed");
         }
         co_await node.world.sleep_for(kLookAtDiskEvery);
     }

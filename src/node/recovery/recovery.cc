@@ -115,7 +115,7 @@ Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterI
     const SurvivorState& foremost = *std::ranges::max_element(states, {}, &SurvivorState::end);
     if (are_a_majority(survivors, foremost)) {
         return fail(Errc::kInvalid,
-                    "a majority of the directory's voters answers, so no recovery is needed; "
+                    "a majority of the metadata group's voters answers, so no recovery is needed; "
                     "`distkv cluster status` says what to do");
     }
     Recovery recovery{
@@ -137,7 +137,7 @@ Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here)
         return fail(Errc::kInvalid, name + " has taken another recovery");
     }
     if (here.end > recovery.end) {
-        return fail(Errc::kInvalid, name + " has a newer directory than the plan");
+        return fail(Errc::kInvalid, name + " has newer metadata than the plan");
     }
     for (const NodeId other : here.hears) {
         if (!recovery.keeps(other)) {

@@ -35,11 +35,11 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
     auto whole = co_await running.reactors.ask_all(&whole_replicas);
     if (whole.size() < running.world.reactor_count()) {
-        co_return base::fail(Errc::kRetry, "a reactor of this node does not answer");
+        co_return base::fail(Errc::kRetry, "an event loop thread of this node does not answer");
     }
     const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
     if (group == nullptr) {
-        co_return base::fail(Errc::kRetry, "this node has no replica of the directory");
+        co_return base::fail(Errc::kRetry, "this node has no replica of the metadata group");
     }
     directory::State state = running.directory.state();
     const std::vector<base::NodeId> hears = running.probes.hears();
@@ -100,7 +100,8 @@ private:
         world::World& world = running_.world;
         if (co_await running_.directory.catch_up(
                 time::Budget::starting(world.mono_now(), kMajorityAnswersWithin))) {
-            co_return base::fail(Errc::kInvalid, "a majority of the directory's voters answers");
+            co_return base::fail(Errc::kInvalid,
+                                 "a majority of the metadata group's voters answers");
         }
         if (!start_again_) {
             co_return base::fail(Errc::kInvalid, "only nodes of `distkv server` can be recovered");
@@ -130,13 +131,13 @@ private:
 std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<void()> start_again) {
     constexpr admin::Endpoint kShow{
         "getRecovery", "GET", kRecoveryPath, admin::Permission::kClusterAdmin,
-        "Returns this node's copy of the directory to `distkv cluster recover`; binary."};
+        "Returns this node's copy of the cluster's metadata to `distkv cluster recover`; binary."};
     constexpr admin::Endpoint kTake{
         "takeRecovery",
         "POST",
         kRecoveryPath,
         admin::Permission::kClusterAdmin,
-        "Takes a new directory from `distkv cluster recover`, and restarts the node.",
+        "Takes new metadata from `distkv cluster recover`, and restarts the node.",
         "",
         kRecoveryBytesMax};
     http::HttpRoute show =

@@ -38,10 +38,9 @@ Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offer
     const std::uint64_t least = reactors > 1 ? reactors * kReactorBytes : kMemoryBytesMin;
     MemoryShares shares{.limit = set_or(settings.memory_bytes, std::max(offered, least))};
     if (shares.limit < least) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("memory.limit is too small for {} reactors (node.reactors); "
-                                      "use {}MiB or more",
-                                      reactors, least >> 20));
+        return base::fail(Errc::kInvalid, fmt::format("memory.limit is too small for {} event loop "
+                                                      "threads (node.reactors); use {}MiB or more",
+                                                      reactors, least >> 20));
     }
     const std::uint64_t in_flight =
         shares.limit < kReactorBytes

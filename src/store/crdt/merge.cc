@@ -62,7 +62,7 @@ Result<void> check_cell(const Field& field, const Cell& cell) {
         return bad("not written by its owner");
     }
     if (cell.dot.hlc == time::Hlc{}) {
-        return bad("without a stamp");
+        return bad("without a timestamp");
     }
     if (is_amount(field.tag) != (cell.kind == Kind::kAmount)) {
         return bad("of the wrong kind");

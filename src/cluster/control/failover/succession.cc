@@ -188,7 +188,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     }
     CHECK(survivors.at(move.to).epoch == home_branch.epoch, "the successor refuses the old home");
     CHECK(std::ranges::all_of(fenced, [&](GroupId one) { return tip_of(one) <= tip_of(move.to); }),
-          "no fenced branch is ahead of the successor");
+          "no region's fenced copy is ahead of the successor");
     const Survivor& successor = survivors.at(move.to);
     move.kept_until =
         move.lossy ? std::min(successor.closed,

@@ -190,7 +190,8 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
                                piece.number == next.backlog.end - next.backlog.first;
         if (next.is_busy() || !(begins || continues) ||
             !leading.writes.seen().covers(piece.since)) {
-            co_return base::fail(Errc::kRetry, "the piece does not continue the branch's backlog");
+            co_return base::fail(Errc::kRetry,
+                                 "the piece does not continue the backlog of this region's copy");
         }
         CO_TRY(check_stamp(leading, piece.until.newest()));
         CO_TRY(check_piece(piece, store_.find(id)->now().state));

@@ -278,7 +278,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
         if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||
             replicas_.store().find(id)->now().state.sealed) {
-            return base::fail(Errc::kRetry, "the branch must stay as it is for now");
+            return base::fail(Errc::kRetry, "this region's copy must stay as it is for now");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
         keys.branch().marks_lives = replicas_.options().feature_level() >= model::kFeatureLevel2;

@@ -45,7 +45,8 @@ Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
     const auto& next = leading->proposals.state();
     if (!std::ranges::binary_search(store_.find(id)->now().state.peers, peer) ||
         (next && !std::ranges::binary_search(next->peers, peer))) {
-        return base::fail(Errc::kRetry, "the branch is no peer of origin " + to_string(peer));
+        return base::fail(Errc::kRetry,
+                          "this region's copy is no peer of origin " + to_string(peer));
     }
     return leading;
 }
@@ -53,7 +54,7 @@ Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
 Result<Leading*> Merger::lead_to_merge(GroupId id, const Origin& peer) {
     Leading* const leading = TRY(lead_for(id, peer));
     if (leading->active.proposed.is_outdated) {
-        return base::fail(Errc::kRetry, "the branch is outdated");
+        return base::fail(Errc::kRetry, "this region's copy is outdated");
     }
     return leading;
 }
@@ -77,7 +78,7 @@ Result<PeerStatus> Merger::status(GroupId id) {
     const ActiveLead& lead = TRY(replicas_.lead_now(id))->active;
     const Record& record = store_.find(id)->now();
     if (record.peering.is_busy() || !record.state.rules().merges) {
-        return base::fail(Errc::kRetry, "the branch is busy, or not active any more");
+        return base::fail(Errc::kRetry, "this region's copy is busy, or not active any more");
     }
     if (lead.proposed.is_outdated) {  // It wants nothing, and promises nothing.
         return PeerStatus{.seen = shared_part(record.seen)};
@@ -109,7 +110,7 @@ Result<void> Merger::hear(GroupId id, const Origin& peer, const PeerStatus& stat
     if (!peering.is_outdated && (status.seen.of(state.origin) > seen.of(state.origin) ||
                                  (peering.is_whole(state) && !seen.covers(status.collected)))) {
         declare_outdated(id);
-        return base::fail(Errc::kRetry, "the branch is outdated");
+        return base::fail(Errc::kRetry, "this region's copy is outdated");
     }
     leading.active.treasury.delivered[peer] = status.seen.of(state.origin);
     leading.active.news.add(peer, status, asked_at);
@@ -159,7 +160,8 @@ Result<void> Merger::check_stamp(Leading& leading, time::Hlc stamp) {
     if (stamp > std::max(leading.writes.newest(), now.ahead_by(time::SkewLimits{}.refusal))) {
         ++counts_.from_the_future;
         leading.active.refuses_stamps_until = world_.mono_now() + kAwaitsDependenciesFor;
-        return base::fail(Errc::kRetry, "a write is stamped in the future: " + to_string(stamp));
+        return base::fail(Errc::kRetry,
+                          "a write has a timestamp in the future: " + to_string(stamp));
     }
     return {};
 }
@@ -217,7 +219,8 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
         if (!CO_TRY(is_next(leading, peer, write))) {
             if (world_.mono_now() >= due ||
                 !co_await world::with_deadline(world_.scheduler(), due, next_applied(store_))) {
-                co_return base::fail(Errc::kRetry, "the branch lacks what a write depends on");
+                co_return base::fail(Errc::kRetry,
+                                     "this region's copy lacks what a write depends on");
             }
             continue;
         }
@@ -245,7 +248,7 @@ Task<Result<void>> Merger::merge(GroupId id, Origin peer, std::vector<Bytes> ent
         Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         const GroupState& state = store_.find(id)->now().state;
         if (!leading.active.proposed.is_whole(state)) {
-            co_return base::fail(Errc::kRetry, "the branch needs a difference first");
+            co_return base::fail(Errc::kRetry, "this region's copy needs a difference first");
         }
         if (leading.writes.seen().covers(CO_TRY(write_in(entry)))) {
             continue;

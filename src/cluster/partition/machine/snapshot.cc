@@ -89,7 +89,7 @@ Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
 Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     Store& store = store_;
     if (!now_.is_whole()) {
-        co_return base::fail(Errc::kRetry, "the branch has not been copied yet");
+        co_return base::fail(Errc::kRetry, "the partition has not been copied to this region yet");
     }
     const Whole whole = CO_TRY(co_await begin_save(false, world::Share::kHalf));
     CHECK(whole.record.is_whole());

@@ -134,17 +134,18 @@ Result<void> Follower::note_closed(GroupId id) {
 }
 
 Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
-    CHECK(cut != time::Hlc{}, "a cut at zero would take back everything");
+    CHECK(cut != time::Hlc{}, "a rollback to the time zero would take back everything");
     Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (leading.proposals.last_index() > record.mark.at.index) {
-        return base::fail(Errc::kRetry, "the branch is still applying its log");
+        return base::fail(Errc::kRetry, "this region's copy is still applying its log");
     }
     const Loss loss{record.tip(), cut};
     // The cut may take back their decisions, and the old home may have no loss that names them.
     if (!record.transactions.intents().empty() && leading.following.listed_ != loss) {
         leading.following.loss_ = loss;
-        return base::fail(Errc::kRetry, "the branch has not listed its intents yet");
+        return base::fail(Errc::kRetry,
+                          "this region's copy has not listed its prepared transactions yet");
     }
     return MUTANT(partition_skips_the_cut) ? Result<void>() : check_listed(leading, loss);
 }
@@ -168,7 +169,9 @@ Task<Result<TakenBack>> Follower::latest_writes(GroupId id, Loss& loss, std::uin
                 continue;
             }
             if (header->hlc <= record.cuts.firm) {
-                co_return base::fail(Errc::kNotFound, "a write above the cut is firm");
+                co_return base::fail(
+                    Errc::kNotFound,
+                    "a write after the point of the rollback cannot be taken back");
             }
             bytes += write.size();
             if (bytes > kTakenBackBytes && !back.entries.empty()) {
@@ -198,7 +201,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         if (leading.proposals.state() || leading.tenure.epoch != epoch ||
             !leading.following.loss_ || leading.following.loss_->cutoff != loss.cutoff ||
             store_.find(id)->now().tip() != loss.tip) {
-            co_return base::fail(Errc::kRetry, "the branch changed during the rollback");
+            co_return base::fail(Errc::kRetry, "this region's copy changed during the rollback");
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(back)));
         leading.proposals.note_data(at.index);
@@ -207,7 +210,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         CO_TRY(co_await host_.outcome(id, at));
         Leading& still = *CO_TRY(replicas_.lead_now(id));
         if (still.tenure.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
-            co_return base::fail(Errc::kRetry, "the branch changed during the rollback");
+            co_return base::fail(Errc::kRetry, "this region's copy changed during the rollback");
         }
         still.following.loss_ = loss = next;
     }

@@ -75,7 +75,7 @@ Result<void> Follower::check_listed(Leading& leading, const Loss& loss) {
         return {};
     }
     leading.following.loss_ = loss;
-    return base::fail(Errc::kRetry, "the branch has not listed its orphans yet");
+    return base::fail(Errc::kRetry, "this region's copy has not listed its lost writes yet");
 }
 
 std::optional<Loss> Follower::unlisted(GroupId id) {

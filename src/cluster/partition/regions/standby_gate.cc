@@ -45,9 +45,9 @@ void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
 
 Result<void> StandbyGate::check_still_home(GroupId id, const GroupState& state) {
     if (!options_.directory_permits(id, state.epoch)) {
-        return base::fail(
-            Errc::kRetry,
-            "the directory has not confirmed this home lately; another region may have taken over");
+        return base::fail(Errc::kRetry,
+                          "the metadata group has not confirmed this home lately; another region "
+                          "may have taken over");
     }
     if (const History history = history_of_(id); history != History::kAgreed) {
         return base::fail(

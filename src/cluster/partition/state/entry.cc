@@ -146,7 +146,7 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     if (has_decision) {
         f(outcome.decided_at);
         f.check(outcome.decided_at != time::Hlc{},
-                "a decision is announced, and its stamp is zero");
+                "a decision is announced, and its timestamp is zero");
     }
 }
 

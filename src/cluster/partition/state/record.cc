@@ -35,7 +35,7 @@ void fields(auto& f, base::Like<Record> auto& record) {
                [](auto& f, auto& span) { f(span.first, span.last); });
         if (f.goes_on(!record.tenures.all.empty())) {
             f(record.tenures);
-            f.check(!record.tenures.all.empty(), "a record ends with no tenures");
+            f.check(!record.tenures.all.empty(), "a record ends with an empty list of leaders");
         }
         f.check(has_tail(), "a record ends with no transactions and no spans");
     }

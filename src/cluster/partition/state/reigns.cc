@@ -43,7 +43,7 @@ bool Reigns::may_join(time::Hlc newest, const Reigns& home) const {
 void fields(auto& f, base::Like<std::vector<Reign>> auto& reigns) {
     f.list(reigns, Reigns::kReignsMax, "reign",
            [](auto& f, auto& reign) { f(reign.epoch, reign.inherited.word, reign.above.word); });
-    f.check(!reigns.empty(), "the list of reigns is empty");
+    f.check(!reigns.empty(), "the list of home regions is empty");
 }
 
 void Reigns::encode(base::Encoder& out) const {

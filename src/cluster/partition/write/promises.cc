@@ -16,7 +16,7 @@ Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
     if (const GroupState& now = replica.machine.now().state;
         now.is_home() && now.versions_behind > 0 && now.versions_behind != state.versions_behind &&
         !leading->backlog.retire(world_.mono_now())) {
-        co_return base::fail(Errc::kRetry, "a branch still relies on the former versions_behind");
+        co_return base::fail(Errc::kRetry, "a region still relies on the former versions_behind");
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
     CHECK(at.term == leading->tenure.term);

@@ -132,7 +132,7 @@ Result<void> Writes::check_request_id(const Leading& leading, const Request& req
     return base::fail(
         Errc::kInvalid,
         fmt::format(
-            "the request was stamped {}, which is too far ahead: check the clock of node {}",
+            "the request has the timestamp {}, which is too far ahead: check the clock of node {}",
             time::to_string(named), node));
 }
 
@@ -151,8 +151,8 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, tim
     const bool is_soon = seen <= now.ahead_by(time::SkewLimits{}.refusal);
     return base::fail(
         is_soon ? Errc::kRetry : Errc::kInvalid,
-        fmt::format("the write must be stamped after {}, which its session has seen, but the clock "
-                    "of node {} shows {}; wait until then, or begin a new session",
+        fmt::format("the write needs a timestamp after {}, which its session has seen, but the "
+                    "clock of node {} shows {}; wait until then, or begin a new session",
                     to_string(seen.physical()), to_string(world_.node()),
                     to_string(now.physical())));
 }
@@ -194,7 +194,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
                          world_.mono_now()));
     } else if (state.rules().has_peers && !leading->active.proposed.is_whole(state)) {
         // Upkeep is a write too. Peers take one that lacks what they have collected for outdated.
-        return base::fail(Errc::kRetry, "the branch has no copy yet");
+        return base::fail(Errc::kRetry, "this region has no copy yet");
     }
     TRY(check_access(state, request));
     TRY(check_request_id(*leading, request));

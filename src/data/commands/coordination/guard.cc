@@ -273,8 +273,9 @@ Result<Op> guarded(Guard guard, std::vector<Op> ops) {
                                [](ByteView key) { return Bytes(key); });
     }
     if (keys.size() > base::limits::kCommandElementsMax) {
-        return refuse(fmt::format("ERR a guarded request names at most {} keys",
-                                  base::limits::kCommandElementsMax));
+        return refuse(
+            fmt::format("ERR a request with an idempotency key or a fence names at most {} keys",
+                        base::limits::kCommandElementsMax));
     }
     for (const Guard::Fence& fence : guard.fences) {
         keys.push_back(model::hidden_key(Hidden::kLock, fence.lock));

@@ -46,7 +46,7 @@ struct ViewProgress {
     Fields fields() {
         return {{"state", state},
                 {"scanned_percent", scanned_percent},
-                {"mark", mark, "It has all changes up to this stamp."},
+                {"mark", mark, "It has all changes up to this timestamp."},
                 {"lag_ms", lag_ms},
                 {"trouble", trouble, "Why it has stopped, or its state is unknown."},
                 {"code", code, "The SHA-1 of its library."}};

@@ -145,7 +145,7 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
         std::erase_if(there.members, runs_ahead);
     } else if (check_keyspace_name(create.name)) {  // Orphans and views stay with their source.
         return fail(Errc::kInvalid,
-                    "the stamps of the home region are ahead of the time; name another region "
+                    "the timestamps of the home region are ahead of the time; name another region "
                     "first, or see `distkv cluster status`");
     }
     if (!wanted.is_async && avoids_pairs(directory, create.policy, create.regions.size(), home)) {

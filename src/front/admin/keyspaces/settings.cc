@@ -182,7 +182,8 @@ constexpr Setting kKeyspaceSettings[] = {
          return Json(history_text(policy.history_ms));
      }},
     {.name = "journal", .example = "24h", .by_default = "`0s`",
-     .help = "How long changes are kept for feeds: 90s, 15m, 24h, 30d or forever. 0s keeps none.",
+     .help = "How long changes are kept for change data capture (feeds): 90s, 15m, 24h, 30d or "
+             "forever. 0s keeps none.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          return store(parse_history(*value.text()), draft.policy.journal_ms);
      },
@@ -297,7 +298,7 @@ constexpr Setting kKeyspaceSettings[] = {
          return Json(kAtomicIn[policy.is_atomic ? 1 : 0]);
      }},
     {.name = "commit_wait", .type = kFlag, .example = "true", .by_default = "`false`",
-     .help = "Whether stamps follow true time. Every node needs a bound on its clock error.",
+     .help = "Whether timestamps follow true time. Every node needs a bound on its clock error.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          return choose(value, kFlagValues, draft.policy.commit_wait);
      },

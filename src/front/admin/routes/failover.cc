@@ -21,7 +21,7 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
     if (safety.can_write(group)) {
         return safety.is_silent(group)          ? region + " is silent"
                : safety.state.is_paused(branch) ? region + " is paused"
-               : safety.runs_ahead(group) ? "the stamps of " + region + " are ahead of the time"
+               : safety.runs_ahead(group) ? "the timestamps of " + region + " are ahead of the time"
                : is_draining(safety.state, branch.region)
                    ? "all nodes of " + region + " are draining"
                    : "";

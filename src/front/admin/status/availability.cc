@@ -62,7 +62,7 @@ Result<void> check_majorities(const State& directory, const raft::Membership& gr
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
     if ((keyspace == nullptr || keyspace->has_primary()) &&
         !is_directory_majority(directory, group, is_up)) {
-        return base::fail(Errc::kRetry, "this node does not hear a majority of the directory");
+        return base::fail(Errc::kRetry, "this node does not hear a majority of the metadata group");
     }
     const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
     for (const GroupId branch : here.empty() ? directory.branches_in(asked.keyspace) : here) {
@@ -89,7 +89,7 @@ Result<void> check_steering(const State& directory, const raft::Membership& grou
             std::ranges::any_of(directory.find(home)->standbys.wanted, is_stuck)) {
             return base::fail(Errc::kRetry,
                               "a home or its standby cannot write, and cannot be replaced: most "
-                              "voters of the directory have full disks or are silent");
+                              "voters of the metadata group have full disks or are silent");
         }
     }
     return {};

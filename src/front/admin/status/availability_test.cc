@@ -65,7 +65,7 @@ TEST_F(Availability, CountsOnlyThoseThatReallyVote) {
 }
 
 TEST_F(Availability, EndsInARegionThatIsCutOff) {
-    EXPECT_TRUE(majorities({3}, {3}).contains("of the directory"));
+    EXPECT_TRUE(majorities({3}, {3}).contains("of the metadata group"));
     EXPECT_TRUE(lag({{3, 6050}}).contains("6050 ms behind"));
 }
 

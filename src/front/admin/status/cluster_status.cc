@@ -71,7 +71,8 @@ std::string stuck_directory(const ClusterStatus& status) {
     }
     const auto silent = those(status, [&](NodeId node) { return !is_up(node); });
     return "The disk of " + names_of(full) +
-           " is full, so the directory cannot commit, and no failover can finish. Free some space" +
+           " is full, so the cluster's metadata cannot change, and no failover can finish. Free "
+           "some space" +
            (silent.empty() ? "." : ", or start " + names_of(silent) + " again.");
 }
 
@@ -98,11 +99,11 @@ std::string silent_nodes(const ClusterStatus& status) {
                                        " no leader: keys there cannot be written";
     const bool has_majority = is_directory_majority(
         status.directory, status.directory_group, [&](NodeId node) { return status.is_up(node); });
-    const std::string otherwise =
-        has_majority
-            ? "if a disk is lost for good: distkv cluster remove " + to_string(silent.front()) +
-                  " --dead."
-            : "the directory has no majority until then. The last resort: distkv cluster recover.";
+    const std::string otherwise = has_majority
+                                      ? "if a disk is lost for good: distkv cluster remove " +
+                                            to_string(silent.front()) + " --dead."
+                                      : "the metadata group has no majority until then. The last "
+                                        "resort: distkv cluster recover.";
     if (const std::string advice = failover_advice(status); has_majority && !advice.empty()) {
         return capital(names_of(silent)) + (one ? " is" : " are") + " silent. " + advice;
     }
@@ -243,8 +244,8 @@ std::string alarms_of_regions(const ClusterStatus& status) {
          "An active keyspace has lost data on {}, as after a start on an old disk, and serves "
          "nothing there. Run `distkv region drop` for that region, then add it again."},
         {kDiverged,
-         "A group has lost entries that are still on {}, as after a start on an old disk. Keep "
-         "that data: lost writes are listed as orphans while their partition has a leader."},
+         "A Raft group has lost entries that are still on {}, as after a start on an old disk. "
+         "Keep that data: lost writes are listed as orphans while their partition has a leader."},
         {kRegionsDiffer,
          "Regions differ although they have the same writes. The log of {} names the keys, "
          "under regions_differ. For an active keyspace, see `distkv conflicts list`."},
@@ -252,8 +253,8 @@ std::string alarms_of_regions(const ClusterStatus& status) {
          "A replica is damaged, and cannot be replaced until enough sound ones are up. The log of "
          "{} names it, under replica_differs. If none is sound, restore a backup."},
         {kFutureStamps,
-         "Writes of another region are stamped over a minute ahead, and wait to be merged on {}. "
-         "Check that region's clocks."},
+         "Writes of another region have timestamps over a minute ahead, and wait to be merged on "
+         "{}. Check that region's clocks."},
         {kUnsigned,
          "Writes of an audited keyspace have waited over two minutes to be signed on {}. If it is "
          "not just catching up, its log says why, under journal_not_signed."}};
@@ -282,7 +283,7 @@ std::string waiting_homes(const ClusterStatus& status) {
                ? ""
                : "Some partitions led by " + names_of(leaders) +
                      " take no writes: they wait for their replicas, another region or the "
-                     "directory. If that lasts, see the logs and `distkv region status`.";
+                     "metadata group. If that lasts, see the logs and `distkv region status`.";
 }
 
 std::string stopped_commit_waits(const ClusterStatus& status) {

@@ -27,10 +27,11 @@ void fields(auto& f, base::Like<RegionReport> auto& report) {
     });
     f.table(report.closed, kPartitionsMax, "closed time");
     if (f.goes_on(!report.active.empty())) {
-        f.table(report.active, kPartitionsMax, "active branch", [](auto& f, auto& one) {
-            f(one.held_bytes, one.crowded_keys, one.is_drained, one.has);
-        });
-        f.check(!report.active.empty(), "a report ends with no active branches");
+        f.table(report.active, kPartitionsMax, "copy of an active keyspace",
+                [](auto& f, auto& one) {
+                    f(one.held_bytes, one.crowded_keys, one.is_drained, one.has);
+                });
+        f.check(!report.active.empty(), "a report ends with no copies of active keyspaces");
     }
 }
 

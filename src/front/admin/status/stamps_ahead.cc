@@ -11,8 +11,8 @@ std::string cure_of(const directory::State& state, const directory::Branch& bran
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
     if (!branch.rules().has_peers || keyspace.regions.size() < 2) {
         return fmt::format(
-            " Feeds, backups and transactions of keyspace '{}' may stall meanwhile. Wait, or copy "
-            "its keys to a new keyspace.",
+            " Change feeds, backups and transactions of keyspace '{}' may stall meanwhile. Wait, "
+            "or copy its keys to a new keyspace.",
             keyspace.name);
     }
     return fmt::format(
@@ -40,7 +40,7 @@ std::string stamps_ahead(const ClusterStatus& status) {
     // Below feature level 2, other nodes do not say how far they are ahead.
     const time::Hlc until = std::max(all.of_clock, all.of_group);
     std::string text =
-        fmt::format("A wrong clock has left stamps ahead of the time, until {}.",
+        fmt::format("A wrong clock has left timestamps ahead of the time, until {}.",
                     until == time::Hlc{} ? "a moment that the status on that node names"
                                          : time::to_string(until.physical()));
     if (branch != nullptr) {

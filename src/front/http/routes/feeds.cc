@@ -169,8 +169,8 @@ HttpRoute feeds_route(service::Service& service) {
         .method = "GET",
         .path = "/v1/feeds/{keyspace}",
         .what =
-            "Lists the changes of a keyspace after ?from=. With Accept: text/event-stream "
-            "it follows them.",
+            "Lists the changes of a keyspace after ?from=, for change data capture. With Accept: "
+            "text/event-stream it follows them.",
         .answer = [&service](const HttpTurn& turn) { return or_problem(tell_feed(service, turn)); },
         .permission = Permission::kUser,
         .name = "readFeed",

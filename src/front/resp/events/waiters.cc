@@ -119,7 +119,8 @@ Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
         heard = answer.value_or(std::nullopt);
     }
     if (!heard) {
-        co_return base::fail(Errc::kRetry, "the first reactor of this node does not answer");
+        co_return base::fail(Errc::kRetry,
+                             "the first event loop thread of this node does not answer");
     }
     consistency::catch_up(context, *heard);
     co_return Result<void>();

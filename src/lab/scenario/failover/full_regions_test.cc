@@ -84,7 +84,8 @@ TEST(FullRegions, ADirectoryThatCannotCommitIsReported) {
     planet.run();
     EXPECT_EQ(available.status, 503);
     EXPECT_TRUE(available.body.contains("full disks")) << available.body;
-    EXPECT_TRUE(verdict.starts_with("The disk of node 2 is full, so the directory")) << verdict;
+    EXPECT_TRUE(verdict.starts_with("The disk of node 2 is full, so the cluster's metadata"))
+        << verdict;
 }
 
 // Its copy of the directory cannot take the failover.

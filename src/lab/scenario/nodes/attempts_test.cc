@@ -166,7 +166,7 @@ TEST(Attempts, TheirTimeIsPastAnExpiryThatWasReaped) {
 TEST(Attempts, ACommitStampFarAheadIsRefused) {
     talk([](Talk& talk) -> Task<void> {
         co_await Rival(talk).move_time("b", 2min);
-        EXPECT_SAYS(co_await talk.say(0, "MULTI, INCR a, INCR b, EXEC"), "has stamps up to");
+        EXPECT_SAYS(co_await talk.say(0, "MULTI, INCR a, INCR b, EXEC"), "has timestamps up to");
         EXPECT_EQ(co_await talk.say(0, "EXISTS a b"), "0");
     });
 }

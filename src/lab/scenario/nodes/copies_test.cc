@@ -285,7 +285,7 @@ TEST(Copies, ABackupHasWritesThatAreStampedAhead) {
             }
             EXPECT_EQ(co_await talk.say(0, "SET a new"), "OK");
             EXPECT_SAYS((co_await backup::run(calls, archive, {"from"}, teller)).value().lacks,
-                        "its stamps are ahead");
+                        "its timestamps are ahead");
             EXPECT_TRUE(co_await backup::restore(calls, archive, {"from", "to"}, teller));
             EXPECT_EQ(co_await talk.say(1, "MGET a b"), R"(["new", "old"])");
             std::filesystem::remove_all(folder);

@@ -52,8 +52,8 @@ TEST(Explain, AWaterfallAddsUpAndNamesTheDistances) {
         EXPECT_EQ(co_await here.say("SET a 0"), "OK");
         const Waterfall write = co_await explained(here, "SET a 1");
         EXPECT_EQ(layers_of(write),
-                  "cache consistency router network >partition >>conflict >>stamp >>transaction "
-                  ">>raft >>store >>regions reply ");
+                  "cache consistency router network >partition >>conflict >>timestamp "
+                  ">>transaction >>raft >>store >>regions reply ");
         EXPECT_EQ(light_ms_of(write, "network"), 108);  // 10,870 km at 200 km/ms, twice.
         EXPECT_EQ(light_ms_of(write, "regions"), 54);   // 5,460 km.
         EXPECT_EQ(light_ms_of(write, "raft"), 0);

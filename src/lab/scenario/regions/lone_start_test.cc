@@ -187,7 +187,7 @@ TEST(RunsAheadLong, StatusSaysUntilWhenAndWaitingCuresIt) {
     tell_lone_start(time::ClockSource::kChrony, [](LoneStart& here) -> Task<void> {
         co_await here.run_ahead(80s);
         EXPECT_EQ(co_await here.say(1, "SELECT carts,EXISTS n"), "0");
-        EXPECT_SAYS(here.planet.verdict_at(3).text, "stamped over a minute ahead");
+        EXPECT_SAYS(here.planet.verdict_at(3).text, "timestamps over a minute ahead");
         const node::Running& node = here.visitor.node;
         const time::WallTime until = node.probes.stamps_ahead_on({2}).of_group.physical();
         EXPECT_LT(until, node.world.wall_now() + 2 * 80s);
@@ -219,7 +219,7 @@ TEST(RunsAhead, OnlyForceMakesItAHome) {
             co_await here.call("POST", "/v1/keyspaces", R"({"name":"new","regions":["eu-west"]})"),
             "are ahead");
         const std::string leave = "/v1/regions/us-east/failover?keyspace=pair";
-        EXPECT_SAYS(co_await here.call("POST", leave), "the stamps of eu-west are ahead");
+        EXPECT_SAYS(co_await here.call("POST", leave), "the timestamps of eu-west are ahead");
         co_await here.set_regions("default", R"("eu-west","us-east","asia-pac")");
         EXPECT_EQ(here.home_of("default"), "us-east");
         here.power(1, false);
@@ -228,7 +228,7 @@ TEST(RunsAhead, OnlyForceMakesItAHome) {
         EXPECT_EQ(here.home_of("default"), "asia-pac");
         EXPECT_FALSE(here.has_stamps_ahead(3));
         EXPECT_EQ(here.home_of("pair"), "us-east");
-        EXPECT_SAYS(co_await here.call("POST", leave), "the stamps of eu-west are ahead");
+        EXPECT_SAYS(co_await here.call("POST", leave), "the timestamps of eu-west are ahead");
         EXPECT_SAYS(co_await here.call("POST", leave + "&forced=true"), "200 ");
         co_await here.wait(10s);
         EXPECT_EQ(here.home_of("pair"), "eu-west");

@@ -165,7 +165,7 @@ private:
             run_.story(fmt::format("no backup of {}: {}; status: {}", keyspace, done.error().detail,
                                    verdict.text));
         }
-        if (!done && (verdict.healthy || (before && !verdict.text.contains("stamps ahead")))) {
+        if (!done && (verdict.healthy || (before && !verdict.text.contains("timestamps ahead")))) {
             bed_.violate(fmt::format(
                 "keyspace {} cannot be {} through node {}: {}; status says: {}", keyspace,
                 before ? "saved and restored" : "used", node, done.error().detail, verdict.text));

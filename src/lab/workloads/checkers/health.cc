@@ -18,7 +18,7 @@ namespace {
 
 constexpr time::Duration kHealthLiesAfter = 15s;
 constexpr time::Duration kHealthEvery = 500ms;
-constexpr std::string_view kStampsAhead = "A wrong clock has left stamps ahead";
+constexpr std::string_view kStampsAhead = "A wrong clock has left timestamps ahead";
 
 admin::Verdict verdict_of(const node::Running& running) {
     return admin::verdict_on(admin::gather_status(running.directory.state(), running.probes));

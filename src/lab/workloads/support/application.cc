@@ -84,7 +84,7 @@ Task<Replies> Application::ask(RespClient& client, std::vector<Words> requests,
 void Application::note(std::vector<std::string>& findings, std::string_view what) const {
     // A session that has seen the stamps of a wrong clock cannot write elsewhere (docs/limits.md).
     if ((bed_.facts.clocks_misled || !bed_.knew_the_time()) &&
-        what.contains("the write must be stamped after")) {
+        what.contains("the write needs a timestamp after")) {
         return;
     }
     if (findings.size() < kFindingsMax) {

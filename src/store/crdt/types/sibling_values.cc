@@ -20,7 +20,7 @@ void fields(auto& f, base::Like<SiblingValues> auto& values, model::Dot cell) {
         f.bytes(sibling.value, base::limits::kValueBytesMax);
         last = sibling.dot.hlc;
     });
-    f.check(last == cell.hlc, "siblings of which none has the stamp of the cell");
+    f.check(last == cell.hlc, "siblings of which none has the timestamp of the cell");
 }
 
 Bytes encode_siblings(const SiblingValues& values) {
