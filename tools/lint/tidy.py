@@ -11,6 +11,7 @@ import sys
 
 from cpp_text import Blocks, blank, without_comments_and_literals
 from declared_names import private_names, shared_types
+from private_words import check_private_words
 
 FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
@@ -372,6 +373,7 @@ def check_tree(root):
                      "owns it?" for hit in SHARED.finditer(file.code) if "os" not in file.roles]
     errors += check_mutants(root, folders, files)
     errors += check_architecture(root, files)
+    errors += check_private_words(root, files)
     return errors, warnings
 
 
