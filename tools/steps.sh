@@ -233,8 +233,8 @@ step_packages() {
     lintian --fail-on error,warning build/package/*.deb
     echo "1 0 2" >"$COUNTS"  # The others are skipped where no container can be started.
     if can_mount; then
-        timeout 900 tests/system/install.sh bookworm "Debian 12"
-        timeout 900 tests/system/install.sh trixie "Other distributions"
+        timeout 900 tests/system/install.sh bookworm --without "Other distributions"
+        timeout 900 tests/system/install.sh trixie --without "Debian 12"
         echo "3 0 0" >"$COUNTS"
     fi
 }

@@ -57,13 +57,12 @@ start_engine() {
     podman system service --time 0 unix:///run/podman.sock 2>"$HERE/podman.log" &
     until [[ -S /run/podman.sock ]]; do kill -0 $! && sleep 0.1 || exit 1; done
     export DOCKER_HOST=unix:///run/podman.sock DOCKER_BUILDKIT=0
-    # The page changes .env.
-    mkdir /run/tree
-    cp -a Dockerfile .dockerignore .env compose.yaml CMake* cmake console dev docs src tools /run/tree
-    cd /run/tree
+    install -D /dev/stdin /run/bin/docker <<END
+#!/bin/bash
+exec "$HERE/tool/bin/docker-compose" "\${@:2}"
+END
+    export PATH=/run/bin:$PATH
 }
-
-docker() { "$HERE/tool/bin/docker-compose" "${@:2}"; }
 
 end() {
     local code=$?
@@ -71,29 +70,6 @@ end() {
     docker compose down --volumes --timeout 0
     podman rmi --no-prune distkv
     exit "$code"
-}
-
-follow_page() {
-    awk '/^```/ {inside = $0 == "```sh"; next} inside' docs/operate/compose.md >/run/commands
-    (set -x && source /run/commands) | tee /run/said
-    # The answers that the page's commands must have had, in this order.
-    local pattern rest
-    rest=$(cat /run/said)
-    while read -r pattern; do
-        [[ $rest == *$pattern* ]] || { echo "no answer was like $pattern" && exit 1; }
-        rest=${rest#*$pattern}
-    done <<'END'
-"status":"ready"
-{"primary_region":"US-EAST","replicated_to":\["
-{"value":"data","version":*"region":"EU-WEST","source":*"latency_ms":
-{"regions":\[{"region":"US-EAST","total_records":1,"healthy":true}*"healthy_regions":3,"replication_enabled":true
-OK
-{"primary_region":"[EA]
-{"value":"data"
-"healthy_regions":2,"replication_enabled":true
-"healthy_regions":3,"replication_enabled":false
-{"value":"more"
-END
 }
 
 # served_by REGION: whether that region answers a client in us-east.
@@ -150,7 +126,7 @@ case ${1:-} in
         start_engine
         trap end EXIT
         trap 'exit 124' TERM
-        follow_page
+        tests/system/try_page.py docs/operate/compose.md
         try_promises
         ;;
 esac

@@ -1,26 +1,27 @@
 #!/usr/bin/env bash
-# install.sh SUITE SECTION: boots a bare Debian with systemd, without a network, and follows
-# docs/operate/install.md in it: that section, and those from "Start the node" on. Then it tries
+# install.sh SUITE --without SECTION: boots a bare Debian with systemd and no network, and follows
+# docs/operate/install.md in it, except for that section, which is for another system. Then it tries
 # what the page promises in words. Needs root, and the packages in build/package.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 source tools/bare_root.sh "$1"
-cp build/package/* "$root/root"
+cp --parents build/package/* tests/system/try_page.py "$root/root"
+# The skipped lines become empty, so that a mistake is reported with its line on the real page.
+awk -v skipped="## $3" '/^## / { section = $0 } { print section == skipped ? "" : $0 }' \
+    docs/operate/install.md >"$root/root/install.md"
 
 # The libraries that the Debian package needs are only fetched: it must install them itself.
 container=(systemd-nspawn --quiet --register=no --keep-unit --directory "$root" --console=pipe)
 "${container[@]}" --setenv=DEBIAN_FRONTEND=noninteractive bash -ec '
     apt-get -qq update
-    apt-get -qq install -y --no-install-recommends systemd redis-tools curl man-db bash-completion zsh fish
-    [[ $0 != bookworm ]] || apt-get -qq install -y --download-only /root/*.deb' "$1" >/dev/null
+    apt-get -qq install -y --no-install-recommends systemd python3 redis-tools curl man-db bash-completion zsh fish
+    [[ $0 != bookworm ]] || apt-get -qq install -y --download-only /root/build/package/*.deb' "$1" >/dev/null
 
-{
-    echo 'set -euxo pipefail'
-    awk -v wanted="## $2" '/^## / { always = always || $0 == "## Start the node"; on = always || $0 == wanted }
-        /^```/ { inside = $0 == "```sh"; next } on && inside' docs/operate/install.md
-    cat <<'END'
+cat >"$root/root/page.sh" <<'END'
+set -euxo pipefail
+tests/system/try_page.py install.md
+
 main_pid() { systemctl show --value --property MainPID distkv; }
-[[ $(redis-cli get greeting) == hello ]]
 [[ $(stat -c %U "/proc/$(main_pid)") == distkv ]]
 [[ $(distkv region status) == *us-east* ]]
 [[ $(man distkv) == *'distkv keyspace create'* ]]
@@ -50,14 +51,13 @@ systemctl start distkv
 
 if dpkg --status distkv &>/dev/null; then
     before=$(main_pid)
-    dpkg --install ./*.deb
+    dpkg --install build/package/*.deb
     [[ $(main_pid) == "$before" ]]
     apt-get purge -y distkv
     [[ $(main_pid) == 0 && -n $(ls /var/lib/distkv) ]]
 fi
 touch /root/passed
 END
-} >"$root/root/page.sh"
 cat >"$root/etc/systemd/system/page.service" <<END
 [Unit]
 SuccessAction=poweroff
