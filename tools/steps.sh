@@ -409,6 +409,8 @@ step_places() { timeout 180 tests/system/try_page.py docs/guide/places.md; }
 step_patterns() { timeout 300 tests/system/try_page.py docs/guide/patterns.md; }
 step_compaction() { timeout 120 tests/system/try_page.py docs/operate/compaction.md; }
 step_memory_page() { timeout 120 tests/system/try_page.py docs/operate/memory.md; }
+step_bug_reports() { timeout 120 tests/system/try_page.py docs/operate/bug-reports.md; }
+step_simulator_page() { timeout 180 tests/system/try_page.py docs/guide/simulator.md; }
 step_cores() { timeout 120 tests/system/try_page.py docs/operate/cores.md; }
 step_tutorial() { timeout 300 tests/system/try_page.py docs/learn/tutorial.md; }
 step_clocks() { timeout 300 tests/system/try_page.py docs/learn/clocks.md; }
