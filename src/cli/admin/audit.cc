@@ -22,6 +22,7 @@ namespace {
 constexpr std::uintmax_t kAnchorBytesMax = std::uintmax_t{512} << 20;
 
 struct TraceOptions {
+    std::optional<std::string> keyspace;
     audit::TraceKeys asked;
     std::string cone;
 };
@@ -80,6 +81,7 @@ void print_trace(const audit::Trace& trace, const Output& output) {
 Task<Result<void>> show_trace(const AdminClient& client, const TraceOptions& options,
                               const Output& output) {
     audit::TraceKeys asked = options.asked;
+    asked.keyspace = CO_TRY(co_await keyspace_or_own(client, options.keyspace));
     for (const auto word : std::views::split(options.cone, ',')) {
         asked.cone.push_back(base::to_number<std::uint64_t>(ByteView(word)).value_or(0));
     }
@@ -188,7 +190,7 @@ void add_trace_verb(AdminVerbs& verbs) {
     verbs.add("trace", "Tell who wrote a key, where, and after what", options, show_trace)
         .option({"keys", "KEY"}, asked.keys, "Up to 16 keys")
         .required()
-        .option({"--keyspace", "NAME"}, asked.keyspace, "The keyspace (default: default)")
+        .option({"--keyspace", "NAME"}, options.keyspace, kKeyspaceHelp)
         .option({"--since", "MOMENT"}, asked.since, "Only writes after it (default: -1h)")
         .option({"--limit", "N"}, asked.limit, "Show the latest N writes (default: 50)")
         .option({"--cone", "A,B"}, options.cone, "Had light the time to go from write A to B?");

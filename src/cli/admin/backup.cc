@@ -260,7 +260,8 @@ Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& o
     const Archive archive = CO_TRY(archive_at(options, output.err));
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
-    const backup::EventOptions wanted{options.keyspace.value_or("default"), options.stream,
+    const std::string keyspace = CO_TRY(co_await keyspace_or_own(client, options.keyspace));
+    const backup::EventOptions wanted{keyspace, options.stream,
                                       recalls ? options.from : options.until, options.is_forced};
     const auto move = recalls ? backup::recall_events : backup::archive_events;
     const backup::MovedEvents moved = CO_TRY(co_await move(calls, archive, wanted, teller));
@@ -342,7 +343,7 @@ void add_stream_archive_verbs(AdminVerbs& verbs) {
                                   return move_events(client, options, output, recalls);
                               });
         verb.option({"key", "KEY"}, options.stream, "The key of the stream").required();
-        return with_place(verb, options, "--backup", "The keyspace (default: default)");
+        return with_place(verb, options, "--backup", kKeyspaceHelp);
     };
     add("archive", "Move old events to the place of the backups", false)
         .option({"--until", "N"}, options.until, "No later version", {.min = 1, .max = INT64_MAX})

@@ -37,7 +37,7 @@ struct CallVerb {
 };
 
 struct CallOptions {
-    std::string keyspace = "default";
+    std::optional<std::string> keyspace;
     std::map<std::string_view, std::optional<std::string>> given;
     std::vector<std::string> words;  // The steps of a saga, or events.
     std::uint64_t limit = 1000;
@@ -136,7 +136,7 @@ Result<admin::HttpQuestion> call_question(const CoordinationCall& call,
     const wire::HttpTarget path = *wire::parse_http_target(call.path);
     for (const std::string_view segment : path.segments) {
         wire::append_path_segment(question.target,
-                                  segment == "{keyspace}" ? options.keyspace
+                                  segment == "{keyspace}" ? options.keyspace.value_or("")
                                   : segment.starts_with('{')
                                       ? *options.given.at(segment.substr(1, segment.size() - 2))
                                       : segment);
@@ -184,8 +184,7 @@ Task<Result<Json>> send_call(const AdminClient& client, admin::HttpQuestion ques
     const Result<admin::HttpCallResult> said = co_await client.send(std::move(question));
     if (!said || said->status >= 300) {
         const std::string why = said ? said->problem() : said.error().detail;
-        const bool is_unknown = said ? said->is_problem(http::Problem::kUnknownOutcome)
-                                     : said.error().code == Errc::kUnknown;
+        const bool is_unknown = !said && said.error().code == Errc::kUnknown;
         co_return base::fail(Errc::kInvalid,
                              writes && is_unknown ? why + "; it may have taken effect" : why);
     }
@@ -208,9 +207,9 @@ std::pair<std::string, std::string> member_text(std::string name, const Json& va
 }
 
 // The first item gives the columns.
-void print_items(const Json::Array& items, const Output& output) {
+void print_items(const Json::Array& items, std::string_view keyspace, const Output& output) {
     if (items.empty() || items.front().members() == nullptr) {
-        output.out << "There are none.\n";
+        output.out << "There are none in keyspace " << printable(keyspace) << ".\n";
         return;
     }
     const Json::Object& first = *items.front().members();
@@ -231,7 +230,8 @@ void print_items(const Json::Array& items, const Output& output) {
     table.print(output);
 }
 
-void print_answer(const CallVerb& verb, const Json& answer, const Output& output) {
+void print_answer(const CallVerb& verb, const Json& answer, std::string_view keyspace,
+                  const Output& output) {
     const Json::Object& members = *answer.members();
     if (output.json) {
         output.out << answer.line() << "\n";
@@ -244,7 +244,7 @@ void print_answer(const CallVerb& verb, const Json& answer, const Output& output
             if (name == "replies") {  // Those of a saga's steps are values, and make no table.
                 output.out << "replies: " << value.line() << "\n";
             } else if (value.items() != nullptr) {
-                print_items(*value.items(), output);
+                print_items(*value.items(), keyspace, output);
             } else if (name != "truncated") {
                 const auto [title, text] = member_text(name, value);
                 output.out << title << ": " << text << "\n";
@@ -294,13 +294,14 @@ Result<void> verdict_of(const CoordinationCall& call, const Json& answer) {
 }
 
 Task<Result<void>> run_call_verb(const AdminClient& client, const CallVerb& verb,
-                                 const CallOptions& options, const Output& output) {
+                                 CallOptions options, const Output& output) {
+    options.keyspace = CO_TRY(co_await keyspace_or_own(client, options.keyspace));
     const CoordinationCall& call = call_for(verb, options);
     admin::HttpQuestion question = CO_TRY(call_question(call, options));
     Task<Result<Json>> asking = call.lists() ? list_all(client, std::move(question), options.limit)
                                              : send_call(client, std::move(question));
     const Json answer = CO_TRY(co_await std::move(asking));
-    print_answer(verb, answer, output);
+    print_answer(verb, answer, *options.keyspace, output);
     if (call.lists() && !output.json && *answer.find("truncated")->yes()) {
         output.out << "There are more; raise --limit, or choose some with --match.\n";
     }
@@ -352,7 +353,7 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
             .option({"--fence", "'LOCK TOKEN'"}, options.headers["X-DistKV-Fence"],
                     "Only while that token holds that lock");
     }
-    added.option({"--keyspace", "NAME"}, options.keyspace, "The keyspace (default: default)")
+    added.option({"--keyspace", "NAME"}, options.keyspace, kKeyspaceHelp)
         .check([verb, &options]() -> Result<void> {
             static_cast<void>(TRY(call_question(call_for(verb, options), options)));
             return {};

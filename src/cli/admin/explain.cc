@@ -21,7 +21,7 @@ namespace {
 struct ExplainOptions {
     std::vector<std::string> words;
     std::optional<std::string> from;
-    std::string keyspace = "default";
+    std::optional<std::string> keyspace;
     std::optional<std::string> level;
     std::optional<std::string> write_level;
     std::string max_staleness = "1s";
@@ -121,7 +121,7 @@ Task<Result<Explained>> explain_at(const AdminClient& client, const std::string&
     admin::HttpQuestion question{
         .endpoint = endpoint,
         .method = "POST",
-        .target = "/v1/commands/" + options.keyspace + "?explain=true&certificate=true",
+        .target = "/v1/commands/" + *options.keyspace + "?explain=true&certificate=true",
         .body = Json(Json::Object{{"command", admin::to_json(options.words)}}).line(),
         .is_json = true,
         // The node must give up before this program does, to tell its steps and the outcome.
@@ -179,8 +179,10 @@ Task<Result<void>> compare_levels(const AdminClient& client, const std::string& 
     co_return Result<void>();
 }
 
-Task<Result<void>> explain_command(const AdminClient& client, const ExplainOptions& options,
+Task<Result<void>> explain_command(const AdminClient& client, const ExplainOptions& given,
                                    const Output& output) {
+    ExplainOptions options = given;
+    options.keyspace = CO_TRY(co_await keyspace_or_own(client, given.keyspace));
     const std::string endpoint = CO_TRY(co_await endpoint_in(client, options));
     if (options.all_levels) {
         co_return co_await compare_levels(client, endpoint, options, output);
@@ -194,7 +196,7 @@ Task<Result<void>> explain_command(const AdminClient& client, const ExplainOptio
 }
 
 Result<void> check_explain(const ExplainOptions& options) {
-    if (!directory::is_name(options.keyspace)) {
+    if (options.keyspace && !directory::is_name(*options.keyspace)) {
         return base::fail(Errc::kInvalid,
                           "--keyspace takes a name that distkv keyspace list shows");
     }
@@ -271,7 +273,7 @@ void add_explain_verbs(AdminVerbs& verbs) {
         .option({"command", "WORD"}, explain.words, "A Redis command on keys")
         .required()
         .option({"--from", "REGION"}, explain.from, "Ask a node of that region")
-        .option({"--keyspace", "NAME"}, explain.keyspace, "The keyspace (default: default)")
+        .option({"--keyspace", "NAME"}, explain.keyspace, kKeyspaceHelp)
         .option({"--level", "LEVEL"}, explain.level, "The level of a read")
         .option({"--max-staleness", "DURATION"}, explain.max_staleness,
                 "The bound of the level bounded (default 1s)")

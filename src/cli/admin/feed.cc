@@ -17,7 +17,7 @@ namespace {
 constexpr int kUnavailable = 503;
 
 struct FeedOptions {
-    std::string keyspace = "default";
+    std::optional<std::string> keyspace;
     std::string from = "now";
     std::string match = "*";
     std::uint64_t limit = UINT64_MAX;
@@ -48,10 +48,11 @@ std::string line_of_change(const Json& change) {
 
 Task<Result<void>> follow_feed(const AdminClient& client, const FeedOptions& options,
                                const Output& output) {
+    const std::string keyspace = CO_TRY(co_await keyspace_or_own(client, options.keyspace));
     std::string from = options.from;
     for (std::uint64_t left = options.limit; left > 0 && output.out.good();) {
         admin::HttpQuestion question{.endpoint = client.at(), .target = "/v1/feeds"};
-        wire::append_path_segment(question.target, options.keyspace);
+        wire::append_path_segment(question.target, keyspace);
         wire::append_query_parameter(question.target, "from", from);
         wire::append_query_parameter(question.target, "match", options.match);
         // The node must answer well before this program gives up.
@@ -92,7 +93,7 @@ void add_feed_verb(AdminVerbs& verbs) {
   distkv feed --keyspace shop --from -10m --match 'order:*' --json)");
     verbs
         .add("feed", "Follow the changes of a keyspace (change data capture)", options, follow_feed)
-        .option({"--keyspace", "NAME"}, options.keyspace, "The keyspace (default: default)")
+        .option({"--keyspace", "NAME"}, options.keyspace, kKeyspaceHelp)
         .option({"--from", "WHEN"}, options.from, "now, snapshot, a moment like -10m, or a cursor")
         .option({"--match", "PATTERN"}, options.match, "Only keys that match, like 'user:*'")
         .option({"--limit", "N"}, options.limit, "End after this many changes");

@@ -38,7 +38,7 @@ struct ImportOptions {
 };
 
 struct ExportOptions {
-    std::string keyspace = "default";
+    std::optional<std::string> keyspace;
     bool follows = false;
     bool is_alone = false;
     std::string region;
@@ -211,7 +211,8 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
         output.out << commands << std::flush;
         return output.out ? Result<void>() : base::fail(Errc::kInvalid, "the output is closed");
     };
-    const migrate::Keyspace from = keyspace_to_move(client, options.keyspace);
+    const migrate::Keyspace from =
+        keyspace_to_move(client, CO_TRY(co_await keyspace_or_own(client, options.keyspace)));
     MoveProgress progress(output);
     const migrate::Export job{
         from, options.follows, write, progress.report(), !options.is_alone, options.region};
@@ -263,7 +264,7 @@ void add_migrate_verbs(AdminVerbs& verbs) {
   distkv export --keyspace shop | redis-cli --pipe
   distkv export --keyspace shop --follow | redis-cli -h new.example.com --pipe)");
     verbs.add("export", "Move out to Redis or Valkey", out, move_out)
-        .option({"--keyspace", "NAME"}, out.keyspace, "The keyspace (default: default)")
+        .option({"--keyspace", "NAME"}, out.keyspace, kKeyspaceHelp)
         .flag("--no-children", out.is_alone, "Leave out the keys of its children")
         .option({"--region", "REGION"}, out.region, "Where Redis is. Pinned children need it")
         .flag("--follow", out.follows, "Also write the changes, until the keyspace is read-only");

@@ -6,6 +6,7 @@
 #include "base/format.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
+#include "directory/contents.h"
 
 namespace distkv::cli {
 
@@ -65,6 +66,22 @@ admin::Calls calls_by(const AdminClient& client) {
                 question.endpoint = client.at();
                 return client.send(std::move(question));
             }};
+}
+
+Task<Result<std::string>> keyspace_or_own(const AdminClient& client,
+                                          std::optional<std::string> named) {
+    if (named) {
+        co_return *std::move(named);
+    }
+    admin::HttpQuestion question{.endpoint = client.at(), .method = "POST", .target = "/v1/login"};
+    const admin::HttpCallResult said = CO_TRY(co_await client.send(std::move(question)));
+    if (said.status != 200) {
+        co_return base::fail(Errc::kRetry, said.problem());
+    }
+    // A node of release 1.0 names none, since its users have no keyspaces of their own.
+    const wire::Json login = wire::parse_json(said.body).value_or(wire::Json());
+    const wire::Json* const own = login.find("keyspace");
+    co_return own == nullptr ? std::string(directory::kDefaultKeyspace) : shown(*own);
 }
 
 }  // namespace distkv::cli

@@ -90,6 +90,11 @@ void add_index_query_verb(AdminVerbs& verbs);  // To the family that add_index_v
 
 admin::Calls calls_by(const AdminClient& client);
 
+// Returns the keyspace that an option has named. Without one, it asks the node for the user's own.
+Task<Result<std::string>> keyspace_or_own(const AdminClient& client,
+                                          std::optional<std::string> named);
+inline constexpr const char* kKeyspaceHelp = "The keyspace (default: the user's own, or `default`)";
+
 // ---- Printing
 
 // Prints a sentence or, with --json, the answer.

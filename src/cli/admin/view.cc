@@ -18,7 +18,8 @@ namespace {
 
 struct ViewOptions {
     bool is_index = false;
-    admin::ViewDefinition definition = {.from = "default"};
+    admin::ViewDefinition definition;
+    std::optional<std::string> from;
     bool returns_at_once = false;
 };
 
@@ -98,7 +99,9 @@ Task<Result<void>> await_built(const AdminClient& client, const ViewOptions& opt
 
 Task<Result<void>> create_view(const AdminClient& client, const ViewOptions& options,
                                const Output& output) {
-    static_cast<void>(CO_TRY(co_await client.ask(admin::kCreateView, options.definition)));
+    admin::ViewDefinition definition = options.definition;
+    definition.from = CO_TRY(co_await keyspace_or_own(client, options.from));
+    static_cast<void>(CO_TRY(co_await client.ask(admin::kCreateView, definition)));
     co_return co_await await_built(client, options, output);
 }
 
@@ -126,8 +129,8 @@ void add_shared_view_verbs(AdminVerbs& verbs, ViewOptions& options, Verb create)
     };
     add_no_wait(
         add_name(create)
-            .option({"--from", "KEYSPACE"}, view.from,
-                    "The source, which needs a journal (default: default)")
+            .option({"--from", "KEYSPACE"}, options.from,
+                    "The source, which needs a journal (default: the user's own, or `default`)")
             .option({"--match", "PATTERN"}, view.match, "Only the keys that fit, as in SCAN")
             .option({"--partitions", "N"}, view.partitions, "A power of two (default 4)"));
     const std::string_view name = options.is_index ? "by_age" : "totals";

@@ -7,6 +7,7 @@
 #include "base/format.h"
 #include "commands/words.h"
 #include "http/problem.h"
+#include "service/database.h"
 #include "service/session.h"
 #include "wire/base64.h"
 #include "wire/http.h"
@@ -200,6 +201,7 @@ HttpRoute login_route(service::Service& service) {
         const wire::Json::Object json{
             {"token", service.logins().token_for(login)},
             {"user", login.user().name},
+            {"keyspace", service::database_name(0, login.user())},
             {"expires_in_s", std::int64_t{service::Logins::kTokenLasts / std::chrono::seconds(1)}}};
         co_return http_json(wire::Json(json).line() + '\n');
     };

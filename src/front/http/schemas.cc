@@ -109,6 +109,7 @@ constexpr ByteView kBodySchemas = R"json({
   "properties": {
   "token": {"type": "string", "description": "For Authorization: Bearer."},
   "user": {"type": "string"},
+  "keyspace": {"type": "string", "description": "The user's own keyspace, or else default."},
   "expires_in_s": {"type": "integer"}}},
 
 "KeyPage": {"title": "KeyPage", "type": "object", "required": ["keys", "next"], "properties": {
