@@ -64,6 +64,7 @@ function details(keyspace) {
         ['keys', sizes ? number(sizes.keys) : '…'],
         ['size', !sizes ? '…' : sizes.bytes === null ? 'unknown' : size(sizes.bytes)],
         ['partitions', keyspace.partitions],
+        ...(keyspace.database ? [['database', keyspace.database]] : []),
         ...settings.map((setting) => [setting, String(keyspace[setting])]),
       ]),
       loaded(live('/v1/lag'), (lag) => copies(lag).length > 0 && table([

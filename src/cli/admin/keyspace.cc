@@ -13,6 +13,7 @@
 #include "cli/text/table.h"
 #include "directory/contents.h"
 #include "directory/words.h"
+#include "service/database.h"
 
 namespace distkv::cli {
 
@@ -65,6 +66,16 @@ std::string rpo_cell(const admin::RpoInfo& rpo) {
     return rpo_text(rpo) + (rpo.cut_off ? "; cut off: up to " + rpo_text(*rpo.cut_off) : "");
 }
 
+// The setting is 0 for the databases 0 to 15, and a node of release 1.0 does not have it.
+std::string database_cell(const admin::KeyspaceInfo& keyspace) {
+    if (const auto number = service::database_named(keyspace.name)) {
+        return shown(*number);
+    }
+    const auto set = keyspace.policy.values.find("database");
+    const bool has_one = set != keyspace.policy.values.end() && set->second;
+    return has_one && shown(*set->second) != "0" ? shown(*set->second) : "";
+}
+
 std::string remark_on(const admin::KeyspaceInfo& keyspace) {
     if (keyspace.state != "active") {
         return keyspace.state == "dropping" ? " (being dropped)" : " (opening)";
@@ -90,7 +101,8 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                  {"protection"},
                  {"RPO"},
                  {"access"},
-                 {"last backup"}});
+                 {"last backup"},
+                 {"database", Align::kRight}});
     for (const admin::KeyspaceInfo& each : list.keyspaces) {
         table.row({shown(each.name) + remark_on(each),
                    each.mode == "active" ? "all" : shown(each.home), shown(each.regions),
@@ -99,7 +111,7 @@ void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
                    shown(each.policy.text("level")),
                    each.safety ? protection_cell(each.safety->state) : Cell(""),
                    each.safety ? rpo_cell(each.safety->rpo) : "", shown(each.policy.text("access")),
-                   backup_age_text(each.backup_age_s)});
+                   backup_age_text(each.backup_age_s), database_cell(each)});
     }
     table.print(output);
 }
