@@ -26,14 +26,18 @@ std::optional<base::Error> take_loss(RespService& service, Connection& client) {
     return model::lost_in_failover(*lost);
 }
 
-// A program that has only a URL cannot select its keyspace again after that has been dropped and
-// restored. Its pool must get a new connection.
-bool has_outlived_its_url(RespService& service, const Connection& client) {
-    if (!client.keyspace || client.database == client.keyspace->name) {
-        return false;
+// The cluster knows a dropped keyspace only by its id, but the connection still has its name.
+void note_if_dropped(RespService& service, Connection& client, base::Error& error) {
+    const service::Keyspace& chosen = *client.keyspace;
+    const auto now = service.cluster().find_keyspace(chosen.name);
+    if (now ? now->id == chosen.id : now.error().code != Errc::kNotFound) {
+        return;
     }
-    const auto now = service.cluster().find_keyspace(client.keyspace->name);
-    return now ? now->id != client.keyspace->id : now.error().code == Errc::kNotFound;
+    error.detail = "there is no keyspace '" + chosen.name + "' any more" +
+                   (now ? "; a new one has its name, so select it or connect again" : "");
+    // A program that has only a URL cannot select its keyspace again after that has been dropped
+    // and restored. Its pool must get a new connection.
+    client.closing = client.closing || client.database != chosen.name;
 }
 
 }  // namespace
@@ -68,8 +72,8 @@ bool tells_loss(Turn& turn) {
 void note_failure(RespService& service, Connection& client, base::Error& error) {
     if (model::is_lost_in_failover(error)) {
         error = take_loss(service, client).value_or(error);
-    } else if (error.code == Errc::kNotFound && has_outlived_its_url(service, client)) {
-        client.closing = true;
+    } else if (error.code == Errc::kNotFound && client.keyspace) {
+        note_if_dropped(service, client, error);
     }
 }
 
