@@ -179,11 +179,14 @@ Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOpti
 }
 
 // Says what would be lost. Without --yes it asks, if a person is there.
-Result<void> get_consent(const KeyspaceOptions& options, std::string lost, const Output& output) {
+// A new mode gives up some promises for others, which need not lower the protection.
+Result<void> get_consent(const KeyspaceOptions& options, bool is_mode, std::string lost,
+                         const Output& output) {
     lost = lost.substr(0, lost.rfind(admin::kConsentNeeded));
     std::string answer = options.yes ? "yes" : "";
     if (options.yes || (output.in_terminal && output.err_terminal)) {
-        output.err << "This lowers the protection: " << printable(lost) << ".\n";
+        output.err << (is_mode ? "The new mode has a price: " : "This lowers the protection: ")
+                   << printable(lost) << ".\n";
         if (!options.yes) {
             output.err << "Continue? [y/N] " << std::flush;
             std::getline(*output.in, answer);
@@ -247,7 +250,7 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
         };
         admin::HttpCallResult said = CO_TRY(co_await send());
         if (said.is_problem(http::Problem::kLowersProtection)) {
-            CO_TRY(get_consent(options, said.problem(), output));
+            CO_TRY(get_consent(options, request.setting == "mode", said.problem(), output));
             request.forced = true;
             said = CO_TRY(co_await send());
         }

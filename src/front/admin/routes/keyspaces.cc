@@ -358,6 +358,8 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         }
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {
+            // Nobody should be asked to consent to a change that the directory then refuses.
+            static_cast<void>(TRY(State(parts.state()).apply(command)));
             return call.fail(http::Problem::kLowersProtection, lost.append(kConsentNeeded));
         }
         return Commands{std::move(command)};
