@@ -92,8 +92,12 @@ std::string outlook_of(const admin::KeyspaceInfo& keyspace, const admin::RegionL
     }
     const bool is_active = keyspace.mode == "active";
     const Millis commit = is_active ? Millis(0) : commit_ms(keyspace, planet);
+    const std::string allow = keyspace.policy.text("allow");
     std::string costs;
     for (const admin::RegionInfo& from : planet.regions) {
+        if (allow != "any" && !(", " + allow + ", ").contains(", " + from.name + ", ")) {
+            continue;  // Its nodes refuse the keyspace.
+        }
         Millis way;  // To the nearest region that takes writes.
         for (const std::string& to : is_active ? keyspace.regions : std::vector{*keyspace.home}) {
             const Millis one = round_trip_ms(planet, from.name, to);
@@ -103,7 +107,6 @@ std::string outlook_of(const admin::KeyspaceInfo& keyspace, const admin::RegionL
                              way && commit ? fmt::format("{:.0f} ms", *way + *commit) : "?",
                              shown(from.name));
     }
-    const std::string allow = keyspace.policy.text("allow");
     return fmt::format(
         "{}\nA write travels for {}.\n{}{}", survival_of(keyspace), costs,
         keyspace.policy.text("tags") == "none"

@@ -5,7 +5,7 @@
 namespace distkv::cli {
 namespace {
 
-std::string outlook_for(std::string mode, std::string acknowledge) {
+std::string outlook_for(std::string mode, std::string acknowledge, wire::Json allow = "any") {
     admin::KeyspaceInfo keyspace;
     keyspace.mode = std::move(mode);
     keyspace.home = "a";
@@ -14,7 +14,7 @@ std::string outlook_for(std::string mode, std::string acknowledge) {
     keyspace.policy.values["acknowledge"] = wire::Json(std::move(acknowledge));
     keyspace.policy.values["standby"] = wire::Json("nearest");
     keyspace.policy.values["failover"] = wire::Json("lossless");
-    keyspace.policy.values["allow"] = wire::Json("any");
+    keyspace.policy.values["allow"] = std::move(allow);
     keyspace.policy.values["tags"] = wire::Json("none");
     admin::RegionList planet;
     // On the map, c is nearer to a than b is.
@@ -39,6 +39,11 @@ TEST(Outlook, EachModeHasItsFateAndItsRoundTrips) {
     EXPECT_EQ(outlook_for("active", "async"),
               "If a region dies, the others go on, without its last writes.\n"
               "A write travels for 0 ms from a, 0 ms from b, 0 ms from c.\n");
+}
+
+TEST(Outlook, NoWriteComesFromOutsideThePin) {
+    EXPECT_TRUE(outlook_for("primary", "async", wire::Json::Array{"a", "c"})
+                    .contains("A write travels for 0 ms from a, 150 ms from c.\n"));
 }
 
 }  // namespace
