@@ -115,6 +115,7 @@ struct Advice {
     std::vector<std::string> notes;
     Figures figures;
     std::optional<Matrix> matrix;
+    bool is_measured = false;  // Something in it comes from a cluster. The last note says so.
     admin::Fields fields() {
         return {{"needs_analysis", needs_analysis},
                 {"level", level},
@@ -180,6 +181,16 @@ void print_advice(const Advice& advice, const Output& output) {
     }
 }
 
+// Advice without figures rests on the round trips between its regions.
+bool rests_on_measurement(const Figures& figures, const Plan& plan, const Measured& measured) {
+    if (!figures.empty()) {
+        return std::ranges::any_of(figures, [](auto& each) { return each.measured.has_value(); });
+    }
+    return std::ranges::any_of(plan.planet.round_trips, [&](const admin::RoundTrip& trip) {
+        return round_trip_ms(measured.planet, trip.from, trip.to).has_value();
+    });
+}
+
 Advice advice_on(Topic topic, const Plan& plan, const Inputs& inputs, const Measured& measured) {
     const admin::KeyspaceInfo& keyspace = plan.keyspace;
     Advice advice{.level = keyspace.policy.text("level"), .mode = keyspace.mode};
@@ -226,6 +237,7 @@ Advice advice_on(Topic topic, const Plan& plan, const Inputs& inputs, const Meas
     if (topic <= Topic::kPacelc && plan.cluster_regions == 2 && keyspace.mode != "active") {
         advice.notes.emplace_back("But two regions need a third voter: docs/operate/recovery.md.");
     }
+    advice.is_measured = rests_on_measurement(advice.figures, plan, measured);
     return advice;
 }
 
@@ -312,9 +324,12 @@ Task<Result<void>> give_advice(const AdminClient& client, const AdviseOptions& o
     } else {
         advice = CO_TRY(co_await advice_on_keyspace(client, options, topic, measured));
     }
-    advice.notes.push_back(measured.planet.regions.empty()
-                               ? "No cluster with regions was measured; --at names one."
-                               : fmt::format("Measured on the cluster at {}.", client.url()));
+    advice.notes.push_back(
+        measured.planet.regions.empty()
+            ? "No cluster with regions was measured; --at names one."
+            : fmt::format("{} on the cluster at {}.",
+                          advice.is_measured ? "Measured" : "Nothing here was measured",
+                          client.url()));
     co_return show(advice, print_advice, output);
 }
 
