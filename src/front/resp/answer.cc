@@ -64,7 +64,7 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
     for (std::size_t i = 0; !writes && i < plan.ops.size(); ++i) {
         count_lookup(turn.service, turn.client, plan.ops[i], reply->answers[i]);
     }
-    count_guard(turn.service, plan.say, reply->answers);
+    count_guard(turn.service, turn.client, plan.say, reply->answers);
     plan.say({.of = reply->answers, .at = reply->at}, turn.out);
 }
 
@@ -159,9 +159,14 @@ void note_level(const Turn& turn, model::Level level, bool writes) {
     }
 }
 
-void count_guard(RespService& service, commands::SayAnswers say, std::span<const OpReply> answers) {
+service::Counters& counters_of(RespService& service, const Connection& client) {
+    return client.outer != nullptr ? service.http_counters() : service.counters();
+}
+
+void count_guard(RespService& service, const Connection& client, commands::SayAnswers say,
+                 std::span<const OpReply> answers) {
     if (say == commands::say::guarded_call) {
-        service.counters().count_guard(answers.front());
+        counters_of(service, client).count_guard(answers.front());
     }
 }
 

@@ -40,7 +40,7 @@ void learn(Connection& client, const model::Action& action, model::SlotId slot,
 void note_level(const Turn& turn, model::Level level, bool writes);
 
 // Counts the verdict, if the answers are those of a guard.
-void count_guard(RespService& service, commands::SayAnswers say,
+void count_guard(RespService& service, const Connection& client, commands::SayAnswers say,
                  std::span<const model::OpReply> answers);
 
 // For a client that chooses its nodes: returns "MOVED 3999 10.0.0.7:6479" if another node leads the
@@ -57,5 +57,8 @@ Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context);
 // Counts the read of a single key as a hit or a miss, and notifies of a miss.
 void count_lookup(RespService& service, const Connection& client, const model::Op& op,
                   const model::OpReply& answer);
+
+// Commands that have come in an HTTP request count for that protocol.
+service::Counters& counters_of(RespService& service, const Connection& client);
 
 }  // namespace distkv::resp

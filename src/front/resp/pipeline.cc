@@ -129,7 +129,7 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
         if (done && !done->is_left) {
             learn(client, ops_[i].action, waiting_[i].slot, *done);
             count_lookup(service, client, ops_[i], done->reply);
-            count_guard(service, waiting_[i].say, {&done->reply, 1});
+            count_guard(service, client, waiting_[i].say, {&done->reply, 1});
         }
         done_[i] = std::move(done);
     }

@@ -45,7 +45,7 @@ Task<Result<void>> run_in_snapshot(Turn& turn, OpenSnapshot& open) {
     // It may have waited through a failover, and a new home may lack what the snapshot has shown.
     if (!tells_loss(turn)) {
         turn.client.seen = std::max(turn.client.seen, reply.at);
-        count_guard(turn.service, plan.say, reply.answers);
+        count_guard(turn.service, turn.client, plan.say, reply.answers);
         plan.say({.of = reply.answers, .at = reply.at}, turn.out);
     }
     co_return Result<void>();

@@ -104,7 +104,7 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
         if (!queued.refusal.empty()) {
             turn.out.error(queued.refusal);
         } else if (queued.plan.say != nullptr) {
-            count_guard(turn.service, queued.plan.say, answers);
+            count_guard(turn.service, turn.client, queued.plan.say, answers);
             queued.plan.say({.of = answers.first(queued.answers), .at = reply.at}, turn.out);
             answers = answers.subspan(queued.answers);
         } else if (const auto why = dropped.find(queued.command); why != dropped.end()) {
@@ -150,7 +150,7 @@ Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
 }
 
 Task<void> say_guarded_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
-    turn.service.counters().count_guard(reply.answers.at(0));
+    counters_of(turn.service, turn.client).count_guard(reply.answers.at(0));
     auto answers = commands::answers_within(reply.answers.at(0));
     if (answers && answers->size() != transaction.ops) {  // Two bodies have the same digest.
         answers = refuse("MISMATCH nothing happened, the key was used for another request");
