@@ -47,7 +47,7 @@ std::string what_run_does(const KeyspaceFailover& keyspace) {
     const std::string loss = fmt::format(
         "may lose acknowledged writes (RPO: {}{}){}", rpo_text(rpo),
         rpo.cut_off ? "; if the home is only cut off, up to " + rpo_text(*rpo.cut_off) : "",
-        keyspace.obstacle ? "; " + shown(*keyspace.obstacle) : "");
+        keyspace.obstacle ? "; it goes ahead although " + shown(*keyspace.obstacle) : "");
     return fmt::format("{} over to {} in about {}, and {}",
                        keyspace.way == FailoverWay::kPlanned ? "hands" : "fails",
                        shown(keyspace.to), span_of(keyspace.takes_ms),
@@ -93,14 +93,17 @@ void print_plan(const FailoverPlan& plan, const Output& output) {
                        ? ", and keeps its majority.\n"
                        : ". That is no majority: no failover\ncan be decided while the region "
                          "is down. Only voters that this node reaches are counted;\nif it is "
-                         "cut off, ask another region with --at.\n");
+                         "cut off, ask another region with --at.\n")
+               << (plan.voters_settled
+                       ? "Its voters are settled.\n"
+                       : "It is still changing its voters, so this may change too.\n");
 }
 
 Cell lost_cell(const FailoverInfo& failover) {
     if (failover.lossy > 0) {
+        const std::string which = failover.cut ? "all writes after " : "possibly writes after ";
         return Cell(
-            (failover.cut && failover.kept_until ? "all writes after " : "at most writes after ") +
-                shown(failover.kept_until.value_or("its creation")),
+            failover.kept_until ? which + shown(*failover.kept_until) : "possibly any write",
             Tone::kWarn);
     }
     if (failover.state != FailoverState::kFinished) {
@@ -108,7 +111,7 @@ Cell lost_cell(const FailoverInfo& failover) {
     }
     const std::string quorum = shown(failover.quorum_kept_until);
     if (failover.unverified) {
-        return Cell("at most writes after " + quorum +
+        return Cell("possibly writes after " + quorum +
                         ", if at the level quorum or if the standby restarted on an old disk",
                     Tone::kWarn);
     }

@@ -111,6 +111,10 @@ void welcome(const DevPlan& plan, const std::string& data, time::Duration took, 
         output.out << "The keyspace default keeps an hour of journal and history, unlike a "
                       "server's. Try `distkv feed`.\n";
     }
+    if (is_new && planet) {
+        output.out << "The keyspace " << kDevActiveKeyspace
+                   << " is active: every region takes its writes.\n";
+    }
     const std::string read = plan.http + "/read/greeting";
     if (planet) {
         const std::string from = "curl -H 'X-Region: " + far.region + "' ";

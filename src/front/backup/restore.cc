@@ -262,7 +262,7 @@ private:
                 continue;  // Only a global keyspace has the same keys in another mode.
             }
             for (const std::string& word : with(settings, names)) {
-                note(fmt::format("does without {}: {}.", word, made.error().detail));
+                note_left_out(word, made.error().detail);
             }
             settings = without(std::move(settings), names);
             made = co_await create_with(settings);
@@ -284,6 +284,13 @@ private:
         co_return made ? made : as_refusal(made.error());
     }
 
+    // A refusal may begin with the name of the setting, which the note has already.
+    void note_left_out(std::string_view word, std::string_view why) {
+        const std::string name = std::string(word.substr(0, word.find('='))) + ": ";
+        why.remove_prefix(why.starts_with(name) ? name.size() : 0);
+        note(fmt::format("does without {:.60}: {}.", word, why));
+    }
+
     // A region that does not exist is "not found".
     static std::unexpected<base::Error> as_refusal(base::Error error) {
         error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
@@ -301,7 +308,7 @@ private:
                 if (as_refusal(set.error()).error().code != Errc::kInvalid) {
                     co_return set;
                 }
-                note(fmt::format("does without {:.60}: {}.", word, set.error().detail));
+                note_left_out(word, set.error().detail);
             }
         }
         co_return Result<void>();

@@ -46,11 +46,18 @@ Result<std::optional<model::KeyspaceId>> active_keyspace(const directory::State&
         return state.find(id)->may_have_conflicts() ? std::optional(id) : std::nullopt;
     }
     std::optional<model::KeyspaceId> only;
+    std::string names;
+    bool are_several = false;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.rules().merges && keyspace.state == directory::KeyspaceState::kActive &&
-            std::exchange(only, id)) {
-            return base::fail(Errc::kInvalid, "several keyspaces are active; name one");
+        if (keyspace.rules().merges && keyspace.state == directory::KeyspaceState::kActive) {
+            names += (only ? ", " : "") + keyspace.name;
+            are_several = std::exchange(only, id).has_value();
         }
+    }
+    if (are_several) {
+        return base::fail(Errc::kInvalid,
+                          "several keyspaces are active (" + names +
+                              "); name one with --keyspace, or `keyspace` over HTTP");
     }
     return only;
 }
