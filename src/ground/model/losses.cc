@@ -70,8 +70,8 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
     std::string where;
     time::Hlc kept;
     for (const auto& [name, cut] : cuts) {
-        where +=
-            fmt::format("{}{}' after {}", where.empty() ? "in '" : ", in '", name, to_string(cut));
+        where += fmt::format("{}{}' after {}", where.empty() ? "in '" : ", in '", name,
+                             to_string(cut.physical()));
         kept = std::max(kept, cut);
     }
     // One stamp serves all keyspaces. It stays if one of them has later writes for certain, or
