@@ -95,12 +95,12 @@ Task<ScenarioRun::State> ScenarioHost::play_one(DevStage& stage, play::Scenario 
     co_return state;
 }
 
-Result<void> ScenarioHost::begin(const StartScenario& wanted) {
+Result<void> ScenarioHost::begin(const StartScenario& wanted, admin::Call& call) {
     play::Scenario scenario = TRY(scenario_for(wanted, Plays::kOnDev));
     const std::scoped_lock lock(lock_);
     if (run_ && run_->state == ScenarioRun::State::kRunning) {
-        return base::fail(Errc::kInvalid,
-                          run_->name + " is running; wait for it, or use `distkv scenario stop`");
+        return call.fail(http::Problem::kConflict,
+                         run_->name + " is running; wait for it, or use `distkv scenario stop`");
     }
     scenario_ = std::move(scenario);
     run_ = ScenarioRun{.name = wanted.name, .number = run_ ? run_->number + 1 : 1};
@@ -146,8 +146,9 @@ std::vector<http::HttpRoute> ScenarioHost::routes(world::World& world) {
     const auto get = [](ScenarioHost* host, admin::NoFields, admin::Call&) -> Answer {
         co_return host->list();
     };
-    const auto post = [](ScenarioHost* host, const StartScenario& wanted, admin::Call&) -> Answer {
-        CO_TRY(host->begin(wanted));
+    const auto post = [](ScenarioHost* host, const StartScenario& wanted,
+                         admin::Call& call) -> Answer {
+        CO_TRY(host->begin(wanted, call));
         co_return host->list();
     };
     const auto remove = [&world](ScenarioHost* host, admin::NoFields, admin::Call&) -> Answer {

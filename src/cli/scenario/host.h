@@ -31,7 +31,7 @@ private:
     Task<ScenarioRun::State> play_one(DevStage& stage, play::Scenario scenario);
 
     // Any thread may call these.
-    Result<void> begin(const StartScenario& wanted);
+    Result<void> begin(const StartScenario& wanted, admin::Call& call);
     Task<void> stop(world::World& world);
     void add(play::ScenarioLine line);
     [[nodiscard]] ScenarioList list() const;
