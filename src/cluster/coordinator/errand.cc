@@ -57,8 +57,7 @@ std::unexpected<base::Error> giving_up(const base::Error& last, bool may_have_ha
     if (may_have_happened) {
         const char* const why =
             is_final(last.code) ? "one attempt got no reply, and its retry failed: " : "";
-        return base::fail(Errc::kUnknown,
-                          fmt::format("it may have happened: {}{}", why, last.detail));
+        return base::fail(Errc::kUnknown, why + last.detail);
     }
     return base::fail(is_final(last.code) ? last.code : Errc::kRetry, last.detail);
 }

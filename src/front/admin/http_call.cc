@@ -101,7 +101,10 @@ std::string HttpCallResult::problem() const {
     const wire::Json* detail = json ? json->find("detail") : nullptr;
     const wire::Json* title = json ? json->find("title") : nullptr;
     if (detail != nullptr && detail->text() != nullptr) {
-        return *detail->text();
+        // Callers do not show the title, and the detail of an unknown outcome gives only its cause.
+        const bool lacks_verdict =
+            is_problem(http::Problem::kUnknownOutcome) && !detail->text()->starts_with("UNKNOWN ");
+        return *detail->text() + (lacks_verdict ? "; it may have taken effect" : "");
     }
     return title != nullptr && title->text() != nullptr ? *title->text()
                                                         : "status " + std::to_string(status);

@@ -235,7 +235,9 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
          "TRYAGAIN nothing happened, try again later: why"},
         {Errc::kRedirect, "TRYAGAIN nothing happened, try again later: why",
          "LAGGING nothing happened, the nearest region lags: why"},
-        {Errc::kUnknown, "UNKNOWN the outcome of the write is unknown: why",
+        {Errc::kUnknown,
+         "UNKNOWN whether the write has happened: why; only a harmless write, or one with an "
+         "idempotency key, is safe to repeat",
          "TRYAGAIN the read was not answered: why"},
         {Errc::kFull, "OOM nothing happened, there is no room for writes: why",
          "OOM nothing happened, there is no room for writes: why"},
@@ -270,8 +272,8 @@ TEST(Commands, APartlyDoneWriteIsUnknown) {
         co_await speak(
             client,
             {{"DEL a b",
-              "(error) UNKNOWN the outcome of the write is unknown: 1 of 2 keys were written; no "
-              "leader"},
+              "(error) UNKNOWN whether the write has happened: 1 of 2 keys were written; no "
+              "leader; only a harmless write, or one with an idempotency key, is safe to repeat"},
              {"DEL b {b}c", "(error) TRYAGAIN nothing happened, try again later: no leader"},
              {"MGET a b", "(error) TRYAGAIN nothing happened, try again later: no leader"},
              {"EXISTS a", "0"}});

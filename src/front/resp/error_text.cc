@@ -33,9 +33,10 @@ std::string error_text(const base::Error& error, bool writes) {
         case Errc::kRetry:
             return "TRYAGAIN nothing happened, try again later: " + error.detail;
         case Errc::kUnknown:
-            return (writes ? "UNKNOWN the outcome of the write is unknown: "
-                           : "TRYAGAIN the read was not answered: ") +
-                   error.detail;
+            return writes ? "UNKNOWN whether the write has happened: " + error.detail +
+                                "; only a harmless write, or one with an idempotency key, is safe "
+                                "to repeat"
+                          : "TRYAGAIN the read was not answered: " + error.detail;
         case Errc::kFull:
             return begins_with_code(error.detail)
                        ? error.detail

@@ -155,7 +155,9 @@ TEST(Transaction, AnUnknownOutcomeIsSaid) {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
         stage.cluster.fails = base::Error{Errc::kUnknown, "why"};
         co_await speak(client,
-                       {{"EXEC", "(error) UNKNOWN the outcome of the write is unknown: why"},
+                       {{"EXEC",
+                         "(error) UNKNOWN whether the write has happened: why; only a harmless "
+                         "write, or one with an idempotency key, is safe to repeat"},
                         {"MULTI", "OK"},
                         {"GET a", "QUEUED"},
                         {"EXEC", "(error) TRYAGAIN the read was not answered: why"}});

@@ -459,7 +459,7 @@ TEST(Active, ARetryStaysAtItsBranch) {
         regions us-east,eu-west
         3: INCR n => 1
         mute 2 40
-        3: INCR n ~> may have happened
+        3: INCR n ~> UNKNOWN
         wait 30
         *: GET n => 2)");
 }
