@@ -41,7 +41,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKind>({
     {"wrong-type", 409, "The key holds a value of another type",
      "GET reads only strings; POST /v1/commands/{keyspace} reaches all types."},
     {"lost-in-failover", 409, "A failover may have lost writes that this session has seen",
-     "The request had no effect. Continue with the session token of this response."},
+     "The request had no effect. Continue with the session token of this response or, in a feed, "
+     "from its cursor."},
     {"lowers-protection", 409, "The change would lower protection, or lose writes",
      "The request had no effect. The detail says how; ?forced=true makes the change anyway."},
     {"conflict", 409, "Another request came first",

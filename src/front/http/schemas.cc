@@ -227,6 +227,7 @@ constexpr ByteView kBodySchemas = R"json({
   "title": {"type": "string"},
   "status": {"type": "integer"},
   "detail": {"type": "string", "description": "What is wrong, and what would be right."},
+  "cursor": {"type": "string", "description": "Where a feed goes on after lost-in-failover."},
   "region": {"type": ["string", "null"], "description": "From here on: as in ReadAnswer."},
   "source": {"type": ["string", "null"]},
   "age_ms": {"type": ["number", "null"]},

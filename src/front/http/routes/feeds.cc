@@ -112,6 +112,18 @@ HttpReply feed_page(const Feed& feed, const std::vector<Feed::Item>& items) {
     return http_json(Json(std::move(page)).line() + '\n');
 }
 
+// After a loss, the feed has gone back to where its client must go on.
+HttpReply feed_failure(const Feed& feed, const base::Error& error) {
+    if (!model::is_lost_in_failover(error)) {
+        return http_problem(error, false);
+    }
+    HttpReply reply = http_problem(Problem::kLostInFailover, error.detail);
+    Json::Object members = *wire::parse_json(reply.body)->members();
+    members.emplace_back("cursor", feed.cursor().text());
+    reply.body = Json(std::move(members)).line() + '\n';
+    return reply;
+}
+
 Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& turn,
                                    const HttpContext& context) {
     const auto limit = CO_TRY(http_number(turn.target, "limit", {1, service::kFeedCountMax}));
@@ -130,8 +142,11 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
         std::make_shared<Feed>(service.world(), service.cluster(),
                                Feed::Options{.context = of_feed, .shows = std::move(shows)});
     const auto& fields = turn.request.fields;
-    CO_TRY(co_await feed->open(wire::find_field(fields, "Last-Event-ID")
-                                   .value_or(turn.target.find("from").value_or("now"))));
+    const ByteView from = wire::find_field(fields, "Last-Event-ID")
+                              .value_or(turn.target.find("from").value_or("now"));
+    if (const Result<void> opened = co_await feed->open(from); !opened) {
+        co_return feed_failure(*feed, opened.error());
+    }
     const bool streams = wire::find_field(fields, "Accept").value_or("").contains(kEventStream);
     // A router passes only whole answers on. So the stream ends, and the client connects again.
     const bool is_routed = wire::find_field(fields, "Via").value_or("").contains("distkv");
@@ -141,7 +156,7 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
     const auto items = co_await feed->next(limit.value_or(service::kFeedCountUsual), patience);
     const std::optional<Bytes> events = streams ? events_of(*feed, items) : std::nullopt;
     if (!events) {
-        co_return feed_page(*feed, CO_TRY(items));
+        co_return items ? feed_page(*feed, *items) : feed_failure(*feed, items.error());
     }
     HttpReply reply{.fields = {{"Content-Type", Bytes(kEventStream)}}, .body = *events};
     if (is_routed) {
@@ -155,11 +170,7 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
 Task<OrProblem<HttpReply>> tell_feed(service::Service& service, const HttpTurn& turn) {
     const HttpContext context =
         CO_TRY(http_context(service, turn, turn.target.segments.at(2), {"feed"}));
-    Result<HttpReply> reply = co_await begin_feed(service, turn, context);
-    if (!reply && model::is_lost_in_failover(reply.error())) {
-        co_return http_problem(Problem::kLostInFailover, reply.error().detail);
-    }
-    co_return CO_TRY(std::move(reply));
+    co_return CO_TRY(co_await begin_feed(service, turn, context));
 }
 
 }  // namespace
