@@ -385,7 +385,7 @@ async function disaster() {
 
 async function scenarios() {
   assert.equal((await call('startScenario')).body.run.state, 'running');
-  await call('startScenario', {}, 400);
+  await call('startScenario', {}, 409);
   assert.equal((await call('stopScenario')).body.run.state, 'stopped');
 }
 
