@@ -379,7 +379,7 @@ async function disaster() {
   assert.equal((await call('runFailover', scope, 409)).body.type, '/v1/problems/lowers-protection');
   await call('runFailover', {...scope, forced: true});
   await Promise.all(['getCluster', 'getDebugInfo', 'getLag', 'getStats', 'getTraffic',
-                     'listFailovers', 'listFaults', 'listKeyspaces', 'listRegions']
+                     'listFailovers', 'listFaults', 'listKeyspaces', 'listPending', 'listRegions']
     .map((name) => call(name)));
 }
 

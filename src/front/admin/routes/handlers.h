@@ -15,6 +15,7 @@ using Routes = std::vector<http::HttpRoute>;
 Routes cluster_routes(const Parts& parts);
 Routes keyspace_routes(const Parts& parts);
 Routes region_routes(const Parts& parts);
+Routes pending_routes(const Parts& parts);
 Routes failover_routes(const Parts& parts);
 Routes orphan_routes(const Parts& parts);
 Routes conflict_routes(const Parts& parts);
@@ -48,6 +49,9 @@ Result<void> check_current(const Parts& parts, Call& call);
 Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
 
 std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace);
+
+// Counts the partitions whose home is still moving to where it is wanted.
+std::uint64_t moving_partitions(const directory::State& state, directory::KeyspaceId id);
 
 // Returns kNotFound, with a suggestion, if there is no such keyspace.
 Result<directory::KeyspaceId> find_keyspace(const directory::State& state, std::string_view name);

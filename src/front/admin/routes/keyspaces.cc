@@ -27,16 +27,6 @@ namespace {
 
 // ---- Describing keyspaces
 
-// Counts the partitions whose home is still moving to where it is wanted.
-std::uint64_t moving_of(const State& state, KeyspaceId id) {
-    const std::vector<directory::GroupId> homes = state.branches_in(id);
-    return static_cast<std::uint64_t>(
-        std::ranges::count_if(homes, [&state](directory::GroupId home) {
-            const directory::Branch& branch = *state.find(home);
-            return state.region_wanted(branch) != branch.region;
-        }));
-}
-
 // Other nodes are asked only if a keyspace in several regions lacks a standby.
 Task<RegionReports> reports_for_rpo(RegionWatch& watch, time::Budget budget) {
     const Safety safety = watch.safety();
@@ -56,7 +46,7 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
     KeyspaceInfo info{.name = keyspace.name,
                       .state = std::string(directory::name_of(keyspace.state)),
                       .changing = directory::changing_partitions(state, id),
-                      .moving = moving_of(state, id),
+                      .moving = moving_partitions(state, id),
                       .regions = region_names(state, keyspace.places()),
                       .spreads = keyspace.spreads,
                       .paused = region_names(state, keyspace.paused),
@@ -371,6 +361,15 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
 }
 
 }  // namespace
+
+std::uint64_t moving_partitions(const State& state, KeyspaceId id) {
+    const std::vector<directory::GroupId> homes = state.branches_in(id);
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(homes, [&state](directory::GroupId home) {
+            const directory::Branch& branch = *state.find(home);
+            return state.region_wanted(branch) != branch.region;
+        }));
+}
 
 Routes keyspace_routes(const Parts& parts) {
     Routes all{route(kListKeyspaces, parts, list_keyspaces),

@@ -31,9 +31,10 @@ bool is_outdated(const directory::Command& command, const directory::State& stat
 
 Routes routes(const Parts& parts) {
     Routes all;
-    for (const auto family : {cluster_routes, keyspace_routes, region_routes, failover_routes,
-                              orphan_routes, conflict_routes, transaction_routes, parked_routes,
-                              hot_routes, residency_routes, audit_routes, backup_routes}) {
+    for (const auto family :
+         {cluster_routes, keyspace_routes, region_routes, pending_routes, failover_routes,
+          orphan_routes, conflict_routes, transaction_routes, parked_routes, hot_routes,
+          residency_routes, audit_routes, backup_routes}) {
         std::ranges::move(family(parts), std::back_inserter(all));
     }
     return all;

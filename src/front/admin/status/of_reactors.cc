@@ -82,6 +82,14 @@ Task<std::uint64_t> RegionWatch::journal_bytes(model::KeyspaceId id) {
     co_return std::reduce(each.begin(), each.end());
 }
 
+// The asker's timeout ends the wait.
+Task<void> RegionWatch::await_revision(std::uint64_t revision) {
+    while (parts_.copy.state().revision() < revision) {
+        co_await parts_.world.sleep_for(std::chrono::milliseconds(5));
+    }
+    co_await await_reactors();
+}
+
 // The question arrives behind the changes of the directory.
 Task<void> RegionWatch::await_reactors() {
     const auto ask_all = [](RegionWatch& first) -> Task<Result<bool>> {

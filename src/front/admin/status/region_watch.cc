@@ -26,6 +26,7 @@ constexpr const char* kLedgerQuestion = "\x05";
 constexpr const char* kLinksQuestion = "\x06";
 constexpr const char* kRevisionQuestion = "\x07";
 constexpr const char* kParkedQuestion = "\x08";
+constexpr const char* kReadinessQuestion = "\x09";
 
 constexpr time::Duration kDirectorySpreadsWithin = 3s;
 
@@ -100,11 +101,12 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
             }
             if (question.starts_with(kRevisionQuestion)) {
                 const auto wanted = CO_TRY(from_json<std::uint64_t>(question.substr(1)));
-                while (parts_.copy.state().revision() < wanted) {  // The asker's timeout ends it.
-                    co_await parts_.world.sleep_for(5ms);
-                }
-                co_await await_reactors();
+                co_await await_revision(wanted);
                 co_return Bytes();
+            }
+            if (question.starts_with(kReadinessQuestion)) {
+                const auto asked = CO_TRY(from_json<AskReadiness>(question.substr(1)));
+                co_return to_json(co_await node_readiness(asked)).line();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
@@ -404,6 +406,21 @@ Task<void> RegionWatch::await_directory_everywhere(time::Budget budget) {
     static_cast<void>(co_await answers_of(
         nodes, kRevisionQuestion + std::to_string(parts_.copy.state().revision()),
         std::min(kDirectorySpreadsWithin, budget.left(parts_.world.mono_now()) / 2)));
+}
+
+Task<std::map<NodeId, std::optional<Readiness>>> RegionWatch::ask_for_readiness(
+    std::optional<std::uint64_t> age_ms_max, time::Budget budget) {
+    const AskReadiness asked{parts_.copy.state().revision(), age_ms_max};
+    const std::map<NodeId, Bytes> answers = co_await answers_of(
+        present_members(parts_.copy.state()), kReadinessQuestion + to_json(asked).line(),
+        std::min(kDirectorySpreadsWithin, budget.left(parts_.world.mono_now())));
+    std::map<NodeId, std::optional<Readiness>> all;
+    for (const auto& [node, answer] : answers) {
+        const Result<Readiness> one = from_json<Readiness>(answer);
+        all[node] = one ? std::optional(*one) : std::nullopt;
+    }
+    all[parts_.world.node()] = co_await node_readiness(asked);
+    co_return all;
 }
 
 NodeLedger RegionWatch::own_ledger(model::KeyspaceId keyspace) const {

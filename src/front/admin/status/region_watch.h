@@ -5,6 +5,7 @@
 // keyspace ask for a NodeLedger. No answer names a key that the asking node may not hold.
 // Byte 6 asks for the percentiles of links, as RoundTrips. Byte 7 and a revision of the directory
 // are answered when the node has that revision. Byte 8 asks for a list of ParkedSaga.
+// Byte 9 and an AskReadiness ask for a Readiness.
 #pragma once
 
 #include <set>
@@ -23,6 +24,19 @@
 #include "service/sagas.h"
 
 namespace distkv::admin {
+
+struct AskReadiness {
+    std::uint64_t revision = 0;  // The node answers when it has this revision of the directory.
+    std::optional<std::uint64_t> age_ms_max;
+    Fields fields() { return {{"revision", revision}, {"age_ms_max", age_ms_max}}; }
+};
+
+// How far the replicas of one node do what the directory says.
+struct Readiness {
+    std::vector<base::GroupId> ready;     // It leads these, and they serve as they should.
+    std::vector<base::GroupId> outdated;  // Its replicas of these lack the present settings.
+    Fields fields() { return {{"ready", ready}, {"outdated", outdated}}; }
+};
 
 class RegionWatch {
 public:
@@ -71,6 +85,11 @@ public:
     // Waits some seconds at most until all nodes that are up have this node's directory.
     Task<void> await_directory_everywhere(time::Budget budget);
 
+    // Returns the answers of all nodes that get this node's directory within some seconds. That of
+    // a node of 1.0 is nullopt.
+    Task<std::map<base::NodeId, std::optional<Readiness>>> ask_for_readiness(
+        std::optional<std::uint64_t> age_ms_max, time::Budget budget);
+
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
 
@@ -93,6 +112,8 @@ private:
     Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
                                                      partition::Progress progress,
                                                      std::size_t& bytes_left);
+    [[nodiscard]] bool leads_ready(base::GroupId group, const AskReadiness& asked) const;
+    [[nodiscard]] Readiness own_readiness(const AskReadiness& asked) const;
     [[nodiscard]] RegionReport own() const;
     Task<Result<RegionReport>> own_exposed(RegionReports reports);
     Task<Result<std::uint64_t>> own_journal_bytes(model::KeyspaceId id);
@@ -103,6 +124,8 @@ private:
     Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
     Task<std::vector<ParkedSaga>> node_parked(base::NodeId asker);
     Task<NodeLedger> node_ledger(model::KeyspaceId keyspace);
+    Task<Readiness> node_readiness(AskReadiness asked);
+    Task<void> await_revision(std::uint64_t revision);
     Task<void> await_reactors();
 
     Parts parts_;
