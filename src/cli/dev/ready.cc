@@ -7,6 +7,7 @@
 
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
+#include "admin/api/pending.h"
 #include "cli/admin/verbs.h"
 #include "directory/contents.h"
 #include "world/scope.h"
@@ -49,14 +50,6 @@ Task<Result<void>> check_planet(const AdminClient& client, std::size_t nodes) {
     CO_TRY(expect_that(state == kProtected || state == kAsync || state == kOneRegion ||
                            (state == kDegraded && !keyspace->paused.empty()),
                        "the keyspace default is " + shown(state)));
-    const auto lags = CO_TRY(co_await client.ask(admin::kReplicationLag));
-    const auto lag =
-        of_default(lags.keyspaces, &admin::KeyspaceLag::keyspace).value_or(admin::KeyspaceLag());
-    for (const admin::RegionLag& region : lag.regions) {
-        CO_TRY(expect_that(region.state == admin::LagState::kPaused ||
-                               (region.state == admin::LagState::kFollowing && region.age_ms),
-                           region.region + " does not follow the home"));
-    }
     const auto plan = CO_TRY(co_await client.ask(admin::kPlanFailover, {shown(keyspace->home)}));
     CO_TRY(expect_that(plan.voters_settled, "the metadata group is choosing its voters"));
     const auto failover = of_default(plan.keyspaces, &admin::KeyspaceFailover::keyspace);
@@ -110,6 +103,21 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
     co_return outcome;
 }
 
+// Only the planet's own keyspaces count. One that a user has left broken must not keep it down.
+Task<Result<void>> check_in_force(const AdminClient& client) {
+    const auto list = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
+    for (const admin::KeyspaceInfo& each : list.keyspaces) {
+        if ((each.name == directory::kDefaultKeyspace || each.name == kDevActiveKeyspace) &&
+            each.state != "dropping") {
+            const auto missing = CO_TRY(co_await client.ask(admin::kListPending, {each.name}));
+            if (!missing.pending.empty()) {
+                co_return base::fail(Errc::kRetry, missing.pending.front().what);
+            }
+        }
+    }
+    co_return Result<void>();
+}
+
 Task<Result<void>> keep_an_hour(const AdminClient& client) {
     for (const std::string setting : {"journal", "history"}) {
         admin::ChangeSetting request{std::string(directory::kDefaultKeyspace), setting};
@@ -150,6 +158,10 @@ Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool 
         outcome = co_await await_nodes(world, plan);
         if (outcome && is_new) {
             outcome = co_await set_up_keyspaces(world, plan);
+        }
+        if (outcome && plan.is_planet()) {
+            const AdminClient first(world, plan.nodes.front().advertise_http);
+            outcome = co_await until_done(world, [&] { return check_in_force(first); });
         }
     });
     client->join();

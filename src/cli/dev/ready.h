@@ -1,5 +1,5 @@
-// When `distkv dev` is ready. Every node serves. On a planet, each region also answers its reads
-// of the default keyspace, and the others would take over if its home died.
+// When `distkv dev` is ready. Every node serves. On a planet, each region also serves the
+// planet's own keyspaces, and the others would take over if the home of the default one died.
 #pragma once
 
 #include "base/result.h"
