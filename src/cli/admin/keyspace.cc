@@ -7,9 +7,9 @@
 #include "base/format.h"
 #include "cli/admin/outlook.h"
 #include "cli/admin/verbs.h"
+#include "cli/admin/wait.h"
 #include "cli/read_file.h"
 #include "cli/text/number_text.h"
-#include "cli/text/progress.h"
 #include "cli/text/table.h"
 #include "directory/contents.h"
 #include "directory/words.h"
@@ -31,6 +31,7 @@ struct KeyspaceOptions {
     std::string name;
     std::vector<std::string> settings;  // "history=24h"
     bool yes = false;                   // Really drop it, or lower its protection.
+    WaitOptions wait;
 };
 
 // The node gets the code, not the name of its file.
@@ -170,6 +171,7 @@ Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOpti
                                    const Output& output) {
     const admin::CreateKeyspace request{options.name, CO_TRY(settings_in(options, true))};
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
+    CO_TRY(co_await wait_if_wanted(client, options.name, options.wait, output));
     CO_TRY(report(to_json(done),
                   fmt::format("Keyspace {0} is created. Over HTTP its keys are /v1/kv/{0}/KEY.",
                               options.name),
@@ -197,45 +199,30 @@ Result<void> get_consent(const KeyspaceOptions& options, bool is_mode, std::stri
                : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
-// Waits for a new mode, or else a new pin. The cluster goes on by itself if this gives up.
-Task<Result<void>> await_change(const AdminClient& client, std::string name, bool is_mode,
-                                const Output& output) {
-    using namespace std::chrono_literals;
-    constexpr time::Duration kStalledAfter = 30s;
-    const time::MonoTime began = client.world().mono_now();
-    std::optional<Progress> progress;
-    std::uint64_t left = UINT64_MAX;
-    std::uint64_t total = 0;
-    for (time::MonoTime due;; co_await client.world().sleep_for(200ms)) {
-        const admin::KeyspaceList list =
-            CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
-        const auto found = std::ranges::find_if(list.keyspaces, [&](const auto& each) {
-            return each.name == name && each.state != "dropping";
-        });
-        const std::uint64_t open = found == list.keyspaces.end() ? 0
-                                   : is_mode                     ? found->changing
-                                                                 : found->pinning.size();
-        if (open == 0) {
-            co_return Result<void>();
+// A new mode or pin is awaited even without --wait, but only until the directory has it.
+Task<Result<admin::PendingList>> pending_of_setting(const AdminClient& client,
+                                                    const admin::ChangeSetting& request) {
+    const admin::KeyspaceList list =
+        CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
+    admin::PendingList missing;
+    for (const admin::KeyspaceInfo& each : list.keyspaces) {
+        if (each.name != request.name || each.state == "dropping") {
+            continue;
         }
-        const time::MonoTime now = client.world().mono_now();
-        due = std::exchange(left, open) > open ? now + kStalledAfter : due;
-        if (now > due) {
-            co_return base::fail(
-                Errc::kUnknown,
-                is_mode ? fmt::format("{} of {} still have the old mode. They change by themselves "
-                                      "once all regions keep up: see `distkv region status`",
-                                      counted(left, "partition"), name)
-                        : fmt::format("{0} is still pinning, and waits for {1}: see `distkv "
-                                      "residency {0}`",
-                                      name, counted(left, "node")));
+        if (request.setting == "mode" && each.changing > 0) {
+            missing.pending.push_back(
+                {fmt::format("{} has the old mode in {}, until all regions keep up", each.name,
+                             counted(each.changing, "partition")),
+                 each.changing});
+        } else if (request.setting == "allow" && !each.pinning.empty()) {
+            missing.pending.push_back(
+                {fmt::format("{0} is still pinning, and `distkv residency {0}` names the {1} that "
+                             "it waits for",
+                             each.name, counted(each.pinning.size(), "node")),
+                 each.pinning.size()});
         }
-        if (!progress) {
-            total = is_mode ? found->partitions : left;
-            progress.emplace(output, is_mode ? "partitions" : "nodes", total);
-        }
-        progress->show(total - std::min(left, total), now - began);
     }
+    co_return missing;
 }
 
 Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions& options,
@@ -256,7 +243,12 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
         }
         const admin::Changed done = CO_TRY(answer_in(admin::kChangeSetting, said));
         if (request.setting == "mode" || request.setting == "allow") {
-            CO_TRY(co_await await_change(client, options.name, request.setting == "mode", output));
+            const auto look = [&] { return pending_of_setting(client, request); };
+            CO_TRY(
+                co_await await_nothing_pending(client.world(), look, options.wait.timeout, output));
+        }
+        if (&word == &options.settings.back()) {
+            CO_TRY(co_await wait_if_wanted(client, options.name, options.wait, output));
         }
         CO_TRY(report(to_json(done),
                       fmt::format("Keyspace {} {} {} {} {}.", options.name,
@@ -333,10 +325,12 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
     named(verbs.add("describe", "Show the settings and size of one", options, keyspace_describe))
         .help("Also shows its protection, and how many replicas a read and a write need.",
               {"default"});
-    named(verbs.add("create", "Create a keyspace", options, keyspace_create), true)
+    with_wait(named(verbs.add("create", "Create a keyspace", options, keyspace_create), true),
+              options.wait)
         .option(settings, options.settings, "See below")
         .help(settings_help(true), {"shop", "shop regions=eu-west,us-east history=24h"});
-    named(verbs.add("set", "Change the settings of a keyspace", options, keyspace_set))
+    with_wait(named(verbs.add("set", "Change the settings of a keyspace", options, keyspace_set)),
+              options.wait)
         .option(settings, options.settings, "See below")
         .required()
         .flag("--yes", options.yes, "Even if it lowers the protection")

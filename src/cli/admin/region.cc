@@ -4,6 +4,7 @@
 
 #include "base/format.h"
 #include "cli/admin/verbs.h"
+#include "cli/admin/wait.h"
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
 #include "cli/text/table.h"
@@ -19,6 +20,7 @@ struct RegionOptions {
     admin::AddRegion add;
     admin::RegionScope scope;
     bool yes = false;
+    WaitOptions wait;
 };
 
 struct RegionStatus {
@@ -149,9 +151,11 @@ Task<Result<void>> region_add(const AdminClient& client, const admin::AddRegion&
         output);
 }
 
-Task<Result<void>> region_pause(const AdminClient& client, const admin::RegionScope& scope,
+Task<Result<void>> region_pause(const AdminClient& client, const RegionOptions& options,
                                 const Output& output) {
+    const admin::RegionScope& scope = options.scope;
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kPauseRegion, scope));
+    CO_TRY(co_await wait_if_wanted(client, scope.keyspace, options.wait, output));
     co_return report(
         to_json(done),
         fmt::format(
@@ -160,9 +164,11 @@ Task<Result<void>> region_pause(const AdminClient& client, const admin::RegionSc
         output);
 }
 
-Task<Result<void>> region_resume(const AdminClient& client, const admin::RegionScope& scope,
+Task<Result<void>> region_resume(const AdminClient& client, const RegionOptions& options,
                                  const Output& output) {
+    const admin::RegionScope& scope = options.scope;
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kResumeRegion, scope));
+    CO_TRY(co_await wait_if_wanted(client, scope.keyspace, options.wait, output));
     co_return report(to_json(done),
                      fmt::format("Replication to {} {}; distkv region status shows its lag.",
                                  scope.region, done.changed ? "is resumed" : "was not paused"),
@@ -252,7 +258,7 @@ void add_region_verbs(AdminVerbs& verbs) {
             .required();
     };
     const auto scoped = [&](Verb verb) {
-        return named(verb, options.scope.region)
+        return with_wait(named(verb, options.scope.region), options.wait)
             .option({"--keyspace", "NAME"}, options.scope.keyspace, "Only this one (default: all)");
     };
     verbs.add("status", "Show nodes, round trips and replication lag", region_status)
@@ -266,7 +272,7 @@ void add_region_verbs(AdminVerbs& verbs) {
             "A node's region is added when it joins. Use this for a region whose name is no known "
             "place, so that distances to it are known.",
             {"fra --place 50.11,8.68"});
-    scoped(verbs.add("pause", "Pause replication to a region", options.scope, region_pause))
+    scoped(verbs.add("pause", "Pause replication to a region", options, region_pause))
         .help(
             "The region's copy goes stale until `region resume`. The home answers the reads that "
             "need fresher data.",
@@ -280,7 +286,7 @@ void add_region_verbs(AdminVerbs& verbs) {
             "A living region is drained first: its clients go elsewhere, and it hands over its "
             "writes and its escrow rights.",
             {"asia-pac --keyspace carts"});
-    scoped(verbs.add("resume", "Resume replication to a region", options.scope, region_resume))
+    scoped(verbs.add("resume", "Resume replication to a region", options, region_resume))
         .help("The region receives all that it has missed. `region status` shows it catch up.",
               {"asia-pac"});
 }

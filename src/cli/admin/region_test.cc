@@ -133,5 +133,33 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("txn list", "No answer from node 3");
 }
 
+TEST(Operators, WaitForAChangeButNotForADeadRegion) {
+    ServerPlanet planet;
+    ASSERT_TRUE(planet.becomes_ready());
+    const auto says_at_once = [&](const std::string& line, std::string_view words) {
+        const Ran ran = planet.run(line);
+        EXPECT_EQ(ran.code, Exit::kFine) << line << '\n' << ran.out << ran.err;
+        EXPECT_TRUE(ran.out.contains(words)) << line << '\n' << ran.out << ran.err;
+    };
+    says_at_once("region status --json",
+                 R"("shared","home":"all","regions":[{"region":"us-east","state":"following")");
+    says_at_once("keyspace create shop partitions=2 --wait", "shop is created");
+    says_at_once("keyspace set shop home=eu-west --wait", "has home eu-west now");
+    says_at_once("keyspace describe shop --json", R"("home":"eu-west","moving":0)");
+
+    says_at_once("planet kill asia-pac", "is dead");
+    const Ran late = planet.run("keyspace set shop level=strong --wait --timeout 3s --json");
+    EXPECT_EQ(late.code, Exit::kRefused);
+    EXPECT_TRUE(wire::parse_json(late.out).has_value()) << late.out;
+    EXPECT_TRUE(late.out.contains("no progress for 3s: node 3 in asia-pac does not answer"))
+        << late.out;
+    EXPECT_TRUE(late.out.contains("The change has been made")) << late.out;
+    EXPECT_TRUE(late.err.starts_with("waiting, 0m")) << late.err;
+    says_at_once("keyspace describe shop --json", R"("level":"strong")");
+
+    says_at_once("planet revive asia-pac --wait", "There are no faults");
+    EXPECT_FALSE(planet.run("region status").out.contains("silent"));
+}
+
 }  // namespace
 }  // namespace distkv::cli

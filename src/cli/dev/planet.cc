@@ -2,6 +2,7 @@
 
 #include <ostream>
 
+#include "cli/admin/wait.h"
 #include "cli/text/table.h"
 
 namespace distkv::cli {
@@ -12,6 +13,7 @@ struct PlanetOptions {
     std::string region;
     std::string other;
     std::optional<std::string> by;
+    WaitOptions wait;
 };
 
 std::string regions_of(const Fault& fault) {
@@ -25,9 +27,11 @@ void print_fault_list(const FaultList& list, const Output& output) {
     }
 }
 
-Task<Result<void>> inject(const AdminClient& client, Fault fault, const Output& output) {
+Task<Result<void>> inject(const AdminClient& client, Fault fault, const WaitOptions& wait,
+                          const Output& output) {
     std::erase(fault.regions, "");
     const FaultList list = CO_TRY(co_await client.ask(kInjectFault, fault));
+    CO_TRY(co_await wait_if_wanted(client, std::nullopt, wait, output));
     co_return show(list, print_fault_list, output);
 }
 
@@ -67,7 +71,7 @@ void add_planet_verbs(AdminVerbs& verbs) {
             .add(name, one_line,
                  [name, &options](const AdminClient& client, const Output& output) {
                      return inject(client, {name, {options.region, options.other}, options.by},
-                                   output);
+                                   options.wait, output);
                  })
             .option({"region", "REGION"}, options.region, "The region");
     };
@@ -98,10 +102,10 @@ void add_planet_verbs(AdminVerbs& verbs) {
             "The nodes hand nothing over, and their ports close. The last living region cannot be "
             "killed.",
             {"us-east"});
-    add("revive", "Restart the nodes of a dead region, with their data")
-        .required()
+    with_wait(add("revive", "Restart the nodes of a dead region, with their data").required(),
+              options.wait)
         .help("The nodes get their old ports, and catch up with the others.", {"us-east"});
-    add("heal", "End all faults, or those of a region or link")
+    with_wait(add("heal", "End all faults, or those of a region or link"), options.wait)
         .option(other, options.other, "Only the link to this one")
         .help("It also revives dead regions.", {"", "us-east eu-west"});
     verbs.add("status", "List the active faults", showing(kListFaults, print_fault_list))

@@ -4,6 +4,7 @@
 
 #include "base/format.h"
 #include "cli/text/number_text.h"
+#include "cli/text/table.h"
 
 namespace distkv::cli {
 namespace {
@@ -13,6 +14,7 @@ using namespace std::chrono_literals;
 constexpr time::Duration kRedrawEvery = 200ms;
 constexpr time::Duration kLineEvery = 30s;
 constexpr std::uint64_t kBarWidth = 28;
+constexpr std::size_t kLineWidth = 79;  // A line that wraps cannot be drawn over.
 
 std::string minutes_seconds(time::Duration duration) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
@@ -27,15 +29,18 @@ Progress::~Progress() {
     }
 }
 
-void Progress::show(std::uint64_t done, time::Duration elapsed) {
+bool Progress::is_due(time::Duration elapsed) {
     if (elapsed < next_) {
-        return;
+        return false;
     }
     next_ = elapsed + (output_.err_terminal ? kRedrawEvery : kLineEvery);
-    draw(done, elapsed);
+    return true;
 }
 
-void Progress::draw(std::uint64_t done, time::Duration elapsed) {
+void Progress::show(std::uint64_t done, time::Duration elapsed) {
+    if (!is_due(elapsed)) {
+        return;
+    }
     std::string line =
         what_ + " " + grouped(done) + " of " + grouped(total_) + ", " + minutes_seconds(elapsed);
     if (done > 0 && done < total_) {
@@ -44,13 +49,24 @@ void Progress::draw(std::uint64_t done, time::Duration elapsed) {
         line +=
             ", about " + minutes_seconds(time::Duration(static_cast<std::int64_t>(left))) + " left";
     }
+    const std::uint64_t filled = total_ == 0 ? 0 : kBarWidth * done / total_;
+    const std::string bar = std::string(filled, '#') + std::string(kBarWidth - filled, '.');
+    draw(output_.err_terminal ? "[" + bar + "] " + line : line);
+}
+
+void Progress::say(std::string_view words, time::Duration elapsed) {
+    if (is_due(elapsed)) {
+        const std::string line = what_ + ", " + minutes_seconds(elapsed) + ": " + printable(words);
+        draw(output_.err_terminal ? line.substr(0, kLineWidth) : line);
+    }
+}
+
+void Progress::draw(const std::string& line) {
     if (!output_.err_terminal) {
         output_.err << line << std::endl;
         return;
     }
-    const std::uint64_t filled = total_ == 0 ? 0 : kBarWidth * done / total_;
-    output_.err << "\r\x1b[K[" << std::string(filled, '#') << std::string(kBarWidth - filled, '.')
-                << "] " << line << std::flush;
+    output_.err << "\r\x1b[K" << line << std::flush;
     drawn_ = true;
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "cli/output.h"
 #include "time/instant.h"
@@ -21,9 +22,12 @@ public:
 
     // Call it often; it draws only now and then.
     void show(std::uint64_t done, time::Duration elapsed);
+    // Instead of show(), for work that is better told in words than by a count.
+    void say(std::string_view words, time::Duration elapsed);
 
 private:
-    void draw(std::uint64_t done, time::Duration elapsed);
+    bool is_due(time::Duration elapsed);
+    void draw(const std::string& line);
 
     const Output& output_;
     std::string what_;
