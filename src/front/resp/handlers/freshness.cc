@@ -9,8 +9,8 @@
 
 namespace distkv::resp::answer {
 
-// From now on any replica may answer this client's reads. Some libraries send this by themselves, so
-// it does not override a level that the user has been given.
+// From now on any replica may answer this client's reads. Some libraries send this by themselves,
+// so it does not override a level that the user has been given.
 void readonly(Turn& turn) {
     turn.client.consistency.level =
         turn.client.login.user().level ? std::nullopt : std::optional(model::Level::kEventual);
