@@ -188,7 +188,7 @@ TEST(CommandsRoute, ReadsHaveTheLevelAndTheSessionOfTheRequest) {
         EXPECT_TRUE(stage.fields["X-DistKV-Certificate"].contains(R"("level":"eventual")"));
         co_await stage.expect({{get, R"("1")"}}, {{"X-DistKV-Session", token}});
         co_await stage.expect({{get, "/lagging"}}, {{"X-DistKV-Session", token}},
-                              "default?on_lag=fail");
+                              "default?level=session&on_lag=fail");
         co_await stage.expect({{get, "400 "}}, {{"X-DistKV-Session", "forged"}});
         co_await stage.expect({{get, "X-Region"}}, {{"X-Region", "atlantis"}});
     });

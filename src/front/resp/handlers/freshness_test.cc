@@ -132,7 +132,7 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
                      {"SESSION", token},
                      {"SESSION " + nothing, "OK"},
                      {"SESSION", token},
-                     {"CONSISTENCY", "\"session\""},
+                     {"CONSISTENCY", "\"strong\""},  // A token never lowers the level.
                      {"RESET", "RESET"},
                      {"SESSION", token},  // As before the pool passed the connection on.
                      {"SESSION a b", "(error) ERR SESSION takes at most one argument, a token"}});

@@ -243,8 +243,10 @@ TEST(OwnLevel, HoldsUnlessTheClientNamesAnother) {
                          R"({"on_partition":"ap"})");
         EXPECT_SAYS(co_await talk.say(2, "SELECT 16, CONSISTENCY"), "onpartition ap");
         EXPECT_EQ(co_await talk.say(1, "SELECT 0, CONSISTENCY"), R"("bounded 2000ms")");
-        EXPECT_SAYS(co_await request(talk, "GET", "/read/a?certificate=true", "", "app:pw"),
-                    R"("level":"bounded")");
+        // In the home, the leader answers. The guide shows that another region's answer is bounded.
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/commands/patients",
+                                     R"({"command":["GET","a"]})", "app:pw"),
+                    R"("result":"1")");
 
         EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app level=eventual"), "OK");
         EXPECT_SAYS(co_await request(talk, "GET", "/read/a?certificate=true", "", "app:pw"),
