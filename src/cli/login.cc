@@ -177,6 +177,12 @@ bool Login::ask_for_password(const Output& output) {
 
 std::string Login::refused() const {
     constexpr std::string_view kHow = "--password-file FILE or DISTKV_PASSWORD";
+    if (password.value_or("").empty() && tls && !tls->certificate_file.empty()) {
+        return fmt::format(
+            "the certificate names a user that is unknown or disabled; create that user, or give a "
+            "password by {}",
+            kHow);
+    }
     return password.value_or("").empty()
                ? fmt::format("user {} needs a password; give it by {}", in_quotes(user), kHow)
                : fmt::format(

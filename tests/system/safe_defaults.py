@@ -12,6 +12,7 @@ import resource
 import signal
 import socket
 import ssl
+import subprocess
 import tempfile
 import time
 
@@ -98,6 +99,11 @@ def locked(one):
     run(PROGRAM, "cert", "client", "default", "--out", tls)
     user = one.redis("", ssl_certfile=tls / "default.pem", ssl_keyfile=tls / "default.key")
     expect("a certificate names a user", user.get("greeting") == b"hello")
+    run(PROGRAM, "cert", "client", "ghost", "--out", tls)
+    ghost = subprocess.run([PROGRAM, "keyspace", "list", "--at", f"https://localhost:{one.http}",
+                            "--ca", one.ca, "--cert", tls / "ghost.pem", "--key", tls / "ghost.key"],
+                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+    expect("one that names no user is told so", "names a user that is unknown" in ghost.stderr)
     run("openssl", "req", "-x509", "-new", "-key", tls / "default.key", "-CA", one.ca,
         "-CAkey", tls / "ca.key", "-subj", "/CN=default/CN=other", "-out", tls / "two.pem",
         "-addext", "extendedKeyUsage=clientAuth")
