@@ -105,7 +105,10 @@ Task<Result<PendingList>> list_pending(const Parts& parts, ListPending request, 
     const time::Budget budget =
         CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
     if (request.keyspace) {
-        static_cast<void>(CO_TRY(find_keyspace(parts.state(), *request.keyspace)));
+        const directory::KeyspaceId id = CO_TRY(find_keyspace(parts.state(), *request.keyspace));
+        if (parts.state().find(id)->state == directory::KeyspaceState::kDropping) {
+            co_return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+        }
     }
     // The directory is judged first, so the nodes answer for that revision or a later one.
     PendingList list;
