@@ -278,7 +278,7 @@ Result<void> Users::check_choices(const User& before, const User& user) const {
             Errc::kInvalid,
             fmt::format(
                 "ERR node {} does not answer, and would go on sending this user's writes to its "
-                "present keyspace; start or remove that node first, or create a new user",
+                "present keyspace; start or remove that node first, or use a new name",
                 *silent));
     }
     if (user.keyspace.empty()) {

@@ -174,21 +174,18 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
                                  .pauses_sun = names_home};
 }
 
-// A node serves the numbers that it knows, also while it is cut off and just after a start. If one
-// went to another keyspace without it, its clients would write into the wrong one.
-Result<void> check_number_can_go(const Parts& parts, const directory::SetPolicy& command) {
-    const std::uint64_t number = parts.state().find(command.keyspace)->database;
+}  // namespace
+
+Result<void> check_number_can_go(const Parts& parts, std::uint64_t number) {
     const auto silent = parts.service.cluster().facts().silent;
-    if (number == 0 || number == command.policy.database || !silent) {
+    if (number == 0 || !silent) {
         return {};
     }
     return fail(Errc::kInvalid,
-                fmt::format("database: node {} does not answer, and would go on taking {} for this "
+                fmt::format("node {} does not answer, and would go on taking database {} for this "
                             "keyspace; start or remove that node first",
                             *silent, number));
 }
-
-}  // namespace
 
 Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKeyspace& request) {
     NewKeyspace wanted{.name = request.name};
@@ -240,7 +237,10 @@ Result<directory::Command> command_for(const Parts& parts, const ChangeSetting& 
     directory::Command command = TRY(unchecked_command_for(parts, request));
     if (const auto* const set = std::get_if<directory::SetPolicy>(&command)) {
         TRY(check_scripts(parts, set->policy));
-        TRY(check_number_can_go(parts, *set));
+        if (const auto had = parts.state().find(set->keyspace)->database;
+            had != set->policy.database) {
+            TRY(check_number_can_go(parts, had));
+        }
         if (set->policy.commit_wait && !parts.state().find(set->keyspace)->commit_wait) {
             TRY(check_clock_bounds(parts));
         }

@@ -247,6 +247,7 @@ Task<Result<Changed>> drop_keyspace(const Parts& parts, KeyspaceRequest request,
         }
         id = TRY(find_keyspace(parts.state(), request.name));
         dropped = parts.state().find(id)->policy();
+        TRY(check_number_can_go(parts, dropped.database));
         const directory::DropKeyspace drop{id};
         return dropped.parent == KeyspaceId{} ? Commands{drop} : Commands{note(), drop};
     }));

@@ -219,14 +219,20 @@ TEST(DatabaseNumbers, BelongToOneKeyspaceAtATime) {
 TEST(OwnKeyspace, AndNumbersKeepTheirMeaningWhileANodeIsAway) {
     with_patients([](Talk& talk) -> Task<void> {
         EXPECT_EQ(co_await talk.say(0, "ACL SETUSER plain on >pw"), "OK");
+        co_await request(talk, "POST", "/v1/keyspaces", R"({"name":"plain","partitions":1})");
         talk.planet.cut({1}, {3});
         talk.planet.cut({2}, {3});
         co_await talk.world.sleep_for(10s);
         EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER plain keyspace=patients"), "node 3 does not");
         EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app resetkeyspace"), "node 3 does not");
         EXPECT_SAYS(co_await give_number(talk, "patients", 0), "node 3 does not");
+        EXPECT_SAYS(co_await request(talk, "DELETE", "/v1/keyspaces/patients"), "node 3 does not");
         EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app off"), "OK");
         EXPECT_EQ(co_await talk.say(0, "ACL SETUSER new on >pw keyspace=patients"), "OK");
+
+        // One without a number can go. Its drop cannot end yet, but nobody should wait for it.
+        EXPECT_SAYS(co_await request(talk, "DELETE", "/v1/keyspaces/plain"), "true");
+        EXPECT_SAYS(co_await request(talk, "GET", "/v1/pending?keyspace=plain"), "404");
     });
 }
 
