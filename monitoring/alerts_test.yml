@@ -168,6 +168,7 @@ tests:
       - {series: 'distkv_damaged_partitions{instance="a"}', values: 1x6}
       - {series: 'distkv_damaged_partitions{instance="b"}', values: 1 1 0x4}
     alert_rule_test:
+      - {alertname: DistKVReplicaDamaged, eval_time: 4m}
       - alertname: DistKVReplicaDamaged
         eval_time: 5m
         exp_alerts:
