@@ -8,6 +8,9 @@ import json
 import os
 import pathlib
 import random
+import select
+import socket
+import socketserver
 import subprocess
 import sys
 import tempfile
@@ -112,6 +115,28 @@ def transfer(node, stop, acknowledged):
             return
 
 
+def relay(stack, node, after, act):
+    """Returns an address that leads to the node's HTTP port. When that many bytes have come back, it calls
+    `act` before it passes on more. A backup is over too soon to be caught by watching its files."""
+    passed = 0
+
+    class Relay(socketserver.BaseRequestHandler):
+        def handle(self):
+            nonlocal passed
+            with socket.create_connection(("127.0.0.1", node.http)) as far, contextlib.suppress(OSError):
+                other = {far: self.request, self.request: far}
+                while piece := (side := select.select(other, [], [])[0][0]).recv(1 << 16):
+                    earlier, passed = passed, passed + len(piece) * (side is far)
+                    if earlier < after <= passed:
+                        act()
+                    other[side].sendall(piece)
+
+    server = stack.enter_context(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    stack.callback(server.shutdown)
+    return f"127.0.0.1:{server.server_address[1]}"
+
+
 def under_load(stack, folder):
     nodes, (small,) = start_nodes(stack, 3), start_nodes(stack, 1)
     distkv(at(nodes[0]), "keyspace create shop partitions=8 journal=1h")
@@ -130,11 +155,9 @@ def under_load(stack, folder):
     stack.callback(stop.set)
     wait("the load runs", lambda: len(acknowledged) > 20)
     before = list(acknowledged)
-    backup = start(f"backup run {folder} --keyspace shop", nodes[0])
-    wait("the backup has begun", lambda: any(folder.glob("keyspaces/shop/*")))
-    nodes[2].kill()
-    expect("a node dies during the backup", backup.poll() is None)
-    first = finish(backup)["keyspaces"][0]
+    way = relay(stack, nodes[0], after=1 << 20, act=nodes[2].kill)
+    first = done(f"backup run {folder} --keyspace shop --at {way}")["keyspaces"][0]
+    expect("a node dies during the backup", nodes[2].process.poll() is not None)
     count = len(acknowledged)
     wait("the load goes on", lambda: len(acknowledged) > count + 20)
     write_all_types(client, "journal:")
