@@ -33,8 +33,9 @@ function rpoOf(keyspace) {
 }
 
 const list = (keyspaces, params) => table([
-  ['Name', ({name, state}) => [opener(linkTo('keyspaces', {name}), name === params.name, name),
-                               state !== 'active' && badge(state, 'warn')], 'name'],
+  ['Name', ({name, state, splitting}) => [
+    opener(linkTo('keyspaces', {name}), name === params.name, name),
+    state !== 'active' && badge(state, 'warn'), splitting && badge('splitting', 'warn')], 'name'],
   ['Mode', ({mode, changing}) => [mode, changing > 0 && badge('changing', 'warn')]],
   ['Home', ({home, moving}) => [home ?? 'every region', moving > 0 && badge('moving', 'warn')],
    'name'],
@@ -64,6 +65,7 @@ function details(keyspace) {
         ['keys', sizes ? number(sizes.keys) : '…'],
         ['size', !sizes ? '…' : sizes.bytes === null ? 'unknown' : size(sizes.bytes)],
         ['partitions', keyspace.partitions],
+        ...(keyspace.splitting ? [['splitting', keyspace.splitting]] : []),
         ...(keyspace.database ? [['database', keyspace.database]] : []),
         ...settings.map((setting) => [setting, String(keyspace[setting])]),
       ]),

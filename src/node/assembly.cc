@@ -79,7 +79,7 @@ std::string waits_for(const Running& running) {
     for (const auto& [group, branch] : directory.contents().branches) {
         // A keyspace that is being created concerns only the clients that write to it.
         const bool is_new = branch.reported_change == 0 && branch.keyspace != base;
-        if (is_new || !directory::holds_any(branch, running.world.node())) {
+        if (is_new || branch.is_twin() || !directory::holds_any(branch, running.world.node())) {
             continue;
         }
         const NodeId leader = running.probes.leader_of(group);

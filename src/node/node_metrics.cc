@@ -97,6 +97,24 @@ void write_links(const Running& node, MetricsText& text) {
 }
 
 // A scrape asks no other node, so the RPO covers only the homes that are led here.
+void write_splits(const directory::State& state, MetricsText& text) {
+    const auto write = [&](const auto& value_of) {
+        for (const auto& [id, keyspace] : state.contents().keyspaces) {
+            if (keyspace.state == directory::KeyspaceState::kActive) {
+                text.sample({{"keyspace", keyspace.name}}, value_of(keyspace));
+            }
+        }
+    };
+    text.family("distkv_keyspace_partitions", Kind::kGauge, "The partitions that a keyspace has.");
+    write([](const directory::Keyspace& one) { return one.partitions; });
+    text.family("distkv_keyspace_partitions_wanted", Kind::kGauge,
+                "The partitions that it will have when its splits are done.");
+    write([](const auto& one) { return std::max(one.partitions, one.partitions_wanted); });
+    text.family("distkv_splits_total", Kind::kCounter,
+                "How often one of its partitions has split.");
+    write([](const directory::Keyspace& one) { return one.splits; });
+}
+
 void write_safety(const Running& node, const admin::Safety& safety, admin::RegionReport own,
                   MetricsText& text) {
     const admin::RegionReports reports{{node.world.node(), std::move(own)}};
@@ -148,6 +166,7 @@ Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch, Me
     write_backups(node, text);
     write_clocks(node, text);
     write_links(node, text);
+    write_splits(node.directory.state(), text);
     write_safety(node, watch.safety(), co_await watch.own_for_rpo(), text);
 }
 

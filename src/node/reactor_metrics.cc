@@ -128,7 +128,8 @@ void write_keyspaces(const Running& node, MetricsText& text) {
     std::map<model::KeyspaceId, std::int64_t> keys;
     for (const auto& [group, machine] : node.store.machines()) {
         const multiraft::GroupView* const here = node.host.find(group);
-        if (here != nullptr && here->is_leader()) {
+        const directory::Branch* const branch = node.directory.state().find(group);
+        if (here != nullptr && here->is_leader() && (branch == nullptr || !branch->is_twin())) {
             keys[machine->now().state.keyspace] += machine->now().counts.shown();
         }
     }

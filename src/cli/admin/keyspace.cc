@@ -84,6 +84,9 @@ std::string remark_on(const admin::KeyspaceInfo& keyspace) {
     if (keyspace.changing > 0) {
         return " (becoming " + shown(keyspace.mode) + ")";
     }
+    if (keyspace.splitting) {
+        return " (splitting)";
+    }
     if (keyspace.policy.text("allow") != "any") {
         return keyspace.pinning.empty() ? " (pinned)" : " (pinning)";
     }

@@ -34,6 +34,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .feeds = options.feeds,
             .event_streams = options.event_streams,
             .lifetimes = options.lifetimes,
+            .splits = options.splits,
             .example = options.example,
             .reactors = options.reactors != 0 ? options.reactors
                         : seed % 7 < 3        ? 4
@@ -70,7 +71,8 @@ std::string options_of(const SimCluster& options) {
     for (const auto& [name, is_on] : {std::pair("--transactions", options.transactions),
                                       {"--feeds", options.feeds},
                                       {"--event-streams", options.event_streams},
-                                      {"--lifetimes", options.lifetimes}}) {
+                                      {"--lifetimes", options.lifetimes},
+                                      {"--splits", options.splits}}) {
         text += is_on ? fmt::format("{}{}", text.empty() ? "" : " ", name) : "";
     }
     if (!options.example.empty()) {
@@ -92,6 +94,7 @@ std::string features_of(const scenario::ClusterRun& run) {
                                       {"transactions", run.transactions},
                                       {"feeds", run.feeds},
                                       {"event streams", run.event_streams},
+                                      {"splits", run.splits},
                                       {run.example.c_str(), !run.example.empty()}}) {
         text += is_on ? fmt::format(", {}", name) : "";
     }

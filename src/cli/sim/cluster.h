@@ -20,6 +20,7 @@ struct SimCluster : SwarmOptions {
     bool feeds = false;
     bool event_streams = false;
     bool lifetimes = false;
+    bool splits = false;
     std::size_t reactors = 0;  // 0: by the seed.
     std::string example;
 };

@@ -82,6 +82,8 @@ void add_sim_cluster(Verb sim) {
             "--active", into.active,
             "Clients write to an active keyspace in all regions, which are cut off in turn (needs "
             "--regions)")
+        .flag("--splits", into.splits,
+              "The keyspace begins with one or two partitions, and they split while it serves")
         .flag("--feeds", into.feeds,
               "Consumers follow the changes of the keyspace through any node, and replay them; one "
               "restores a copy")

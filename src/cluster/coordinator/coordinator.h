@@ -115,6 +115,12 @@ public:
     [[nodiscard]] Result<std::vector<model::SlotRange>> partitions_of(
         model::KeyspaceId keyspace) const;
 
+    // Returns the slots of the partition that has this one. A replica answers only if it has the
+    // slots that a call was routed by. So if these are the same before a call and after it, the
+    // answer is about all of them. Otherwise the partition has split, and it may be about a half.
+    [[nodiscard]] Result<model::SlotRange> slots_at(model::KeyspaceId keyspace,
+                                                    model::SlotId slot) const;
+
     // What failovers may have lost, as this node knows it. Valid until the caller waits.
     const model::Losses& losses();
 
@@ -224,10 +230,15 @@ private:
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc
-    Task<Result<void>> remove_all(model::Context context, model::SlotId from, time::Hlc& last);
-    Task<Result<model::ScanPage>> scan_partition(model::Scan scan);
-    Task<Result<model::ScanPage>> scan_side_by_side(model::Scan first,
-                                                    std::vector<model::ScanPlace> starts);
+    struct Stretch {  // The rest of a partition, as it was listed.
+        model::ScanPlace from;
+        model::SlotId until;
+    };
+    Task<Result<void>> remove_all(model::Context context, model::SlotRange slots, time::Hlc& last);
+    Task<Result<void>> clear_partition(model::Context context, model::SlotRange& left,
+                                       time::Hlc& last);
+    Task<Result<model::ScanPage>> scan_until(model::Scan scan, model::SlotId until);
+    Task<Result<model::ScanPage>> scan_side_by_side(model::Scan first, std::vector<Stretch> parts);
     Task<Result<void>> in_each_partition(
         model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act);
 

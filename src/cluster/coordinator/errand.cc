@@ -8,6 +8,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
+#include "model/slot.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -91,6 +92,17 @@ Task<void> await_retry(world::World& world, time::Duration pause, time::Budget b
          now = route()) {
         co_await world.sleep_until(std::min(again, world.mono_now() + kLook));
     }
+}
+
+// For a fetch. Its driver must list the partitions again if this is false.
+bool has_all_keys(model::SlotRange slots, const partition::TxnCall& call) {
+    const auto* const fetch = std::get_if<partition::Fetch>(&call.step);
+    const auto is_there = [slots](const auto& wanted) {
+        const model::SlotId slot = model::slot_of(wanted.first);
+        return slots.from <= slot && slot < slots.until;
+    };
+    return std::ranges::all_of(
+        fetch != nullptr ? fetch->keys : std::get<partition::FetchPast>(call.step).keys, is_there);
 }
 
 // A read may become a transaction too. With an id it keeps its age, and its retries join it.
@@ -223,6 +235,9 @@ void Errand::attempt(MonoTime now) {
         return end(may_have_happened ? giving_up(home.error(), true)
                                      : std::unexpected(std::move(home).error()));
     }
+    if (where_.group != GroupId{} && where_.policy_version != home->policy_version) {
+        follow_split();
+    }
     check_home(now);
     where_ = is_nearby_ ? owner_.nearby(*context_, slot_, *home) : *home;
     note_route(trip_->asked, where_.policy_version,
@@ -264,6 +279,18 @@ Result<Errand::Route> Errand::route_home() {
     return home;
 }
 
+// A read whose keys have come to lie in two partitions needs their homes, as if it had begun so. A
+// write goes on whole and under its id. The partition of its first key makes a transaction of it.
+void Errand::follow_split() {
+    if (is_nearby_ && request_ != nullptr && owner_.spans_partitions(*request_, slot_)) {
+        if (!consistency::need_of(*context_).is_snapshot) {
+            consistency::make_strong(*context_);
+        }
+        needs_homes_ = true;
+        is_nearby_ = false;
+    }
+}
+
 // Transactions stop as soon as a keyspace is to become active, and those under way can end.
 Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) const {
     const Route home = TRY(owner_.route(keyspace, slot_));
@@ -277,6 +304,9 @@ Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) co
     if (begins && (!home.rules().has_transactions ||
                    !owner_.parts_.directory().find(keyspace)->rules().has_transactions)) {
         return consistency::needs_primary("a transaction over several partitions");
+    }
+    if (begins && failures_ > 0 && !has_all_keys(TRY(owner_.slots_at(keyspace, slot_)), *step)) {
+        return base::fail(Errc::kRetry, "the partition has split");
     }
     return home;
 }

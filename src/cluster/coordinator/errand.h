@@ -53,6 +53,7 @@ private:
     void attempt(time::MonoTime now);
     Result<Route> route_home();
     [[nodiscard]] Result<Route> route_without_level(model::KeyspaceId keyspace) const;
+    void follow_split();
     void check_home(time::MonoTime now);
     base::NodeId pick();
     void take(Result<Answered>&& answer);

@@ -3,9 +3,12 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "commands/copies/pieces.h"
 #include "coordinator/clear.h"
 #include "coordinator/coordinator.h"
+#include "coordinator/outstanding.h"
+#include "world/deadline.h"
 #include "world/scope.h"
 #include "world/signal.h"
 
@@ -30,6 +33,12 @@ std::uint64_t bytes_for_each(std::size_t partitions) {
     return std::min<std::uint64_t>(kSharedPagesBytes / partitions, model::kScanBytesMax);
 }
 
+void add_to(model::Usage& sum, const model::Usage& more) {
+    sum.expiring += more.expiring;
+    sum.bytes += more.bytes;
+    sum.evicted += more.evicted;
+}
+
 }  // namespace
 
 Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::KeyspaceId keyspace) const {
@@ -44,52 +53,80 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
     return partitions;
 }
 
-Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
-    const SlotId slot = scan.from.slot();
-    const time::Budget budget = scan.context.budget;
-    co_return answer_to<model::Scan>(co_await ask(slot, std::move(scan), budget));
+Result<model::SlotRange> Coordinator::slots_at(model::KeyspaceId keyspace, SlotId slot) const {
+    return parts_.directory().find(TRY(route(keyspace, slot)).group)->slots;
+}
+
+// Returns a page of the slots below `until`, which were one partition when the caller listed them.
+// It has no `next` only if it reaches there, and a mere count covers all of them.
+Task<Result<ScanPage>> Coordinator::scan_until(model::Scan scan, SlotId until) {
+    const model::KeyspaceId keyspace = scan.context.keyspace;
+    for (ScanPage all;;) {
+        const SlotId slot = scan.from.slot();
+        const model::SlotRange slots = CO_TRY(slots_at(keyspace, slot));
+        if (scan.keys_min == 0 && (slots.from < slot || slots.until > until)) {
+            co_return base::fail(Errc::kRetry, "this node is reading the cluster's metadata again");
+        }
+        ScanPage page =
+            CO_TRY(answer_to<model::Scan>(co_await ask(slot, scan, scan.context.budget)));
+        if (CO_TRY(slots_at(keyspace, slot)) != slots) {
+            continue;
+        }
+        page.keys_there += all.keys_there;
+        add_to(page.usage, all.usage);
+        page.at = std::max(page.at, all.at);
+        if (page.next || slots.until >= until || MUTANT(coordinator_skips_the_upper_half)) {
+            co_return page;
+        }
+        scan.from = ScanPlace::at(slots.until);
+        if (!page.keys.empty()) {
+            page.next = scan.from;
+            co_return page;
+        }
+        all = std::move(page);
+    }
 }
 
 // Asks at all places at once, and joins the pages in order, while each reaches the end of its
 // partition. It waits only for those that it needs.
 Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Scan first,
-                                                      std::vector<ScanPlace> starts) {
+                                                      std::vector<Stretch> parts) {
     const std::uint64_t keys_min = first.keys_min;
-    std::vector<std::optional<Result<ScanPage>>> pages(starts.size());
+    std::vector<std::optional<Result<ScanPage>>> pages(parts.size());
     world::Signal answered(parts_.world.scheduler());
     const auto ask = [&](std::size_t i) -> Task<void> {
         model::Scan scan = first;
-        scan.from = starts[i];
+        scan.from = parts[i].from;
         if (i > 0) {
             scan.is_in_advance = scan.is_by_position && !scan.hidden;
             scan.keys_min = std::min(
                 keys_min, scan.is_in_advance ? (2 * keys_min / i) + kKeysBeyondGuess
-                                             : (2 * keys_min / starts.size()) + kKeysBeyondShare);
-            scan.bytes_max = bytes_for_each(starts.size());
+                                             : (2 * keys_min / parts.size()) + kKeysBeyondShare);
+            scan.bytes_max = bytes_for_each(parts.size());
         }
-        pages[i] = co_await scan_partition(std::move(scan));
+        pages[i] = co_await scan_until(std::move(scan), parts[i].until);
         answered.wake_all();
     };
     world::Scope asking(parts_.world.scheduler());
-    for (std::size_t i = 0; i < starts.size(); ++i) {
+    for (std::size_t i = 0; i < parts.size(); ++i) {
         asking.spawn("scan", ask(i));
     }
     ScanPage all;
-    for (std::size_t i = 0; i < starts.size() && !all.next; ++i) {
+    for (std::size_t i = 0; i < parts.size() && !all.next; ++i) {
         if (all.keys.size() >= keys_min) {
-            all.next = starts[i];
+            all.next = parts[i].from;
             break;
         }
         while (!pages[i]) {
             co_await answered.wait();
         }
         ScanPage page = CO_TRY(*std::move(pages[i]));
-        if (page.next == starts[i]) {  // The guess was wrong: the keys are spread unevenly.
+        if (page.next == parts[i].from) {  // The guess was wrong: the keys are spread unevenly.
             model::Scan rest = first;
-            rest.from = starts[i];
+            rest.from = parts[i].from;
             rest.keys_min -= all.keys.size();
-            rest.bytes_max = bytes_for_each(starts.size());
-            page = CO_TRY(co_await scan_partition(std::move(rest)));
+            rest.bytes_max = bytes_for_each(parts.size());
+            page = CO_TRY(co_await scan_until(std::move(rest), parts[i].until));
         }
         std::ranges::move(page.keys, std::back_inserter(all.keys));
         all.at = std::max(all.at, page.at);
@@ -115,32 +152,34 @@ Task<Result<ScanPage>> Coordinator::scan(model::Scan scan) {
     if (from.slot().value >= model::kSlots) {
         co_return base::fail(Errc::kInvalid, "invalid cursor");
     }
-    std::vector<ScanPlace> later;
+    std::vector<Stretch> later;
     for (const model::SlotRange slots : CO_TRY(partitions_of(scan.context.keyspace))) {
         if (ScanPlace::at(slots.from) >= from) {
-            later.push_back(ScanPlace::at(slots.from));
+            later.push_back({ScanPlace::at(slots.from), slots.until});
         }
     }
-    if (!later.empty() && later.front() == from) {
+    if (!later.empty() && later.front().from == from) {
         co_return co_await scan_side_by_side(std::move(scan), std::move(later));
     }
-    ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
+    const SlotId until = later.empty() ? SlotId{model::kSlots} : later.front().from.slot();
+    ScanPage page = CO_TRY(co_await scan_until(std::move(scan), until));
     if (!page.next && !later.empty()) {
-        page.next = later.front();
+        page.next = later.front().from;
     }
     co_return page;
 }
 
 Task<Result<ScanPage>> Coordinator::scan_around(model::Context context, SlotId from,
                                                 std::uint64_t keys_min) {
-    std::vector<ScanPlace> starts;
+    std::vector<Stretch> parts;
     for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {
-        starts.push_back(ScanPlace::at(slots.from));
+        parts.push_back({ScanPlace::at(slots.from), slots.until});
     }
-    std::ranges::rotate(starts, std::ranges::upper_bound(starts, ScanPlace::at(from)));
-    starts.insert(starts.begin(), ScanPlace::at(from));
+    std::ranges::rotate(parts,
+                        std::ranges::upper_bound(parts, ScanPlace::at(from), {}, &Stretch::from));
+    parts.insert(parts.begin(), {ScanPlace::at(from), parts.back().until});
     model::Scan scan{.context = std::move(context), .keys_min = keys_min};
-    ScanPage page = CO_TRY(co_await scan_side_by_side(std::move(scan), std::move(starts)));
+    ScanPage page = CO_TRY(co_await scan_side_by_side(std::move(scan), std::move(parts)));
     page.next.reset();
     co_return page;
 }
@@ -153,7 +192,7 @@ Task<Result<time::Hlc>> Coordinator::walk_keys(model::Context context, TakeKey t
         model::Scan scan = first;
         for (std::optional<ScanPlace> next = ScanPlace::at(slots.from); next;) {
             scan.from = *next;
-            ScanPage page = CO_TRY(co_await scan_partition(scan));
+            ScanPage page = CO_TRY(co_await scan_until(scan, slots.until));
             for (model::ScannedKey& each : page.keys) {
                 CO_TRY(take(std::move(each.key)));
             }
@@ -203,11 +242,9 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
     context.passes_closed = true;  // Operators watch a restore.
     const auto add = [&](model::SlotRange slots) -> Task<Result<void>> {
         model::Scan scan{.context = context, .from = ScanPlace::at(slots.from)};
-        const ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
+        const ScanPage page = CO_TRY(co_await scan_until(std::move(scan), slots.until));
         count.keys += page.keys_there;
-        count.usage.expiring += page.usage.expiring;
-        count.usage.bytes += page.usage.bytes;
-        count.usage.evicted += page.usage.evicted;
+        add_to(count.usage, page.usage);
         count.at = std::max(count.at, page.at);
         co_return Result<void>();
     };
@@ -217,16 +254,17 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
 
 // Deletes keys one by one. So an active partition loses only what this region has seen. A primary
 // one loses its hidden keys too, except its escrow counters.
-Task<Result<void>> Coordinator::remove_all(model::Context context, SlotId from, time::Hlc& last) {
+Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRange slots,
+                                           time::Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;
-    const bool is_primary = CO_TRY(route(context.keyspace, from)).rules().has_home;
+    const bool is_primary = CO_TRY(route(context.keyspace, slots.from)).rules().has_home;
     consistency::make_strong(context);
-    for (std::optional next = ScanPlace::at(from); next;) {
+    for (std::optional next = ScanPlace::at(slots.from); next;) {
         model::Scan scan{.context = context,
                          .from = *next,
                          .keys_min = kRemovedAtOnce,
                          .is_for_copy = is_primary};
-        ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
+        ScanPage page = CO_TRY(co_await scan_until(std::move(scan), slots.until));
         model::Request request{.context = context};
         for (model::ScannedKey& each : page.keys) {
             if (!is_primary) {
@@ -244,6 +282,29 @@ Task<Result<void>> Coordinator::remove_all(model::Context context, SlotId from, 
     co_return Result<void>();
 }
 
+// If the partition splits meanwhile, the same request goes on to its upper half. Both halves know it
+// if it has run before the split, so it does not remove later writes. `left` shrinks as it goes.
+Task<Result<void>> Coordinator::clear_partition(model::Context context, model::SlotRange& left,
+                                                time::Hlc& last) {
+    const Result<time::Hlc> stamp = co_await world::with_deadline(
+        parts_.world.scheduler(), context.budget.deadline(), parts_.clock.stamp());
+    if (!stamp) {
+        co_return base::fail(Errc::kRetry,
+                             "this node's clock cannot issue timestamps; its disk may be stuck");
+    }
+    const Outstanding outstanding(outstanding_, stamp->word);
+    while (left.from < left.until) {
+        model::Request request{.context = context,
+                               .id = id_of(*stamp),
+                               .needs_from = outstanding.lowest(),
+                               .clears = left.from};
+        const time::Hlc at = CO_TRY(co_await execute(std::move(request))).at;
+        last = std::max(last, at);
+        left.from = CO_TRY(slots_at(context.keyspace, left.from)).until;
+    }
+    co_return Result<void>();
+}
+
 Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     time::Hlc last;
     // A cursor that stayed would tell a later restore that its keys are there already. It goes
@@ -252,7 +313,7 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
         model::Request request{.context = context, .ops = {commands::remove_fill_cursor(slots)}};
         consistency::make_strong(request.context);
         static_cast<void>(CO_TRY(co_await execute(std::move(request))));
-        co_return co_await remove_all(context, slots.from, last);
+        co_return co_await remove_all(context, slots, last);
     };
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
         if (CO_TRY(route(context.keyspace, slots.from)).rules().merges) {
@@ -261,13 +322,11 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
             }
             co_return co_await clear_by_keys(slots);
         }
-        model::Request request{.context = context, .watched = {}, .ops = {}, .clears = slots.from};
-        const Result<model::Reply> reply = co_await execute(std::move(request));
-        if (!reply && reply.error().detail == kMayHaveCounters) {
+        const Result<void> cleared = co_await clear_partition(context, slots, last);
+        if (!cleared && cleared.error().detail == kMayHaveCounters) {
             co_return co_await clear_by_keys(slots);
         }
-        last = std::max(last, CO_TRY(reply).at);
-        co_return Result<void>();
+        co_return cleared;
     };
     const Result<void> all = co_await in_each_partition(context.keyspace, clear_one);
     if (!all && last != time::Hlc{}) {

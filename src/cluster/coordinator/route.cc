@@ -38,10 +38,11 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     }
     const bool is_closed = found->access == model::Access::kClosed;
     if (found->places().empty()) {
-        return Route{*group, found->policy_version, 0, is_closed};
+        const std::uint64_t splits = found->splits > 0 ? directory.find(*group)->splits : 0;
+        return Route{*group, found->policy_version + splits, 0, is_closed};
     }
     const directory::Branch& home = *directory.find(*group);
-    const std::uint64_t version = found->policy_version + home.mode_changes;
+    const std::uint64_t version = found->policy_version + home.own_versions();
     return home.rules().has_peers ? Route{*group, version, 0, is_closed, home.mode, home.region}
                                   : Route{*group, version, home.epoch, is_closed};
 }

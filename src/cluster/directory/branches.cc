@@ -326,7 +326,9 @@ GroupId State::open_branch(GroupId home, RegionId region, const std::vector<Node
                        .region = region,
                        .follows = home,
                        .mode = like.mode,
-                       .mode_changes = like.mode_changes},
+                       .mode_changes = like.mode_changes,
+                       .splits = like.splits,
+                       .split_at = like.split_at},
                       nodes);
 }
 

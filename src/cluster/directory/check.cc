@@ -9,6 +9,7 @@
 #include "directory/branch.h"
 #include "directory/words.h"
 #include "geo/geography.h"
+#include "model/slot.h"
 
 namespace distkv::directory {
 namespace {
@@ -112,9 +113,8 @@ private:
             if (keyspace.state == KeyspaceState::kActive) {
                 names.insert(keyspace.name);
             }
-            require(
-                std::has_single_bit(keyspace.partitions) && keyspace.partitions <= model::kSlots,
-                name + " has a number of partitions that is no power of two up to 16384");
+            require(model::can_cut_into(std::max(keyspace.partitions, keyspace.partitions_wanted)),
+                    name + " has a number of partitions that is no power of two up to 16384");
             require(keyspace.replication_factor >= 1 &&
                         keyspace.replication_factor <= kReplicationFactorMax,
                     name + " has a replication factor outside 1 to 7");
@@ -256,28 +256,37 @@ private:
 
     // The homes must cover all slots, and so must the branches of each region.
     void check_cover() {
-        std::map<std::pair<KeyspaceId, RegionId>, std::set<model::SlotId>> begins;
+        using Ranges = std::map<model::SlotId, model::SlotId>;
+        std::map<std::pair<KeyspaceId, RegionId>, Ranges> begins;
         for (const auto& [group, branch] : contents_.branches) {
-            const auto found = contents_.keyspaces.find(branch.keyspace);
-            if (found == contents_.keyspaces.end() || found->second.partitions == 0) {
+            if (!contents_.keyspaces.contains(branch.keyspace) || branch.is_twin()) {
                 continue;
             }
-            const std::uint64_t width = model::kSlots / found->second.partitions;
-            const model::SlotRange& slots = branch.slots;
-            const bool is_new =
-                (!branch.is_home() ||
-                 begins[{branch.keyspace, RegionId{}}].insert(slots.from).second) &&
-                (branch.region == RegionId{} ||
-                 begins[{branch.keyspace, branch.region}].insert(slots.from).second);
-            require(width > 0 && slots.from.value < model::kSlots &&
-                        slots.from.value % width == 0 &&
-                        slots.until.value == slots.from.value + width && is_new,
+            const auto [from, until] = branch.slots;
+            const auto add = [&](RegionId region) {
+                return begins[{branch.keyspace, region}].emplace(from, until).second;
+            };
+            const bool is_new = (!branch.is_home() || add({})) &&
+                                (branch.region == RegionId{} || add(branch.region));
+            const std::uint64_t width = until.value - from.value;
+            require(from < until && until.value <= model::kSlots && std::has_single_bit(width) &&
+                        from.value % width == 0 && is_new,
                     "partition " + to_string(group) + " has slots that are not its own");
         }
-        for (const auto& [of, slots] : begins) {
+        for (const auto& [of, ranges] : begins) {
             const Keyspace& keyspace = contents_.keyspaces.at(of.first);
-            require(keyspace.state != KeyspaceState::kActive || slots.size() == keyspace.partitions,
-                    fmt::format("keyspace {} has {} partitions", of.first, slots.size()));
+            const bool is_growing = keyspace.partitions < keyspace.partitions_wanted;
+            const std::uint64_t most = std::max(keyspace.partitions, keyspace.partitions_wanted);
+            model::SlotId covered;
+            for (const auto& [from, until] : ranges) {
+                const std::uint64_t shares = (until.value - from.value) * most;
+                covered = from == covered ? until : covered;
+                require(is_growing ? shares >= model::kSlots : shares == model::kSlots,
+                        fmt::format("keyspace {} has slots that are not its own", of.first));
+            }
+            require(keyspace.state != KeyspaceState::kActive ||
+                        (ranges.size() == keyspace.partitions && covered.value == model::kSlots),
+                    fmt::format("keyspace {} has {} partitions", of.first, ranges.size()));
         }
         for (const auto& [id, keyspace] : contents_.keyspaces) {
             const auto first = begins.lower_bound({id, RegionId{}});
@@ -292,8 +301,9 @@ private:
         require(branch.region == RegionId{} ||
                     std::ranges::find(keyspace.regions, branch.region) != keyspace.regions.end(),
                 name + " is in a region where its keyspace is not");
-        require(branch.is_home() || branch.region != RegionId{},
-                name + " follows another one and is in no region");
+        require(
+            branch.is_home() ? !branch.is_twin() : branch.region != RegionId{} || branch.is_twin(),
+            name + " follows another one and is in no region");
         const Standbys& standbys = branch.standbys;
         require(std::ranges::is_sorted(standbys.wanted) &&
                     std::ranges::is_sorted(standbys.confirmed) &&
@@ -307,7 +317,8 @@ private:
                 (followed != contents_.branches.end() &&
                  followed->second.keyspace == branch.keyspace &&
                  followed->second.slots == branch.slots && followed->second.mode == branch.mode &&
-                 followed->second.region != branch.region),
+                 followed->second.splits == branch.splits &&
+                 (followed->second.region != branch.region || branch.is_twin())),
             name + " follows what is no copy of the same partition");
     }
 

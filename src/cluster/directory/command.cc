@@ -171,6 +171,27 @@ void fields(auto& f, Like<ChangeMode> auto& command) {
     f(command.after.word, command.inherits.word);
 }
 
+void home_of_split(auto& f, auto& command) {
+    f(command.group);
+    f.since(model::kFeatureLevel2, command.epoch, 0);
+    f.check(command.epoch != 0, "it names no epoch");
+}
+
+void fields(auto& f, Like<BeginSplit> auto& command) {
+    home_of_split(f, command);
+}
+
+void fields(auto& f, Like<Split> auto& command) {
+    home_of_split(f, command);
+    f.list(command.twins, kRegionsMax, "twin");
+    f(command.after.word, command.split_at.word);
+}
+
+void fields(auto& f, Like<GiveUpSplit> auto& command) {
+    home_of_split(f, command);
+    f.choice(command.why, SplitTrouble::kSilence, SplitTrouble::kLag);
+}
+
 void fields(auto& f, Like<Place> auto& command) {
     f(command.group, command.expected_change, command.add, command.remove);
 }
@@ -237,7 +258,10 @@ std::string_view name_of(const Command& command) {
         "confirm pin",
         "open child",
         "follow sun",
-        "rejoin"};
+        "rejoin",
+        "begin split",
+        "split",
+        "give up split"};
     return kNames[command.index()];
 }
 

@@ -291,6 +291,34 @@ struct ChangeMode {
     bool operator==(const ChangeMode&) const = default;
 };
 
+// ---- Splits -------------------------------------------------------------------------------------
+
+// Gives each branch of the home's partition a twin (splits.h).
+struct BeginSplit {
+    GroupId group;
+    std::uint64_t epoch = 0;  // Never 0. That is how these three commands need feature level 2.
+    bool operator==(const BeginSplit&) const = default;
+};
+
+// The home is sealed, has no intents, and all its branches and twins have its whole log. The twins
+// become the partition of the upper slots.
+struct Split {
+    GroupId group;
+    std::uint64_t epoch = 0;
+    std::vector<GroupId> twins;  // Ascending. Those of a later try may not have that log.
+    time::Hlc after;             // The home has stamped or promised nothing above this.
+    time::Hlc split_at;          // Its last write.
+    bool operator==(const Split&) const = default;
+};
+
+// Drops the twins. It begins a new epoch, so the home may write again, and no Split can follow.
+struct GiveUpSplit {
+    GroupId group;
+    std::uint64_t epoch = 0;
+    SplitTrouble why = SplitTrouble::kLag;
+    bool operator==(const GiveUpSplit&) const = default;
+};
+
 // ---- Replicas -----------------------------------------------------------------------------------
 
 // Adds a replica on a node (kNoNode: none), or removes one (kNobody: none), or both. Answers the
@@ -352,7 +380,7 @@ using Command =
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
-                 OpenChild, FollowSun, Rejoin>;
+                 OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

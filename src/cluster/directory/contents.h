@@ -189,9 +189,19 @@ struct PinRecord {
 };
 inline constexpr std::size_t kPinRecordsMax = 16;  // A keyspace remembers the latest ones.
 
+// Why the leader of a home has given up a split.
+enum class SplitTrouble : std::uint8_t {
+    kNone = 0,
+    kSilence = 1,       // A twin has not answered.
+    kLowDisk = 2,       // The copy, or the log that is kept for it, might fill a disk.
+    kUnevenHalves = 3,  // One half would be above its share of the memory limit.
+    kTransactions = 4,  // An intent has stayed for too long.
+    kLag = 5,           // A branch or a twin has not got the last writes in time.
+};
+
 struct Keyspace : Policy {
     std::string name;
-    std::uint64_t partitions = 1;      // A power of two.
+    std::uint64_t partitions = 1;      // A power of two, except while it grows (splits.h).
     std::uint64_t policy_version = 1;  // Grows when its policy or its regions change.
     time::Hlc created;
     KeyspaceState state = KeyspaceState::kActive;
@@ -211,6 +221,9 @@ struct Keyspace : Policy {
     time::Hlc sun_moved = {};              // When the sun last moved the home.
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
+    std::uint64_t splits = 0;
+    SplitTrouble split_trouble =
+        SplitTrouble::kNone;  // The last one, unless a split came after it.
 
     // Whether any partition is active, and whether any is not.
     [[nodiscard]] bool has_active() const {
@@ -283,6 +296,11 @@ struct Branch {
     Mode mode = Mode::kPrimary;
     std::uint64_t mode_changes = 0;  // The same in all branches, too.
     bool is_sealed = false;          // It must not write in this epoch: the mode is changing.
+    std::uint64_t splits = 0;        // How often its slots were halved; the same in all branches.
+    // If its partition began as an upper half: the last write that both halves have in common.
+    time::Hlc split_at = {};
+    // Not 0 only for a twin (splits.h): the version of the policy under which it was made.
+    std::uint64_t twin_since = 0;
     // Only a home has these, but a change of mode gives all branches `after` and `inherits`.
     time::Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
     time::Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
@@ -297,6 +315,9 @@ struct Branch {
     // Whether it takes all writes of its partition, or gets them all from the branch that does.
     [[nodiscard]] bool is_sole_home() const { return is_home() && rules().has_home; }
     [[nodiscard]] bool is_follower() const { return !is_home() && rules().has_home; }
+    [[nodiscard]] bool is_twin() const { return twin_since != 0; }
+    // What its partition adds to the policy's version (State::policy_version_of).
+    [[nodiscard]] std::uint64_t own_versions() const { return mode_changes + splits; }
     bool operator==(const Branch&) const = default;
 };
 

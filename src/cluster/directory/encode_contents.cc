@@ -77,6 +77,9 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
         f.table(keyspace.children, model::kChildrenMax, "child");
         f.check(needs_places(), "places are announced, and none follow");
     }
+    f.since(model::kFeatureLevel2, keyspace.splits, 0);
+    f.since(model::kFeatureLevel2, keyspace.split_trouble, SplitTrouble::kNone,
+            [](auto& f, auto& why) { f.choice(why, SplitTrouble::kNone, SplitTrouble::kLag); });
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {
@@ -106,6 +109,9 @@ void fields(auto& f, Like<Branch> auto& partition) {
     f.bits(active, partition.is_sealed);
     f.derive(partition.mode, active ? Mode::kActive : Mode::kPrimary);
     f(partition.mode_changes);
+    f.since(model::kFeatureLevel2, partition.splits, 0);
+    f.since(model::kFeatureLevel2, partition.split_at.word, 0);
+    f.since(model::kFeatureLevel2, partition.twin_since, 0);
 }
 
 void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {

@@ -126,6 +126,10 @@ std::vector<CommandBytes> one_of_each_command() {
         {FollowSun{KeyspaceId{2}, 3, {4}, RegionId{5}, {6}},
          "012202030400000000000000050600000000000000"},
         {Rejoin{NodeId{2}, 3, {{GroupId{4}, 5}}, 6}, "0223020301040506"},
+        {BeginSplit{GroupId{2}, 3}, "02240203"},
+        {Split{GroupId{2}, 3, {GroupId{4}, GroupId{5}}, time::Hlc{6}, time::Hlc{7}},
+         "022502030204050607"},
+        {GiveUpSplit{GroupId{2}, 3, SplitTrouble::kLowDisk}, "0226020302"},
     };
 }
 
@@ -206,7 +210,7 @@ TEST(DirectoryBytes, OfModes) {
 
 TEST(DirectoryBytes, ADatabaseNumberNeedsLevel2) {
     const SetPolicy numbered{KeyspaceId{2}, 3, {.database = 16}};
-    EXPECT_EQ(base::hex(encode(numbered)), "020c0203000110");
+    EXPECT_EQ(base::hex(encode(numbered)), "020c020300011000");
     EXPECT_EQ(decode_command(encode(numbered)).value(), Command(numbered));
 }
 

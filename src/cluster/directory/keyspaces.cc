@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "directory/global.h"
+#include "directory/splits.h"
 #include "directory/state.h"
 #include "directory/views.h"
 #include "directory/weight.h"
@@ -117,6 +118,7 @@ Result<void> State::check_policy(const Policy& policy, const std::vector<RegionI
     TRY(check_journal_users(policy));
     TRY(check_pin(policy.pin, places));
     TRY(check_standby(policy.protection, places));
+    TRY(check_growth(policy, partitions));
     TRY(check_homes(policy, places, partitions));
     if (!policy.has_goal()) {
         return {};
@@ -143,6 +145,9 @@ Result<void> State::check_new_database(std::uint64_t number) const {
 }
 
 Result<void> State::check_new(const CreateKeyspace& command) const {
+    if (command.policy.partitions_wanted != 0) {
+        return fail(Errc::kInvalid, "a new keyspace has all its partitions from the start");
+    }
     TRY(check_new_child(command.policy));
     TRY(check_new_database(command.policy.database));
     const auto is_view = [](const auto& each) {
@@ -321,6 +326,7 @@ Result<Answer> State::run(const DropKeyspace& command) {
         remove_child(command.keyspace);
     }
     found->second.state = KeyspaceState::kDropping;
+    drop_outdated_twins();
     std::vector<GroupId> groups;
     for (const auto& [group, branch] : contents_.branches) {
         if (branch.keyspace == command.keyspace) {
@@ -345,6 +351,9 @@ Result<Answer> State::run(const SetPolicy& command) {
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
+    if (policy.partitions_wanted != keyspace.partitions_wanted) {
+        TRY(check_new_number(*this, command.keyspace, policy.partitions_wanted));
+    }
     if (policy.span() != keyspace.span()) {
         TRY(check_new_span(keyspace, policy));
     }

@@ -9,7 +9,7 @@ namespace distkv::directory {
 using base::fail;
 
 std::uint64_t State::policy_version_of(const Branch& branch) const {
-    return contents_.keyspaces.at(branch.keyspace).policy_version + branch.mode_changes;
+    return contents_.keyspaces.at(branch.keyspace).policy_version + branch.own_versions();
 }
 
 std::vector<GroupId> State::others_of(GroupId home) const {

@@ -70,8 +70,11 @@ Overview describe(const State& state, std::size_t changes_max) {
     std::map<std::pair<KeyspaceId, model::SlotId>, std::vector<const Branch*>> by_slots;
     for (const auto& [group, branch] : contents.branches) {
         const bool dropping = keyspaces[branch.keyspace].state == KeyspaceState::kDropping;
-        by_slots[{branch.keyspace, branch.slots.from}].push_back(&branch);
         count(branch, nodes);
+        if (branch.is_twin()) {
+            continue;
+        }
+        by_slots[{branch.keyspace, branch.slots.from}].push_back(&branch);
         if (is_changing(branch) && view.changes_in_all++ < changes_max) {
             view.changes.push_back(describe_change(group, branch, dropping));
         }

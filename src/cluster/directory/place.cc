@@ -5,7 +5,6 @@
 #include "directory/global.h"
 #include "directory/state.h"
 #include "directory/weight.h"
-#include "model/slot.h"
 
 namespace distkv::directory {
 
@@ -16,8 +15,11 @@ namespace {
 // As operators know it: the id of its group means nothing to them.
 std::string name_of_branch(const State& state, const Branch& branch) {
     const Keyspace& keyspace = *state.find(branch.keyspace);
+    const auto is_before = [&](GroupId home) {
+        return state.find(home)->slots.from < branch.slots.from;
+    };
     return fmt::format("partition {} of '{}'",
-                       model::partition_of(branch.slots.from, keyspace.partitions).value,
+                       std::ranges::count_if(state.branches_in(branch.keyspace), is_before),
                        keyspace.name);
 }
 

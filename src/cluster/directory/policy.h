@@ -81,6 +81,9 @@ struct Policy {
     Bytes prefix = {};
     // If not 0, clients can SELECT it by this number too. No two active keyspaces have the same.
     std::uint64_t database = 0;
+    // Partitions split until none has more than this share of the slots (splits.h). A power of two,
+    // or 0 if nobody has raised the number.
+    std::uint64_t partitions_wanted = 0;
 
     [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }
     [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode()); }
@@ -171,6 +174,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
                                                  : Global{span});
     f(policy.replication_factor);
     f.since(model::kFeatureLevel2, policy.database, 0);
+    f.since(model::kFeatureLevel2, policy.partitions_wanted, 0);
 }
 
 }  // namespace distkv::directory

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "directory/branch.h"
+#include "directory/splits.h"
 
 namespace distkv::directory {
 namespace {
@@ -14,6 +15,7 @@ void distrust(Contents& last) {
     for (auto& [id, keyspace] : last.keyspaces) {
         keyspace.policy_version += kRecoveryGap;
     }
+    std::erase_if(last.branches, [](const auto& at) { return at.second.is_twin(); });
     for (auto& [group, branch] : last.branches) {
         branch.epoch += kRecoveryGap;
         // The home may have dropped its standby since, and acknowledged writes alone.
@@ -21,10 +23,32 @@ void distrust(Contents& last) {
     }
 }
 
+// A replica may have logged a split that no survivor's directory has. Its twins are then the only
+// copies of the upper half, and would be dropped with the next epoch.
+Result<Contents> with_logged_splits(const Contents& last, const LoggedSlots& logged,
+                                    time::Hlc now) {
+    State state = TRY(State::decode(last.encode()));
+    for (const auto& [group, slots] : logged) {
+        const Branch* const branch = state.find(group);
+        if (branch == nullptr || width_of(slots) >= width_of(branch->slots)) {
+            continue;
+        }
+        const GroupId home = branch->is_home() ? group : branch->follows;
+        if (const std::set<GroupId>& twins = state.twins_of(home); !twins.empty()) {
+            static_cast<void>(TRY(state.apply(Split{.group = home,
+                                                    .epoch = branch->epoch,
+                                                    .twins = {twins.begin(), twins.end()},
+                                                    .after = now})));
+        }
+    }
+    return state.contents();
+}
+
 }  // namespace
 
 Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
-                           time::Hlc now) {
+                           time::Hlc now, const LoggedSlots& logged) {
+    last = TRY(with_logged_splits(last, logged, now));
     last.cluster.id = id;
     distrust(last);
     bool has_voter = false;

@@ -1,6 +1,7 @@
 // The directory that survivors begin with when its majority is gone for good (decision 26).
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "directory/state.h"
@@ -11,9 +12,12 @@ namespace distkv::directory {
 // but no surviving copy. Recovery skips this many of each.
 inline constexpr std::uint64_t kRecoveryGap = 1'000'000;
 
-// Removes all other nodes, and makes one survivor the only voter; the planner adds more. Deposes
+// The slots that the logs of surviving replicas have, where they are fewer than in a directory.
+using LoggedSlots = std::map<GroupId, model::SlotRange>;
+
+// Finishes the splits that `logged` shows. Removes all other nodes, and makes one survivor the only voter; the planner adds more. Deposes
 // each home that has lost its majority, if it has a branch that has not.
 Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
-                           time::Hlc now);
+                           time::Hlc now, const LoggedSlots& logged = {});
 
 }  // namespace distkv::directory

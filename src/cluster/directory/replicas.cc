@@ -1,9 +1,11 @@
 // How replicas come and go, whatever the reason.
 #include <algorithm>
+#include <bit>
 
 #include "base/check.h"
 #include "base/mutant.h"
 #include "directory/branch.h"
+#include "directory/splits.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -23,6 +25,14 @@ ReplicaId above_all_in_use(const Contents& contents) {
     return ReplicaId{highest.value + 1};
 }
 
+// A partition's number changes when another one splits, so that cannot choose the reactor of a
+// half. Its first slot with the bits reversed stays the same, and counts the halves in the order in
+// which they are made: 8192 gives 1, then 4096 and 12288 give 2 and 3.
+std::uint64_t turn_of_half(model::SlotId first) {
+    return __builtin_bitreverse64(first.value) >>
+           std::countl_zero(std::uint64_t{model::kSlots - 1});
+}
+
 }  // namespace
 
 ReplicaId State::take_replica() {
@@ -39,7 +49,10 @@ ReplicaId State::add_replica(GroupId group, Branch& branch, NodeId node) {
     CHECK(branch.replicas.size() < kReplicasMax);
     // So the reactors of equal nodes talk in pairs, and small keyspaces do not crowd the first.
     const auto [from, until] = branch.slots;
-    const std::uint64_t turn = branch.keyspace.value - 1 + from.value / (until.value - from.value);
+    const std::uint64_t place = branch.is_twin()    ? turn_of_half(upper_half(branch.slots).from)
+                                : branch.splits > 0 ? turn_of_half(from)
+                                                    : from.value / (until.value - from.value);
+    const std::uint64_t turn = branch.keyspace.value - 1 + place;
     branch.replicas[id] = {
         .node = node, .since = branch.change, .reactor = {turn % find(node)->info.reactors}};
     by_node_[node].insert(group);
@@ -120,6 +133,10 @@ void State::index(GroupId group, const Branch& branch) {
             groups.insert(std::ranges::lower_bound(groups, entry), entry);
         }
     };
+    if (branch.is_twin()) {
+        twins_[branch.follows].insert(group);
+        return;
+    }
     if (branch.is_home()) {
         put(by_slot_[branch.keyspace]);
     } else if (branch.is_follower()) {
@@ -137,7 +154,11 @@ void State::forget(GroupId group, const Branch& branch) {
             index.erase(found);
         }
     };
-    if (branch.is_home()) {
+    if (branch.is_twin()) {
+        if (twins_[branch.follows].erase(group); twins_[branch.follows].empty()) {
+            twins_.erase(branch.follows);
+        }
+    } else if (branch.is_home()) {
         erase(by_slot_, branch.keyspace);
     } else if (const auto followed = followers_.find(branch.follows);
                followed != followers_.end()) {

@@ -23,6 +23,7 @@ Result<Answer> State::apply(const Command& command) {
     TRY(check_feature_level(*this, command));
     const Answer answer = TRY(std::visit([&](const auto& which) { return run(which); }, command));
     if (answer.changed) {
+        drop_outdated_twins();
         ++contents_.cluster.revision;
         note_decision(command);
     }
@@ -112,6 +113,12 @@ const std::set<GroupId>& State::followers_of(GroupId group) const {
     static const std::set<GroupId> none;
     const auto found = followers_.find(group);
     return found == followers_.end() ? none : found->second;
+}
+
+const std::set<GroupId>& State::twins_of(GroupId home) const {
+    static const std::set<GroupId> none;
+    const auto found = twins_.find(home);
+    return found == twins_.end() ? none : found->second;
 }
 
 const std::set<GroupId>& State::branches_on(NodeId node) const {

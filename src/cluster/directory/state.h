@@ -63,6 +63,10 @@ public:
     // Returns the branches that follow the group.
     [[nodiscard]] const std::set<GroupId>& followers_of(GroupId group) const;
 
+    // Returns the twins of a home's partition, if it is about to split. They follow the home too,
+    // but no other function here returns them: they serve nobody, and protect nothing.
+    [[nodiscard]] const std::set<GroupId>& twins_of(GroupId home) const;
+
     // In an active keyspace no branch follows another, and the "home" only stands for its
     // partition. Returns the other branches of such a partition; none for any other.
     [[nodiscard]] std::vector<GroupId> peers_of(GroupId group) const;
@@ -96,7 +100,8 @@ public:
     [[nodiscard]] bool needs_outliers(GroupId group) const;
 
     // Returns the version that requests must name. A change of the partition's mode counts as one
-    // of its policy, so no request is routed for one mode and served in the other.
+    // of its policy, so no request is routed for one mode and served in the other. So does a split:
+    // a replica that accepts a call has exactly the slots that its sender has routed it by.
     [[nodiscard]] std::uint64_t policy_version_of(const Branch& branch) const;
 
     // Whether that origin was a branch that has been dropped with writes of its own. A region that
@@ -184,6 +189,12 @@ private:
     Result<Branch*> changing_home(GroupId group, std::uint64_t epoch);
     static Result<void> check_new_mode(const Keyspace& keyspace);
 
+    // splits.cc
+    Result<Answer> run(const BeginSplit& command);
+    Result<Answer> run(const Split& command);
+    Result<Answer> run(const GiveUpSplit& command);
+    void drop_outdated_twins();
+
     // global.cc
     Result<Answer> run(const PlaceAll& command);
     Result<Answer> drop_branches(const SetRegions& command, Keyspace& keyspace);
@@ -251,6 +262,7 @@ private:
     std::map<KeyspaceId, BySlot> by_slot_;                          // Homes only.
     std::map<std::pair<KeyspaceId, RegionId>, BySlot> by_region_;
     std::map<GroupId, std::set<GroupId>> followers_;
+    std::map<GroupId, std::set<GroupId>> twins_;  // By their home. No set is empty.
 };
 
 }  // namespace distkv::directory

@@ -263,9 +263,8 @@ Result<void> Search::add_decoded(const partition::Entry& entry) {
             return {};
         },
         // These are no writes. What a copy brought shows as a gap, and is found in the store.
-        [](const base::OneOf<Configure, Audit, Copied, Joined, Closed, TakenBack, Merged> auto&) {
-            return Result<void>();
-        }};
+        [](const base::OneOf<Configure, Audit, Copied, Joined, Closed, TakenBack, Merged,
+                             Recounted> auto&) { return Result<void>(); }};
     return std::visit(by_kind, entry.what);
 }
 

@@ -232,6 +232,10 @@ struct Leading {
     Locks locks;
     Cache cache;  // Only used under a memory limit.
     ActiveLead active;
+    // Under a memory limit, while it has twins: the bytes of its larger half. Owner: Upkeep.
+    std::optional<std::uint64_t> larger_half;
+    // After a split it has found other keys than its log has counted. Owner: Upkeep.
+    bool is_damaged = false;
 
     // The age is that of a following branch. A home does not know its own by this alone.
     [[nodiscard]] consistency::Freshness freshness(time::MonoTime now) const;

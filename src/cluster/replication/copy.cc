@@ -57,6 +57,7 @@ Task<void> Replicator::copy(GroupId follower, Target began) {
     keep_logs();
     if (copied) {
         target.sent = *copied;
+        target.heard_at = parts_.world.mono_now();
         parts_.world.log().info("branch_copied", {{"group", follower}, {"as_of", *copied}});
         co_return;
     }

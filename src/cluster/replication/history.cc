@@ -68,7 +68,10 @@ bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::BranchS
     const partition::Record& record = parts_.store.find(home)->now();
     const bool differs = standing.differs || (last && *last != standing.newest);
     if ((differs || is_ahead(standing, record)) && !MUTANT(replication_trusts_an_old_disk)) {
-        outdated_[home] = (*leading)->tenure.term;
+        // A twin could not take over. It counts as silent, and so the split is given up.
+        if (parts_.directory().followers_of(home).contains(branch)) {
+            outdated_[home] = (*leading)->tenure.term;
+        }
         return false;
     }
     if (started_) {

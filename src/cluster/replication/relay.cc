@@ -211,7 +211,8 @@ std::map<world::Address, std::vector<CatchUpRequest>> Relay::silent_ones() {
         const multiraft::GroupView* const here = parts_.host.find(group);
         const directory::Branch* const branch = directory.find(group);
         if (machine == nullptr || !here->is_leader() || machine->now().state.is_home() ||
-            !machine->now().is_whole() || branch == nullptr || directory.is_paused(*branch)) {
+            !machine->now().is_whole() || branch == nullptr || branch->is_twin() ||
+            directory.is_paused(*branch)) {
             continue;
         }
         // A branch that heard more from another one than from the home goes on asking it.

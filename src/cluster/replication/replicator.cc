@@ -28,6 +28,20 @@ constexpr int kInFlightMax = 256;  // Parcels in flight to one node; enough to c
 constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
 constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
+// No branch gets a copy before the home's log says that the home needs permission. No twin gets one
+// before each write names the one before it.
+std::vector<GroupId> followers_to_feed(const directory::State& directory, GroupId home,
+                                       const partition::GroupState& state) {
+    std::vector<GroupId> all;
+    if (state.is_home() && state.has_branches) {
+        std::ranges::copy(directory.followers_of(home), std::back_inserter(all));
+    }
+    if (state.is_home() && state.has_twins) {
+        std::ranges::copy(directory.twins_of(home), std::back_inserter(all));
+    }
+    return all;
+}
+
 }  // namespace
 
 Replicator::Replicator(Parts parts)
@@ -75,16 +89,13 @@ std::map<world::Address, std::vector<GroupId>> Replicator::due() {
     const directory::State& directory = parts_.directory();
     for (const GroupId source : parts_.host.groups()) {
         const multiraft::GroupView* const group = parts_.host.find(source);
-        const auto& followers = directory.followers_of(source);
-        if (followers.empty() || group == nullptr || !group->is_leader() ||
-            parts_.store.find(source) == nullptr) {
+        if (group == nullptr || !group->is_leader() || parts_.store.find(source) == nullptr) {
             continue;
         }
-        // No branch gets a copy before the home's log says that the home needs permission.
         const partition::Record& record = parts_.store.find(source)->now();
         const partition::GroupState& state = record.state;
-        if (!state.is_home() || !state.has_branches ||
-            history_.of(source) == partition::History::kOutdated) {
+        const std::vector<GroupId> followers = followers_to_feed(directory, source, state);
+        if (followers.empty() || history_.of(source) == partition::History::kOutdated) {
             continue;
         }
         for (const GroupId follower : followers) {
@@ -97,11 +108,16 @@ std::map<world::Address, std::vector<GroupId>> Replicator::due() {
                           .term = group->core.term(),
                           .life = group->life,
                           .epoch = state.epoch,
-                          .current_at = parts_.world.mono_now()};
+                          .current_at = parts_.world.mono_now(),
+                          .is_twin = directory.find(follower)->is_twin(),
+                          .heard_at = parts_.world.mono_now()};
                 parts_.host.keep_log(source, 0);  // Keep all until the branch's position is known.
                 histories_.erase(source);
             }
             target.is_standby = std::ranges::binary_search(state.standbys, follower);
+            if (!state.is_counted()) {  // It sends no copy yet, so a twin has nothing to answer.
+                target.heard_at = parts_.world.mono_now();
+            }
             if (directory.is_paused(*directory.find(follower))) {
                 target.again = parts_.world.mono_now() + kIdlePoll;
             }
@@ -208,7 +224,8 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
             continue;
         }
         // A branch that lags by more could not use a promise, and would only slow the home down.
-        if (part->is_all && now - target->second.current_at < consistency::kPromiseLasts) {
+        if (part->is_all && !target->second.is_twin &&
+            now - target->second.current_at < consistency::kPromiseLasts) {
             part->versions_behind = parts_.partitions.standbys.promise(part->what.source, follower,
                                                                        windows_[at].heard_at);
         }
@@ -405,6 +422,10 @@ void Replicator::note_progress(const Sent& sent, const BranchStatus& standing, T
         target.closed = std::max(target.closed, sent.closed);
     }
     target.closed = std::max(target.closed, standing.newest);
+    target.heard_at = parts_.world.mono_now();
+    if (target.is_twin && !MUTANT(replication_counts_twins)) {
+        return;  // It may be in the home's region, and is dropped when the home is lost.
+    }
     parts_.partitions.standbys.take_receipt(
         sent.source, {.epoch = sent.epoch,
                       .follower = sent.group,
@@ -442,8 +463,11 @@ void Replicator::keep_logs() {
         Needed& from = needed[target.source];
         const std::uint64_t taken = target.taken.value_or(0);
         from.kept = std::min(from.kept, taken);
-        from.pinned =
-            target.copies || target.pinned_lag_max > 0 ? std::min(from.pinned, taken) : from.pinned;
+        // A twin that fell behind the log of a busy home would be copied for ever. If it is silent,
+        // or the disk gets low, the split is given up (control/failover/split.cc).
+        if (target.copies || target.pinned_lag_max > 0 || target.is_twin) {
+            from.pinned = std::min(from.pinned, taken);
+        }
     }
     for (const auto& [source, from] : needed) {
         CHECK(from.kept <= from.pinned);
@@ -464,7 +488,10 @@ std::optional<partition::Progress> Replicator::progress_of(GroupId follower) con
                                .committed = source->applied.at.index,
                                .lag = parts_.world.mono_now() - target.current_at,
                                .caught_up = target.caught_up,
-                               .closed = target.closed};
+                               .closed = target.closed,
+                               .silence = target.copies && target.leader != NodeId{}
+                                              ? 0s
+                                              : parts_.world.mono_now() - target.heard_at};
 }
 
 std::optional<partition::Progress> Replicator::progress_of(GroupId follower, time::Hlc cut) const {

@@ -56,8 +56,11 @@ private:
         bool caught_up = false;
         time::Hlc closed;
         bool is_standby = false;
-        time::Hlc acknowledged;  // As last sent to the branch.
-        base::NodeId leader;     // The branch's leader; 0: not known.
+        bool is_twin =
+            false;  // It gets the log as a branch does, but its receipts protect nothing.
+        time::MonoTime heard_at{};  // Of its last receipt that agreed with the log, or its copy.
+        time::Hlc acknowledged;     // As last sent to the branch.
+        base::NodeId leader;        // The branch's leader; 0: not known.
         base::NodeId refused;  // A node that denies leading the branch, though others say it does.
         base::NodeId led_by;   // The leader that `refused` named instead.
         std::optional<std::uint64_t> has;    // The branch's durable position, as last reported.

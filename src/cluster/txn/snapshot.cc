@@ -120,6 +120,11 @@ Task<Result<void>> Snapshot::fetch(time::Budget budget) {
         calls.spawn("fetch_past", fetch_one(partition, std::move(keys)));
     }
     co_await calls.join();
+    // After a split, the next run misses the same keys, and asks the halves for them.
+    if (!all && all.error().code == Errc::kRetry && !moved_to_) {
+        auto now = CO_TRY(parts_.coordinator.partitions_of(keyspace_));
+        all = std::exchange(partitions_, now) != now ? Result<void>() : all;
+    }
     co_return all;
 }
 

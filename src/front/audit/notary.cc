@@ -176,7 +176,8 @@ Task<Result<void>> Notary::load(Followed& one) {
         co_await world_.disk().read_all(file_of(world_, one.chain), kStatementBytesMax);
     const auto statement = admin::from_json<Statement>(text.value_or(""));
     if (const Result<Chain> chain = statement.value_or(Statement()).open();
-        chain && chain->cluster == one.chain.cluster && chain->node == one.chain.node) {
+        chain && chain->cluster == one.chain.cluster && chain->node == one.chain.node &&
+        chain->slots == one.chain.slots) {
         one.chain = *chain;
     } else if (text || text.error().code != Errc::kNotFound) {
         world_.log().warn("chain_begun_anew", {{"file", file_of(world_, one.chain)}});

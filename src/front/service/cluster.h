@@ -174,6 +174,11 @@ public:
 
     // The slots of each partition; none if there is no such keyspace.
     virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;
+    // If these slots were one partition, and it has split: the last write that both halves have.
+    virtual std::optional<time::Hlc> split_at(model::KeyspaceId /*keyspace*/,
+                                              model::SlotRange /*slots*/) {
+        return std::nullopt;
+    }
     // Waits a while for events of one partition. After an error the caller may ask again.
     virtual Task<Result<model::EventPage>> listen(model::EventQuery query) = 0;
 

@@ -39,7 +39,17 @@ std::vector<EventWatch::Source> EventWatch::sources_of(KeyspaceId keyspace) cons
     return sources;
 }
 
+const EventWatch::Partition* EventWatch::loop_of(Source source, SlotId slot) const {
+    const auto found = partitions_.upper_bound({source, slot});
+    const bool runs = found != partitions_.end() && found->first.first == source &&
+                      found->second.slots.from <= slot;
+    return runs ? &found->second : nullptr;
+}
+
+// A loop from before a split still stands for both halves.
 void EventWatch::start(Source source, model::SlotRange slots) {
+    const Partition* const running = loop_of(source, slots.from);
+    slots = running != nullptr ? running->slots : slots;
     const auto [place, is_new] =
         partitions_.try_emplace({source, slots.until}, Partition{.slots = slots});
     place->second.asked_at = world_.mono_now();
@@ -48,12 +58,35 @@ void EventWatch::start(Source source, model::SlotRange slots) {
     }
 }
 
+// Both halves of a split have the earlier events of the whole, and do not know whose they were. So
+// the loop hears all of those from the lower half, and the upper half's loop begins after them.
+// Returns false while the loop has more slots than its partition, because it has not heard them yet.
+bool EventWatch::follow_splits(Source source, Partition& partition, bool has_heard_all) {
+    while (const auto split_at = cluster_.split_at(source.member, partition.slots)) {
+        const bool has_begun = partition.heard != time::Hlc{};
+        if (has_begun && partition.heard < *split_at && !has_heard_all) {
+            return false;
+        }
+        const auto [from, until] = partition.slots;
+        auto lower = partitions_.extract({source, until});
+        lower.key().second = partition.slots.until = {(from.value + until.value) / 2};
+        partitions_.insert(std::move(lower));
+        Partition& upper = partitions_[{source, until}] = {
+            .slots = {partition.slots.until, until},
+            .heard = has_begun ? std::max(*split_at, time::Hlc{1}) : time::Hlc{},
+            .asked_at = partition.asked_at,
+            .eager_until = partition.eager_until};
+        loops_.spawn("listen", run(source, upper));
+    }
+    return true;
+}
+
 // A child may be created while its parent is listened to.
 void EventWatch::start_children(KeyspaceId keyspace, model::SlotRange slots) {
     for (const KeyspaceId child : cluster_.children(keyspace)) {
         for (const model::SlotRange its : cluster_.partitions(child)) {
             if (its.from < slots.until && slots.from < its.until &&
-                !partitions_.contains({{keyspace, child}, its.until})) {
+                loop_of({keyspace, child}, its.from) == nullptr) {
                 start({keyspace, child}, its);
             }
         }
@@ -83,10 +116,8 @@ void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
 }
 
 time::Hlc EventWatch::heard(Source source, SlotId slot) const {
-    const auto found = partitions_.upper_bound({source, slot});
-    const bool runs = found != partitions_.end() && found->first.first == source &&
-                      found->second.slots.from <= slot;
-    return runs ? found->second.heard : time::Hlc{};
+    const Partition* const running = loop_of(source, slot);
+    return running != nullptr ? running->heard : time::Hlc{};
 }
 
 time::Hlc EventWatch::last_heard(KeyspaceId keyspace, SlotId slot) const {
@@ -173,6 +204,7 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
         if (member == keyspace) {
             start_children(keyspace, partition.slots);
         }
+        const bool is_behind_split = !follow_splits(source, partition);
         const time::MonoTime sent_at = world_.mono_now();
         const Result<model::EventPage> page =
             co_await cluster_.listen({.keyspace = member,
@@ -195,6 +227,9 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
             continue;
         }
         answered_at = world_.mono_now();
+        // A home on an old disk may end before its split.
+        const bool has_heard_all = is_behind_split && page->is_from_home && page->coverage;
+        follow_splits(source, partition);
         const bool begins = std::exchange(partition.heard, page->until) == time::Hlc{};
         // A branch that was not listened to may have shown writes that it has taken back since.
         const bool has_moved = epoch != page->epoch || (was_at_home && !page->is_from_home);
@@ -211,7 +246,7 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
         for (const model::Event& event : page->events) {
             listener_.hear(keyspace, event);
         }
-        if (page->coverage) {
+        if (follow_splits(source, partition, has_heard_all) && page->coverage) {
             partition.take(*page->coverage, sent_at);
         }
         if (begins) {

@@ -74,7 +74,9 @@ private:
     [[nodiscard]] std::vector<Source> sources_of(model::KeyspaceId keyspace) const;
     [[nodiscard]] time::Hlc heard(Source source, model::SlotId slot) const;
     time::Duration age(Source source);
+    [[nodiscard]] const Partition* loop_of(Source source, model::SlotId slot) const;
     void start(Source source, model::SlotRange slots);
+    bool follow_splits(Source source, Partition& partition, bool has_heard_all = false);
     void start_children(model::KeyspaceId keyspace, model::SlotRange slots);
     Task<void> run(Source source, Partition& partition);
     Task<Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);

@@ -121,14 +121,10 @@ bool Feed::shows(ByteView key) const {
 
 Task<Result<void>> Feed::open(ByteView from) {
     const Journal journal = CO_TRY(cluster_.journal_of(options_.context.keyspace));
-    for (const model::SlotRange slots : cluster_.partitions(journal.keyspace)) {
-        if (slots.from < options_.slots.until && options_.slots.from < slots.until) {
-            sources_.push_back({slots});
-        }
-    }
-    CHECK(!sources_.empty());
     mode_ = journal.mode;
     cursor_ = {.cluster = cluster_.id(), .keyspace = journal.keyspace, .has_journal = false};
+    static_cast<void>(list_sources());
+    CHECK(!sources_.empty());
     cursor_.checked = CO_TRY(unchecked_loss()).revision;  // It has seen nothing that is lost.
     cursor_.has_journal = true;
     if (const auto given = FeedCursor::parse(from)) {
@@ -150,17 +146,39 @@ Task<Result<void>> Feed::open(ByteView from) {
     co_return Result<void>();
 }
 
+// Returns whether the partitions have changed. The pages that have just come may then be of a lower
+// half alone, and must not be used. Nothing else is lost, because a cursor names no partition.
+bool Feed::list_sources() {
+    std::vector<model::SlotRange> now = cluster_.partitions(cursor_.keyspace);
+    std::erase_if(now, [this](model::SlotRange slots) {
+        return slots.until <= options_.slots.from || options_.slots.until <= slots.from;
+    });
+    if (now.empty() || std::ranges::equal(now, sources_, {}, {}, &Source::slots) ||
+        (!sources_.empty() && MUTANT(feed_ignores_splits))) {
+        return false;
+    }
+    sources_.clear();
+    for (const model::SlotRange slots : now) {
+        sources_.push_back({slots});
+    }
+    rewind();
+    return true;
+}
+
 // Only the safe time is below all writes that are still to come. It must pass those that were made.
 Task<Result<Hlc>> Feed::find_now() {
-    std::vector<JournalQuery> queries;
-    for (Source& source : sources_) {
-        source.until = time::kHlcMax;
-        queries.push_back(query_for(source));
-    }
     std::optional<Hlc> newest;
     for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
          co_await world_.sleep_for(kFeedLooksEvery)) {
-        const std::vector<JournalPage> pages = CO_TRY(co_await ask(queries));
+        std::vector<JournalQuery> queries;
+        for (Source& source : sources_) {
+            source.until = time::kHlcMax;
+            queries.push_back(query_for(source));
+        }
+        const std::vector<JournalPage> pages = CO_TRY(co_await ask(std::move(queries)));
+        if (list_sources()) {
+            continue;
+        }
         newest = newest.value_or(
             std::max(options_.context.seen,
                      std::ranges::max_element(pages, {}, &JournalPage::newest)->newest));
@@ -328,6 +346,9 @@ Task<Result<void>> Feed::fill(Batch& batch) {
     }
     std::vector<JournalPage> pages = CO_TRY(co_await ask(std::move(queries)));
     batch.work += kWorkOfAPage * pages.size();
+    if (list_sources()) {
+        co_return Result<void>();
+    }
     for (std::size_t i = 0; i < pages.size(); ++i) {
         take(*asked[i], std::move(pages[i]));
     }

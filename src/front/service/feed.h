@@ -139,6 +139,7 @@ private:
     Result<void> take(FeedLoss loss);
     void begin_snapshot();
     void rewind();
+    [[nodiscard]] bool list_sources();
     [[nodiscard]] bool shows(ByteView key) const;
     bool merge_round(Batch& batch, bool is_new_round);
     void merge(Batch& batch);

@@ -96,6 +96,12 @@
     X(partition_forgets_gone_keys, "a watched key may come and go without being noticed")          \
     X(control_changes_the_mode_too_early, "a mode changes before all branches have all writes")    \
     X(control_moves_a_home_too_early, "a home moves before the next one has all of it")            \
+    X(control_splits_too_early, "a partition splits before its twins have its whole log")          \
+    X(control_splits_an_intent, "a partition splits although a transaction is prepared in it")     \
+    X(directory_splits_without_standbys, "the upper half of a split begins without standbys")      \
+    X(replication_counts_twins, "the receipt of a twin passes for that of another region")         \
+    X(coordinator_skips_the_upper_half, "a scan ends with the lower half of what it has listed")   \
+    X(feed_ignores_splits, "a feed goes on with the partitions that it has begun with")            \
     X(control_promotes_too_early, "a branch takes over while the old home has permission")         \
     X(control_promotes_any_branch, "a branch that is no confirmed standby passes for one")         \
     X(control_confirms_too_early, "a standby is confirmed before it has caught up")                \

@@ -74,6 +74,7 @@ bool has_old_disks(const ClusterRun& run) {
     X(stalls, run.reactors > 1 && !is_calm_run(run)) \
     X(wrong_starts, run.is_mixed && !run.calm)       \
     X(backups, run.is_mixed)                         \
+    X(splits, run.splits)                            \
     X(views, run.feeds&& run.event_streams)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);

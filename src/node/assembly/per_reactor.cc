@@ -207,6 +207,7 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("views", run_views(running));
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());
+    actors.spawn("count", running.partitions.upkeep.count());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/version.h"
+#include "directory/splits.h"
 #include "directory/spread.h"
 #include "directory/views.h"
 #include "node/clients/served_snapshot.h"
@@ -244,6 +245,16 @@ std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
         slots.push_back(copy_.state().find(group)->slots);
     }
     return slots;
+}
+
+// The partition that begins in the middle may have split again, but it keeps that stamp.
+std::optional<time::Hlc> ServedCluster::split_at(KeyspaceId chosen, model::SlotRange slots) {
+    const auto keyspace = databases_.known(chosen);
+    const model::SlotId middle = directory::upper_half(slots).from;
+    const auto upper = keyspace ? copy_.state().branch_of(*keyspace, middle) : std::nullopt;
+    const directory::Branch* const branch = upper ? copy_.state().find(*upper) : nullptr;
+    return branch != nullptr && branch->slots.from > slots.from ? std::optional(branch->split_at)
+                                                                : std::nullopt;
 }
 
 // Once a database is created, a waiting listener gets its events from the beginning.

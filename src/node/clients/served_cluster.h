@@ -64,6 +64,7 @@ public:
         return coordinator_.border().check_here(keyspace);
     }
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
+    std::optional<time::Hlc> split_at(model::KeyspaceId keyspace, model::SlotRange slots) override;
     Task<Result<model::EventPage>> listen(model::EventQuery query) override;
 
     Result<service::Keyspace> find_keyspace(ByteView name) override;

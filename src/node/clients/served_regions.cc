@@ -93,7 +93,7 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
     world::Scope counting(world_.scheduler());
     for (const auto& [group, home_branch] : copy_.state().contents().branches) {
         const directory::Keyspace* keyspace = copy_.state().find(home_branch.keyspace);
-        if (keyspace != nullptr && orphans::listed_by(*keyspace)) {
+        if (home_branch.is_twin() || (keyspace != nullptr && orphans::listed_by(*keyspace))) {
             continue;
         }
         Part& part = parts[group];

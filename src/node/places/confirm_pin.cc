@@ -23,7 +23,7 @@ bool has_logged(const Running& node, KeyspaceId keyspace, std::uint64_t policy_v
         const directory::Branch* const branch = node.directory.state().find(at.first);
         return state.keyspace != keyspace || branch == nullptr ||
                directory::has_lost_majority(*branch) ||
-               state.policy_version >= policy_version + branch->mode_changes;
+               state.policy_version >= policy_version + branch->own_versions();
     });
 }
 

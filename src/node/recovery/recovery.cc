@@ -4,7 +4,7 @@
 
 #include "base/fields.h"
 #include "base/format.h"
-#include "directory/recover.h"
+#include "directory/splits.h"
 #include "multiraft/machine.h"
 
 namespace distkv::node {
@@ -62,7 +62,7 @@ void fields(auto& f, base::Like<Recovery> auto& recovery) {
 }
 
 void fields(auto& f, base::Like<SurvivorState> auto& survivor) {
-    f.version(1);
+    const auto version = f.version(survivor.logged.empty() ? 1 : 2, 2);
     f(survivor.node, survivor.end.term, survivor.end.index);
     f.nested(survivor.members, kRecoveryBytesMax, multiraft::decode_members,
              multiraft::encode_members);
@@ -70,6 +70,11 @@ void fields(auto& f, base::Like<SurvivorState> auto& survivor) {
     f.nested(survivor.taken, kRecoveryBytesMax, decode_taken, encode_taken);
     f.set(survivor.hears, base::kUnbounded, "node");
     f.set(survivor.whole, base::kUnbounded, "group");
+    if (version == 2) {
+        f.table(survivor.logged, base::kUnbounded, "group",
+                [](auto& f, auto& slots) { f(slots.from, slots.until); });
+        f.check(!survivor.logged.empty(), "version 2 names a split");
+    }
 }
 
 Bytes encode(const Recovery& recovery) {
@@ -108,8 +113,13 @@ Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterI
     std::erase_if(states,
                   [from](const SurvivorState& each) { return each.directory.cluster.id != from; });
     std::set<NodeId> survivors;
+    directory::LoggedSlots logged;
     for (const SurvivorState& each : states) {
         survivors.insert(each.node);
+        for (const auto& [group, slots] : each.logged) {
+            model::SlotRange& least = logged.try_emplace(group, slots).first->second;
+            least = std::ranges::min(least, slots, {}, directory::width_of);
+        }
     }
     // Raft 5.4.1: this log has every committed entry that any survivor has.
     const SurvivorState& foremost = *std::ranges::max_element(states, {}, &SurvivorState::end);
@@ -121,7 +131,7 @@ Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterI
     Recovery recovery{
         .from = from,
         .end = foremost.end,
-        .directory = TRY(directory::recovered(foremost.directory, survivors, id, now))};
+        .directory = TRY(directory::recovered(foremost.directory, survivors, id, now, logged))};
     for (const SurvivorState& each : states) {
         TRY(check_recovery(recovery, each));
     }

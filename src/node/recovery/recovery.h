@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "directory/contents.h"
+#include "directory/recover.h"
 
 namespace distkv::node {
 
@@ -36,7 +36,8 @@ Result<Recovery> decode_recovery(ByteView bytes);
 // What one node has left of the directory.
 //
 //     byte version, varint node, varint term, varint index, bytes members, bytes directory,
-//     bytes recovery (empty: none), then `hears` and `whole`, each as a count and varints
+//     bytes recovery (empty: none), then `hears` and `whole`, each as a count and varints;
+//     in version 2 a count, and the group and the two slots of each in `logged`
 struct SurvivorState {
     base::NodeId node;
     LogEnd end;
@@ -44,7 +45,8 @@ struct SurvivorState {
     directory::Contents directory;  // After its whole log, committed or not.
     std::optional<Recovery> taken;  // The last recovery that the node has taken.
     std::set<base::NodeId> hears;
-    std::set<base::GroupId> whole;  // Its replicas that are not known to wait for a copy.
+    std::set<base::GroupId> whole;       // Its replicas that are not known to wait for a copy.
+    directory::LoggedSlots logged = {};  // Its replicas that have split, unknown to `directory`.
 
     bool operator==(const SurvivorState&) const = default;
 };

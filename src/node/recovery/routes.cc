@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/api/operation.h"
+#include "directory/splits.h"
 #include "node/recovery/file.h"
 
 namespace distkv::node {
@@ -29,12 +30,44 @@ std::set<base::GroupId> whole_replicas(const Running& running) {
     return whole;
 }
 
+// Returns the last slots in the log of each replica. Even an entry that is not committed proves that
+// the directory has decided the split.
+Task<Result<directory::LoggedSlots>> logged_slots(Running& running) {
+    directory::LoggedSlots all;
+    for (const base::GroupId group : running.host.groups()) {
+        const auto here = running.partitions.replicas.here(group);
+        if (!here || running.host.log().find(group) == nullptr) {
+            continue;
+        }
+        all[group] = here->machine.now().state.slots;
+        const std::uint64_t last =
+            std::min(here->group.core.log().last_index(), running.host.log().find(group)->last());
+        for (std::uint64_t read = here->group.applied.at.index; read < last;) {
+            const std::vector<raft::Entry> entries = CO_TRY(co_await running.host.read_log(
+                group, {.first = read + 1, .last = last, .bytes_max = kRecoveryBytesMax}));
+            for (const raft::Entry& entry : entries) {
+                read = entry.index;
+                if (entry.kind != raft::EntryKind::kNormal ||
+                    !partition::is_steering(entry.body.view())) {
+                    continue;
+                }
+                const auto decoded = CO_TRY(partition::decode_entry(entry.body.view(), {}));
+                if (const auto* const next = std::get_if<partition::Configure>(&decoded.what)) {
+                    all[group] = next->state.slots;
+                }
+            }
+        }
+    }
+    co_return all;
+}
+
 // A node that has restarted may have acted on entries that it no longer knows to be committed. So
 // the whole log counts, as it would for a new leader.
 Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
     auto whole = co_await running.reactors.ask_all(&whole_replicas);
-    if (whole.size() < running.world.reactor_count()) {
+    auto logged = co_await running.reactors.ask_all(&logged_slots);
+    if (std::min(whole.size(), logged.size()) < running.world.reactor_count()) {
         co_return base::fail(Errc::kRetry, "an event loop thread of this node does not answer");
     }
     const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
@@ -71,6 +104,14 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
         co_return base::fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     survivor.directory = state.contents();
+    for (directory::LoggedSlots& some : logged) {
+        survivor.logged.merge(some);
+    }
+    std::erase_if(survivor.logged, [&state](const auto& at) {
+        const directory::Branch* const branch = state.find(at.first);
+        return branch == nullptr || at.second == model::SlotRange() ||
+               directory::width_of(at.second) >= directory::width_of(branch->slots);
+    });
     co_return survivor;
 }
 

@@ -78,7 +78,7 @@ Task<void> Auditor::run() {
         // What has kept a damaged replica from being replaced may pass soon.
         while (unmended() > 0 && world_.mono_now() + kAuditAgainAfter < due) {
             co_await world_.sleep_for(kAuditAgainAfter);
-            for (const auto& [group, change] : std::map(damaged_)) {
+            for (const auto& [group, found] : std::map(damaged_)) {
                 co_await audit(group);
             }
         }
@@ -104,7 +104,7 @@ Task<Result<void>> Auditor::compare(GroupId group) {
     world_.log().debug("audit_started", {{"group", group}, {"index", index}});
     const Sums sums = co_await gather(group, index);
     world_.log().debug("checksums_gathered", {{"group", group}, {"replicas", sums.size()}});
-    co_return co_await judge(group, sums);
+    co_return co_await judge(group, index, sums);
 }
 
 Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) {
@@ -173,7 +173,7 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
     co_return sums;
 }
 
-Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
+Task<Result<void>> Auditor::judge(GroupId group, std::uint64_t index, const Sums& sums) {
     const directory::Branch* branch = client_.state().find(group);
     if (branch == nullptr || sums.size() < 2) {
         co_return Result<void>();
@@ -199,7 +199,7 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
     const std::set<raft::ReplicaId> dispensable = dispensable_of(*branch, sums, may_lead);
     if (dispensable.empty() && !differ.empty()) {
         ++counts_.undecided;
-        damaged_.emplace(group, branch->change);
+        damaged_.emplace(group, Found{branch->change, index});
     }
     for (const directory::ReplicaLost& one : differ) {
         const bool is_replaced = dispensable.contains(one.replica);
@@ -216,10 +216,15 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
     co_return Result<void>();
 }
 
+// If another leader has compared the replicas since, it raises the alarm, or knows that there is none.
 std::size_t Auditor::unmended() const {
     return static_cast<std::size_t>(std::ranges::count_if(damaged_, [this](const auto& at) {
         const directory::Branch* const branch = client_.state().find(at.first);
-        return branch != nullptr && branch->change == at.second;
+        partition::StoreMachine* const machine = partitions_.replicas.store().find(at.first);
+        const multiraft::GroupView* const here = host_.find(at.first);
+        const bool is_outdated = machine != nullptr && here != nullptr && !here->is_leader() &&
+                                 machine->audited().index > at.second.index;
+        return branch != nullptr && branch->change == at.second.change && !is_outdated;
     }));
 }
 

@@ -48,7 +48,7 @@ private:
     Task<Sums> gather(base::GroupId group, std::uint64_t index);
     // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
     Task<Result<partition::Sum>> ask(base::NodeId node, base::GroupId group, std::uint64_t index);
-    Task<Result<void>> judge(base::GroupId group, const Sums& sums);
+    Task<Result<void>> judge(base::GroupId group, std::uint64_t index, const Sums& sums);
 
     world::World& world_;
     multiraft::Host& host_;
@@ -58,7 +58,11 @@ private:
     const Probes& probes_;
     time::Duration every_;
     AuditCounts counts_;
-    std::map<base::GroupId, std::uint64_t> damaged_;  // Each with its Branch::change at that time.
+    struct Found {
+        std::uint64_t change = 0;  // Of the branch at that time.
+        std::uint64_t index = 0;   // Of the audit.
+    };
+    std::map<base::GroupId, Found> damaged_;
 };
 
 }  // namespace distkv::control

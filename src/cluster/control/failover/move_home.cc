@@ -111,6 +111,7 @@ Task<Result<void>> Reconciler::reconcile_home(GroupId group, std::uint64_t term)
                 branch != nullptr && branch->is_sealed) {
                 co_return co_await change_mode(group, term);
             }
+            CO_TRY(co_await split(group, term));
             CO_TRY(co_await move_home(group, term));
             CO_TRY(co_await seal_for_new_mode(group, term));
             co_return co_await reconcile_standbys(group, term);

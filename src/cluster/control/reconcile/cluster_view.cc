@@ -90,7 +90,7 @@ std::map<NodeId, std::size_t> moves_by_node(const directory::State& state) {
     for (const auto& [group, branch] : state.contents().branches) {
         for (const auto& [id, replica] : branch.replicas) {
             const bool rests = replica.is_wanted() && replica.role == directory::Role::kVoter;
-            moves[replica.node] += rests ? 0 : 1;
+            moves[replica.node] += rests && !branch.is_twin() ? 0 : 1;
         }
     }
     return moves;

@@ -6,6 +6,7 @@
 #include "control/reconcile/reconciler.h"
 #include "directory/branch.h"
 #include "directory/next_change.h"
+#include "directory/splits.h"
 #include "world/deadline.h"
 
 namespace distkv::control {
@@ -50,6 +51,13 @@ void add_primary_settings(const directory::Keyspace& keyspace, const directory::
     state.standbys_version = branch.standbys.version;
     state.standbys = branch.standbys.wanted;
     state.was_active = branch.mode_changes > 0;
+}
+
+// A leader finds that out when it saves its state, or counts its keys after a split.
+bool is_damaged(partition::LocalReplicas& replicas, const multiraft::GroupView& group) {
+    const partition::Leading* const leading = replicas.last_led(group.id);
+    return group.damaged ||
+           (leading != nullptr && leading->is_damaged && leading->tenure.term == group.core.term());
 }
 
 bool has_long_attempt(partition::LocalReplicas& replicas, GroupId group) {
@@ -214,9 +222,10 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
                            : now.peers;
     const bool is_paused = branch->rules().has_peers && client_.state().is_paused(*branch);
     const std::uint64_t policy_version = client_.state().policy_version_of(*branch);
+    const bool has_twins = !client_.state().twins_of(group).empty();
     if (is_known && now.peers == peers && now.is_paused == is_paused &&
-        now.policy_version >= policy_version && (now.sealed || !branch->is_sealed) &&
-        now.standbys_version >= branch->standbys.version) {
+        now.has_twins == has_twins && now.policy_version >= policy_version &&
+        (now.sealed || !branch->is_sealed) && now.standbys_version >= branch->standbys.version) {
         co_return Result<void>();
     }
     if (branch->cut != time::Hlc{} && !now.is_home()) {
@@ -236,9 +245,11 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         .home_since = now.home_since,
         .limit = keyspace.limit,
         .access = keyspace.access,
-        .prefixes = client_.state().prefixes_of(keyspace)};
+        .prefixes = client_.state().prefixes_of(keyspace),
+        .has_twins = has_twins};
     if (next.limit.is_set()) {
-        next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
+        const std::uint64_t shares = model::kSlots / directory::width_of(branch->slots);
+        next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / shares);
     }
     if (branch->rules().has_peers) {
         next.origin = directory::origin_of(group, *branch);
@@ -251,7 +262,9 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     } else {
         add_primary_settings(keyspace, *branch, next);
     }
-    co_return co_await partitions_.writes.configure(group, next);
+    CO_TRY(co_await partitions_.writes.configure(group, next));
+    partitions_.upkeep.count_soon();
+    co_return Result<void>();
 }
 
 Task<Result<void>> Reconciler::change(GroupId group, std::optional<raft::Change> next) {
@@ -308,10 +321,11 @@ bool Reconciler::may_lead(NodeId node) const {
 Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
     const directory::State& state = client_.state();
     std::set<ReplicaId> wanted;
+    const bool damaged = is_damaged(partitions_.replicas, group);
     Leadership now{.preferred = raft::kNobody,
                    .clock_is_right = !probes_.clocks().off().contains(world_.node()),
-                   .damaged = group.damaged,
-                   .lot = group.damaged ? world_.rng().next() : 0};
+                   .damaged = damaged,
+                   .lot = damaged ? world_.rng().next() : 0};
     if (group.id == kDirectoryGroup) {
         for (const auto& [node, member] : state.contents().members) {
             if (member.directory_voter && may_lead(node)) {
@@ -363,7 +377,8 @@ Task<Result<bool>> Reconciler::hand_to_better(GroupId group) {
     CHECK(better != here.replica);
     CHECK(here.core.membership().is_voter(better));
     const directory::Branch* branch = client_.state().find(group);
-    if (here.damaged && branch != nullptr && branch->preferred_leader == here.replica) {
+    if (is_damaged(partitions_.replicas, here) && branch != nullptr &&
+        branch->preferred_leader == here.replica) {
         // Clear the preference, or this replica would be made leader again at once.
         static_cast<void>(CO_TRY(
             co_await submit(directory::PreferLeader{.group = group, .replica = raft::kNobody})));

@@ -98,6 +98,10 @@ Task<Result<void>> Planner::step() {
     CO_TRY(co_await choose_voters());
     CO_TRY(co_await spread_keyspaces());
     CO_TRY(co_await open_branches());
+    const auto splits = splits_.due(client_.state(), probes_, world_.mono_now());
+    for (const directory::BeginSplit& split : splits) {
+        CO_TRY(co_await propose(split));
+    }
     if (world_.mono_now() < place_again_) {
         co_return Result<void>();
     }
@@ -295,7 +299,7 @@ std::vector<directory::PreferLeader> Planner::settle(const ClusterView& view) co
     std::vector<directory::PreferLeader> wishes;
     for (const auto& [group, branch] : client_.state().contents().branches) {
         const NodeId leader = probes_.leader_of(group);
-        if (wishes.size() == kTransfersMax || leader == NodeId{} ||
+        if (wishes.size() == kTransfersMax || leader == NodeId{} || branch.is_twin() ||
             ClusterView::usual_leader_of(branch)) {
             continue;
         }

@@ -10,6 +10,7 @@
 
 #include "control/probes/probes.h"
 #include "control/reconcile/cluster_view.h"
+#include "control/reconcile/splits.h"
 
 namespace distkv::control {
 
@@ -40,6 +41,7 @@ private:
     multiraft::Host& host_;
     DirectoryClient& client_;
     const Probes& probes_;
+    SplitSchedule splits_;
     std::uint64_t read_in_term_ = 0;
     time::MonoTime place_again_{};
 };

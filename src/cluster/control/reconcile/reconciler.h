@@ -93,6 +93,13 @@ private:
     [[nodiscard]] const partition::GroupState* home_state(base::GroupId group,
                                                           std::uint64_t term) const;
 
+    // split.cc
+    Task<Result<void>> split(base::GroupId group, std::uint64_t term);
+    [[nodiscard]] directory::SplitTrouble trouble_of_split(base::GroupId group);
+    [[nodiscard]] bool is_ready_to_split(base::GroupId group);
+    Task<directory::SplitTrouble> seal_for_split(base::GroupId group, std::uint64_t term);
+    Task<std::optional<directory::Split>> await_whole_log(base::GroupId group, std::uint64_t term);
+
     // change_mode.cc
     Task<Result<void>> seal_for_new_mode(base::GroupId group, std::uint64_t term);
     Task<Result<void>> change_mode(base::GroupId group, std::uint64_t term);

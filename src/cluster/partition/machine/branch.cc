@@ -35,6 +35,10 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
     }
     staged.state = configure.state;
     staged.state->home_since = now.home_since;
+    staged.state->uncounted = now.uncounted;
+    if (now.is_decided() && now.slots != configure.state.slots) {
+        stage_split(now, staged);
+    }
     if (!configure.state.is_home()) {
         staged.state->has_standbys = now.has_standbys;
     }
@@ -57,6 +61,37 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
         staged.state->home_since = 0;
     }
     return {};
+}
+
+// The writes so far become firm, because a cut would take each of them back in both halves, and list
+// it twice. The journal stays whole, and its readers leave out other slots.
+void StoreMachine::stage_split(const GroupState& before, Staged& staged) const {
+    staged.state->uncounted = {before.stored_slots(), staged.position.index};
+    staged.cuts.firm = std::max(staged.cuts.firm, staged.seen.newest());
+    if (staged.copying.value_or(now_.copying).next_piece > 0) {
+        remove(rows_of(with_spare_space(before)), staged.batch);
+        staged.copying = Record::Copying{};
+    }
+}
+
+// The group may have missed several splits, and so have other slots on both sides.
+Result<void> StoreMachine::stage(const Recounted& recounted, Staged& staged) const {
+    GroupState state = staged.state.value_or(now_.state);
+    const auto uncounted = std::exchange(state.uncounted, std::nullopt);
+    if (!uncounted || uncounted->since != recounted.since) {
+        return {};
+    }
+    for (const model::SlotRange gone : {model::SlotRange{uncounted->slots.from, state.slots.from},
+                                        {state.slots.until, uncounted->slots.until}}) {
+        if (gone.from < gone.until) {
+            remove({storage::slots(state.space(), gone)}, staged.batch);
+        }
+    }
+    staged.state = std::move(state);
+    staged.counts -= recounted.surplus;
+    return staged.counts.is_possible()
+               ? Result<void>()
+               : base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
 }
 
 // Decision 42 has the reasons.
@@ -133,12 +168,14 @@ Result<void> StoreMachine::stage_followed(Skimmed& one, Staged& staged) const {
         [&](const Configure& home) {
             staged.state = staged.state.value_or(now_.state);
             staged.state->has_standbys = home.state.has_standbys;
+            if (!staged.state->is_counted()) {  // On an old disk it has split before it got these.
+                staged.cuts.firm = std::max(staged.cuts.firm, staged.seen.newest());
+            }
             return Result<void>();
         },
         // These concern only the branch that committed them.
-        [](const base::OneOf<Audit, Joined, Followed, Copied, TakenBack, Closed, Merged> auto&) {
-            return Result<void>();
-        }};
+        [](const base::OneOf<Audit, Joined, Followed, Copied, TakenBack, Closed, Merged,
+                             Recounted> auto&) { return Result<void>(); }};
     return std::visit(by_kind, entry.what);
 }
 
@@ -194,6 +231,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     remove(rows_of(state), staged.batch);
     staged.state = with_spare_space(state);
     staged.state->has_standbys = record.state.has_standbys;
+    staged.state->uncounted.reset();  // A home sends no copy before it has counted.
     staged.followed = staged.copying->as_of;
     staged.copying = Record::Copying{};
     staged.clears = true;

@@ -113,6 +113,54 @@ void expect_same(Two& two) {
     EXPECT_EQ(checksum_in(two.branch), checksum_in(two.home));
 }
 
+GroupState half_of_the_branch(Two& two) {
+    GroupState half = branch_state();
+    half.own_space = two.branch->now().state.own_space;
+    half.slots.until = {5};
+    half.epoch = 3;  // It has missed the epoch of the split.
+    return half;
+}
+
+// On an old disk a branch hears of a split before it has the writes that came earlier.
+TEST(ASplit, KeepsRowsAndCountsTogetherUntilTheOtherHalfIsCounted) {
+    on_two([](Two& two) -> Task<void> {
+        const Log log = home_log();
+        log.play(*two.home, 5);
+        co_await two.copy();
+        two.take(Configure{half_of_the_branch(two)});
+        const std::uint64_t since = two.log.last();
+        EXPECT_EQ(two.branch->now().cuts.firm, two.branch->now().seen.newest());
+        two.follow(log, 5, log.last());
+        EXPECT_EQ(checksum_in(two.branch).keys, 9U);
+        EXPECT_EQ(two.branch->now().counts.keys, 9);
+
+        two.take(Recounted{since - 1, {.keys = 5}});
+        EXPECT_FALSE(two.branch->now().state.is_counted());
+        two.take(Recounted{since, {.keys = 5}});
+        two.take(Recounted{since, {.keys = 5}});  // Two leaders have counted.
+        EXPECT_TRUE(co_await two.branch->flush());
+        co_await two.branch.start_anew();
+        EXPECT_TRUE(two.branch->now().state.is_counted());
+        EXPECT_EQ(checksum_in(two.branch).keys, 4U);
+        EXPECT_EQ(two.branch->now().counts.keys, 4);
+    });
+}
+
+TEST(ASplit, TakesNoCountFromBeforeAClear) {
+    on_two([](Two& two) -> Task<void> {
+        Log log = home_log();
+        log.play(*two.home);
+        co_await two.copy();
+        two.take(Configure{half_of_the_branch(two)});
+        const std::uint64_t since = two.log.last();
+        log.add({.header = {.hlc = log.now(), .origin = kOrigin}, .what = Clear{}});
+        two.follow(log, log.last() - 1, log.last());
+        two.take(Recounted{since, {.keys = 5}});
+        EXPECT_EQ(two.branch->now().counts.keys, 0);
+        EXPECT_FALSE(two.branch->now().state.is_counted());
+    });
+}
+
 // The home may have been on an old disk meanwhile, and may use that position again.
 TEST(Branch, DropsItsPositionInAnEarlierReignOfItsHome) {
     on_two([](Two& two) -> Task<void> {

@@ -144,7 +144,9 @@ bool JournalWalk::cut_short() {
 
 model::JournalPage JournalWalk::page() && {
     std::erase_if(page_.changes, [this](const model::Change& one) {
-        return query_.key && !one.is_flush() && one.key != *query_.key;
+        // Both halves of a split have the journal of the whole.
+        return one.slot < slots_.from || one.slot >= slots_.until ||
+               (query_.key && !one.is_flush() && one.key != *query_.key);
     });
     std::ranges::sort(page_.changes, {},
                       [](const model::Change& one) { return std::tie(one.at, one.slot, one.key); });

@@ -99,6 +99,7 @@ Result<void> StoreMachine::stage(Skimmed& one, std::uint64_t index, Staged& stag
         [&](Clear& clear) { return stage(std::move(clear), one.entry, staged); },
         [&](const Configure& configure) { return stage(configure, index, staged); },
         [&](const Joined& joined) { return stage(joined, staged); },
+        [&](const Recounted& recounted) { return stage(recounted, staged); },
         [&](Followed& followed) {
             return stage(staged.received.emplace_front(std::move(followed)), staged);
         },
@@ -191,6 +192,10 @@ Result<void> StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged
     staged.sets.clear();
     staged.clears = true;
     staged.counts = {.evicted = staged.counts.evicted};
+    if (!without_journal.is_counted()) {
+        staged.state = staged.state.value_or(now_.state);
+        staged.state->uncounted->since = staged.position.index;
+    }
     begin_past_at(entry.header.hlc, staged);
     staged.done.push_back({.id = entry.header.proposal,
                            .needs_from = clear.needs_from,
@@ -420,7 +425,7 @@ std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
         return {};
     }
     const Bytes past_from = storage::threshold_key(rows_id(of));
-    std::vector<storage::Range> rows{storage::slots(of.space(), of.slots),
+    std::vector<storage::Range> rows{storage::slots(of.space(), of.stored_slots()),
                                      {past_from, past_from + '\0'},
                                      storage::past_rows(rows_id(of))};
     if (of.journal_ms > 0) {

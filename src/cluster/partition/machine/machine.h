@@ -119,6 +119,8 @@ private:
     Result<void> stage_followed(Skimmed& one, Staged& staged) const;
     Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
     void stage_new_mode(const GroupState& before, Staged& staged) const;
+    void stage_split(const GroupState& before, Staged& staged) const;
+    Result<void> stage(const Recounted& recounted, Staged& staged) const;
     Result<void> stage(const Joined& joined, Staged& staged) const;
     Result<void> stage(const Followed& followed, Staged& staged) const;
     Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;

@@ -114,7 +114,7 @@ TEST(StoreMachine, RefusesWhatNeedsAHigherFeatureLevel) {
     });
 }
 
-TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
+TEST(StoreMachine, IsDestroyedWholeWhenItHasJustSplit) {
     on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_store(world);
         {
@@ -122,10 +122,11 @@ TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
             EXPECT_TRUE((co_await machine.open()).has_value());
             GroupState narrow = state_of(0, 100);
             narrow.slots = {{50}, {100}};
-            apply(machine, 1, Configure{narrow});
+            ++narrow.epoch;
+            apply(machine, 1, Configure{state_of(0, 100)});
+            apply(machine, 2, changes_that_set(3, "k"));
             EXPECT_TRUE((co_await machine.flush()).has_value());
-            apply(machine, 2, Configure{state_of(0, 100)});
-            apply(machine, 3, changes_that_set(3, "k"));
+            apply(machine, 3, Configure{narrow});
         }
         StoreMachine machine(*store, kMachineGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());

@@ -91,6 +91,10 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     if (!now_.is_whole()) {
         co_return base::fail(Errc::kRetry, "the partition has not been copied to this region yet");
     }
+    if (!now_.state.is_counted()) {
+        co_return base::fail(Errc::kRetry,
+                             "the partition has just split, and is counting its keys");
+    }
     const Whole whole = CO_TRY(co_await begin_save(false, world::Share::kHalf));
     CHECK(whole.record.is_whole());
     const GroupState& state = whole.record.state;

@@ -72,6 +72,9 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
     Basis basis{consistency::need_of(scan.context), way};
     TRY(admit(id, replica, scan.epoch, basis));
     TRY(admit_as_peer(record, basis, scan.context));
+    if (scan.keys_min == 0 && !record.state.is_counted()) {
+        return base::fail(Errc::kRetry, "the partition has just split, and is counting its keys");
+    }
     Leading* const leading = basis.leading;
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.shown());
     walk.page.at = record.seen.newest();

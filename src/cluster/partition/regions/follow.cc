@@ -22,16 +22,23 @@ std::uint64_t taken_from(GroupId source, const Record& record) {
 bool is_second_hand(const Entry& entry) {
     const base::Overloaded by_kind{
         [](const base::OneOf<Followed, Copied, Merged> auto&) { return true; },
-        [](const base::OneOf<Changes, Clear, Configure, Audit, Joined, Closed, TakenBack> auto&) {
-            return false;
-        }};
+        [](const base::OneOf<Changes, Clear, Configure, Audit, Joined, Closed, TakenBack,
+                             Recounted> auto&) { return false; }};
     return std::visit(by_kind, entry.what);
+}
+
+// What a home has sent in the epoch before its split may reach beyond that. A branch that took it
+// would seem up to date, while it missed the writes of the other half.
+Result<void> check_has_all_slots(const GroupState& home, const GroupState& own) {
+    return home.holds(own.slots.from) && home.slots.until >= own.slots.until
+               ? Result<void>()
+               : base::fail(Errc::kRetry, "the home has split, and this group has not yet");
 }
 
 // Refuses entries that no replica could apply: unreadable, or written while the source was no home.
 // Each write names the one before it. Returns the stamp of the last, or nullopt if they do not
 // continue the write `newest`.
-Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::SpaceId space,
+Result<std::optional<time::Hlc>> check_entries(const Followed& next, const GroupState& own,
                                                time::Hlc newest) {
     for (Skimmed one; const ByteView bytes : TRY(next.unbundled())) {
         TRY(skim_entry(bytes, one));
@@ -40,7 +47,7 @@ Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::Spac
             TRY(storage::split_change_set(view.set, changes));
         }
         for (const storage::EncodedChange& change : changes) {
-            TRY(storage::add_to(nullptr, space, change));
+            TRY(storage::add_to(nullptr, own.space(), change));
         }
         const Entry& entry = one.entry;
         if (is_second_hand(entry)) {
@@ -48,6 +55,9 @@ Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::Spac
                 Errc::kRetry,
                 fmt::format("group {} was not the home when it committed these entries",
                             next.source));
+        }
+        if (const auto* const home = std::get_if<Configure>(&entry.what)) {
+            TRY(check_has_all_slots(home->state, own));
         }
         if (entry.header.hlc != time::Hlc{} &&
             std::exchange(newest, entry.header.hlc) != entry.header.dependencies.newest()) {
@@ -114,8 +124,8 @@ Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatu
         leading->following.heard_at_ = world_.mono_now();
     }
     if (appends) {
-        const std::optional<time::Hlc> newest = CO_TRY(check_entries(
-            next, record->state.space(), is_pending ? last.newest : record->seen.newest()));
+        const std::optional<time::Hlc> newest = CO_TRY(
+            check_entries(next, record->state, is_pending ? last.newest : record->seen.newest()));
         if (!newest) {
             co_return BranchStatus{.differs = true};
         }
@@ -190,6 +200,7 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
     if (is_last) {
         const Record home = CO_TRY(decode_record(piece.record));
         const Record& own = store_.find(id)->now();
+        CO_TRY(check_has_all_slots(home.state, own.state));
         const auto fork = own.tenures.fork(own.reigns.cutoff(own.seen.newest(), home.reigns),
                                            home.tenures, home.seen.newest());
         // A late copy lacks writes too, but replaces nothing.

@@ -55,7 +55,8 @@ struct Progress {
     // this is the time since the leader began to send.
     time::Duration lag{};
     bool caught_up = false;
-    time::Hlc closed;  // The branch knows that it has every write up to this.
+    time::Hlc closed;          // The branch knows that it has every write up to this.
+    time::Duration silence{};  // Since its last receipt. It is zero while it is sent a copy.
 };
 
 // What the leader of a branch says when its home seems to be lost.

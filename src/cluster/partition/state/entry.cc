@@ -31,6 +31,7 @@ enum class Kind : std::uint8_t {
     kTakenBack = 10,
     kBundle = 11,
     kMerged = 12,
+    kRecounted = 13,
 };
 
 using SpaceOfKeys = std::optional<model::SpaceId>;  // nullopt: change sets stay encoded.
@@ -225,6 +226,12 @@ void fields(auto& f, Like<Closed> auto& closed) {
     f(closed.until.word, closed.is_last);
 }
 
+void fields(auto& f, Like<Recounted> auto& recounted) {
+    auto& surplus = recounted.surplus;
+    f(recounted.since, surplus.keys, surplus.expiring, surplus.bytes, surplus.evicted);
+    f(surplus.hidden, surplus.sagas);
+}
+
 void fields(auto& f, Like<TakenBack> auto& back) {
     f.until_end(back.entries, base::BytesUpTo{kFrameBytesMax});
 }
@@ -242,8 +249,8 @@ void fields(auto& f, Like<Merged> auto& merged, model::SpaceId space, auto* view
 void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space, auto* views) {
     using enum Kind;
     // In the order of the variant.
-    const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,     kFollowed,
-                              kCopied,  kJoined,    kClosed, kTakenBack, kMerged};
+    const std::array kinds = {kChanges, kConfigure, kClear,     kAudit,  kFollowed, kCopied,
+                              kJoined,  kClosed,    kTakenBack, kMerged, kRecounted};
     static_assert(kinds.size() == std::variant_size_v<decltype(Entry::what)>);
     Kind kind = kinds[entry.what.index()];
     f.fixed(kind);
@@ -292,7 +299,7 @@ bool Entry::is_firm() const {
     const base::Overloaded by_kind{
         [&](const Changes& changes) { return std::ranges::any_of(changes.outcomes, is_strong); },
         [](const base::OneOf<Clear, Configure, Audit, Followed, Copied, Joined, Closed, TakenBack,
-                             Merged> auto&) { return true; }};
+                             Merged, Recounted> auto&) { return true; }};
     return std::visit(by_kind, what);
 }
 
@@ -384,6 +391,7 @@ bool is_steering(ByteView bytes) {
         case kClosed:
         case kTakenBack:
         case kMerged:
+        case kRecounted:
             break;
     }
     return false;

@@ -17,6 +17,7 @@
 //                        each stood in the log by itself. It has the writes of one pass.
 //     kind 12, merged:   dot; version vector; byte 1 and the peering, or byte 0; one request as in
 //                        kind 5
+//     kind 13, recounted: varint position; counts (key_counts.h). It needs feature level 2.
 //     kind 5, changes:   varint number of requests, at least 1, then of each:
 //         its id: varint coordinator, incarnation, sequence
 //         varint number below which the coordinator needs no answers
@@ -234,10 +235,19 @@ struct Merged {
     bool operator==(const Merged&) const = default;
 };
 
+// Removes the rows and the counts of the slots that a group has given up. Each group counts for
+// itself. It changes nothing unless Uncounted::since is still the same.
+struct Recounted {
+    std::uint64_t since = 0;
+    KeyCounts surplus;  // Those of the other slots. Nobody writes there, so they stay true.
+
+    bool operator==(const Recounted&) const = default;
+};
+
 struct Entry {
     model::EntryHeader header;
     std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack,
-                 Merged>
+                 Merged, Recounted>
         what;
 
     // Whether it cannot be taken back, or must not be.

@@ -128,6 +128,7 @@ TEST(PartitionEntry, GoldenBytes) {
         {joined(), Bytes("\x01\x01\0\x08\x04\x05\x01\0\0\0\x01", 11)},
         {clear(), Bytes("\x01\x01\0\x03\x09\x01\x61", 7)},
         {{.what = Audit{}}, Bytes("\x01\x01\0\x04", 4)},
+        {{.what = Recounted{9, {1, 2, 3, 4, 5, 6}}}, Bytes("\1\1\0\x0d\x09\2\4\6\x08\x0a\x0c", 11)},
         {followed(), Bytes("\x01\x01\0\x06\x07\x14\x16\x02\x02"
                            "ab\0",
                            12)},

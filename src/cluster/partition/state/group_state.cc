@@ -28,6 +28,10 @@ Result<void> GroupState::check_next(const GroupState& next) const {
         next.epoch <= epoch) {
         return base::fail(Errc::kInvalid, "a change of home or mode needs a new epoch");
     }
+    if (next.slots != slots &&
+        (next.slots.from < slots.from || next.slots.until > slots.until || next.epoch <= epoch)) {
+        return base::fail(Errc::kInvalid, "a group can only give up slots, and in a new epoch");
+    }
     if (sealed && !next.sealed && next.epoch == epoch) {
         return base::fail(Errc::kInvalid, "unsealing a group needs a new epoch");
     }
@@ -46,11 +50,13 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     const auto needs_more = [&state] {
         return state.journal_ms > 0 || state.access != model::Access::kReadWrite;
     };
-    const auto version = f.version(state.prefixes.is_set() ? 4
-                                   : state.is_global       ? 3
-                                   : needs_more()          ? 2
-                                                           : 1,
-                                   4);
+    const auto is_near_a_split = [&state] { return state.has_twins || !state.is_counted(); };
+    const auto version = f.version(is_near_a_split()         ? 5
+                                   : state.prefixes.is_set() ? 4
+                                   : state.is_global         ? 3
+                                   : needs_more()            ? 2
+                                                             : 1,
+                                   5);
     f.derive(state.is_global, version == 3);
     f.number(state.keyspace, model::kKeyspaceIdMax, "keyspace");
     f(state.policy_version, state.lineage, state.epoch);
@@ -86,12 +92,23 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
         f.choice(state.access, model::Access::kClosed, "access");
         f.check(needs_more() || version > 2, "version 2 has a journal or limited access");
     }
-    if (version == 4) {
+    if (version >= 4) {
         constexpr base::BytesUpTo kPrefix{model::kPrefixBytesMax};
         f(state.is_global);
         kPrefix(f, state.prefixes.own);
         f.list(state.prefixes.ceded, model::kChildrenMax, "prefix", kPrefix);
-        f.check(state.prefixes.is_set(), "version 4 has prefixes");
+        f.check(state.prefixes.is_set() || version > 4, "version 4 has prefixes");
+    }
+    if (version == 5) {
+        f(state.has_twins);
+        f.maybe(state.uncounted, "is uncounted", [&state](auto& f, auto& uncounted) {
+            f(uncounted.slots.from, uncounted.slots.until, uncounted.since);
+            f.check(uncounted.slots.from <= state.slots.from &&
+                        state.slots.until <= uncounted.slots.until &&
+                        uncounted.slots.until.value <= model::kSlots,
+                    "a group stores fewer slots than it has");
+        });
+        f.check(is_near_a_split(), "version 5 has twins, or is uncounted");
     }
 }
 

@@ -1,7 +1,8 @@
 // What a partition's group knows about itself, as its own log has decided it. The directory only
 // proposes; every request is checked against this.
 //
-//     byte    version: 4 with prefixes, 3 if global, 2 with a journal or limited access, else 1
+//     byte    version: 5 around a split, which needs feature level 2; 4 with prefixes,
+//             3 if global, 2 with a journal or limited access, else 1
 //     varint  keyspace, policy version, lineage, epoch
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
@@ -14,10 +15,13 @@
 //             that has been active 128
 //     byte    only if it is active: 1 paused, else 0; then bytes merge
 //     varint  from version 2: the reach of the journal in milliseconds; byte the access
-//     byte    in version 4: 1 global, else 0; bytes own prefix; a count, and each ceded prefix
+//     byte    from version 4: 1 global, else 0; bytes own prefix; a count, and each ceded prefix
+//     byte    in version 5: 1 has twins, else 0; byte 1 is uncounted, and its
+//             two slots and the position as varints, or byte 0
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/codec.h"
@@ -31,10 +35,19 @@
 
 namespace distkv::partition {
 
+// After a split a group keeps the rows of the other half for a moment, because its counts still
+// include them. A Recounted entry ends that (upkeep/count.cc).
+struct Uncounted {
+    model::SlotRange slots;   // It has the rows of all these, and its counts are theirs.
+    std::uint64_t since = 0;  // A position of its log. No count from before it is of any use.
+
+    bool operator==(const Uncounted&) const = default;
+};
+
 struct GroupState {
     model::KeyspaceId keyspace;        // 0: nothing was decided yet.
     std::uint64_t policy_version = 0;  // The version of the keyspace's policy that applies here.
-    std::uint64_t lineage = 0;         // Stays the same when a partition is split.
+    std::uint64_t lineage = 0;         // The group's id.
     std::uint64_t epoch = 0;           // Identifies the writer; grows with each hand-over.
     model::SlotRange slots;
     bool sealed = false;  // No more writes as of this epoch, and no strong reads.
@@ -71,6 +84,9 @@ struct GroupState {
     model::Access access = model::Access::kReadWrite;
     bool is_global = false;         // Every majority of its voters reaches into two regions.
     model::Prefixes prefixes = {};  // Clients may use only the keys that these let pass.
+    // At a home: groups follow it that are to take half of its slots (directory/splits.h).
+    bool has_twins = false;
+    std::optional<Uncounted> uncounted = {};
 
     bool operator==(const GroupState&) const = default;
 
@@ -86,6 +102,10 @@ struct GroupState {
     [[nodiscard]] bool reaches_other_regions() const {
         return has_branches || is_global || rules().has_peers;
     }
+    [[nodiscard]] bool is_counted() const { return !uncounted; }
+    [[nodiscard]] model::SlotRange stored_slots() const {
+        return uncounted ? uncounted->slots : slots;
+    }
     [[nodiscard]] bool may_have_conflicts() const { return rules().merges || was_active; }
     [[nodiscard]] bool is_decided() const { return keyspace.value != 0; }
     [[nodiscard]] model::SpaceId space() const {
@@ -96,6 +116,7 @@ struct GroupState {
     }
 
     // Checks that `next` may replace this state: same keyspace, same lineage, nothing goes back.
+    // That includes its slots: the rows of those that it has given up are gone.
     [[nodiscard]] Result<void> check_next(const GroupState& next) const;
 
     void encode(base::Encoder& out) const;

@@ -54,6 +54,11 @@ TEST(GroupState, GoldenBytes) {
     more.access = model::Access::kClosed;
     EXPECT_EQ(encoded(more), "\2" + bytes.substr(1) + "\7\2");
     EXPECT_EQ(decoded(encoded(more)).value(), more);
+
+    more.has_twins = true;
+    more.uncounted = {{{0}, {model::kSlots}}, 9};
+    EXPECT_EQ(encoded(more), "\5" + bytes.substr(1) + Bytes("\7\2\0\0\0\1\1\0\x80\x80\1\x09", 12));
+    EXPECT_EQ(decoded(encoded(more)).value(), more);
 }
 
 TEST(GroupState, WhatNoGroupIsInIsRefused) {
@@ -108,6 +113,11 @@ TEST(GroupState, NothingGoesBack) {
 
     EXPECT_EQ(why(example(), [](GroupState& s) { s.own_space = {7}; }),
               "the storage space of a group cannot change");
+
+    const std::string no_split = "a group can only give up slots, and in a new epoch";
+    EXPECT_EQ(why(example(), [](GroupState& s) { ++s.epoch, ++s.slots.from.value; }), "");
+    EXPECT_EQ(why(example(), [](GroupState& s) { ++s.slots.from.value; }), no_split);
+    EXPECT_EQ(why(example(), [](GroupState& s) { ++s.epoch, --s.slots.from.value; }), no_split);
 
     const std::string back = "epoch 5 and policy version 2 cannot decrease";
     EXPECT_EQ(why(example(), [](GroupState& s) { s.epoch = 4; }), back);

@@ -77,7 +77,7 @@ public:
     }
     [[nodiscard]] std::size_t logged_bytes() const { return logged_bytes_; }
 
-    // No attempt gets its first lock here before this: a Clear is waiting.
+    // No attempt gets its first lock here before this: a Clear or a split is waiting.
     time::MonoTime barred_until{};
 
 private:

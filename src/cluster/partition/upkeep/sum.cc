@@ -18,7 +18,7 @@ Task<Result<storage::Checksum>> sum_up(Store& store, GroupState state,
     if (!state.is_decided()) {
         co_return summer.finish();
     }
-    storage::Range rows = storage::slots(state.space(), state.slots);
+    storage::Range rows = storage::slots(state.space(), state.stored_slots());
     for (;;) {
         co_await store.world().pace(share);
         const auto step =

@@ -26,6 +26,11 @@ public:
     // keyspace keeps.
     Task<void> trim();
 
+    // Runs until cancelled. Counts the keys of the groups led here that have split, and weighs the
+    // halves of those that are about to. count_soon() spares them the wait for its next round.
+    Task<void> count();
+    void count_soon() { may_count_.wake_all(); }
+
     // Comparing replicas: the leader appends an audit entry, and returns its index. Every replica
     // sums up its state at that index while sum_up() runs; sum_at() has the sum some time later.
     Task<Result<std::uint64_t>> begin_audit(base::GroupId id);
@@ -43,6 +48,10 @@ private:
     Task<Result<model::Reply>> write_for_upkeep(base::GroupId id, const model::Request& request);
     Task<void> shrink(base::GroupId id);
 
+    // count.cc
+    Task<Result<void>> recount(base::GroupId id);
+    Task<Result<void>> weigh_halves(base::GroupId id);
+
     // audit.cc
     Task<void> sum_up(base::GroupId id);
 
@@ -59,6 +68,7 @@ private:
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
+    world::Signal may_count_{world_.scheduler()};
 };
 
 }  // namespace distkv::partition

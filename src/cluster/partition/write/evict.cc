@@ -31,7 +31,11 @@ std::unexpected<base::Error> out_of_memory() {
 KeyCounts counts_ahead(Cache& cache, const Record& record) {
     cache.note_applied(record.mark.at.index);
     KeyCounts counts = cache.pending();
-    return counts += record.counts;
+    counts += record.counts;
+    if (!record.state.is_counted()) {
+        counts.bytes /= 2;  // They are those of both halves. Neither was far above its share.
+    }
+    return counts;
 }
 
 bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::MemoryLimit& limit) {

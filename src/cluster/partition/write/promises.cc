@@ -26,6 +26,11 @@ Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
     co_return decided;
 }
 
+bool Writes::make_way_for_split(GroupId id) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    return leading && !end_transactions(id, **leading, store_.find(id)->now());
+}
+
 Result<time::Hlc> Writes::promised(GroupId id) {
     const Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();

@@ -219,10 +219,10 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
     return request.clears ? clear(id, *leading, replica, request) : evaluate(batch, request, waits);
 }
 
-// A Clear would pull the keys from under a transaction. So it takes the loose locks, bars new ones,
-// and waits for the others.
-std::optional<Attempt> Writes::make_way_for_clear(GroupId id, Leading& leading,
-                                                  const Record& record) {
+// A Clear or a split would pull the keys from under a transaction. So it takes the loose locks,
+// bars new ones, and waits for the others.
+std::optional<Attempt> Writes::end_transactions(GroupId id, Leading& leading,
+                                                const Record& record) {
     constexpr time::Duration kBarredFor = std::chrono::milliseconds(250);
     std::optional<Attempt> waits;
     const auto& holders = leading.locks.holders();
@@ -247,7 +247,7 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
                               const Request& request) {
     CHECK(request.clears.has_value());
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index, "one Clear at a time");
-    if (auto waits = make_way_for_clear(id, leading, here.machine.now())) {
+    if (auto waits = end_transactions(id, leading, here.machine.now())) {
         return *std::move(waits);
     }
     Reply reply;
@@ -280,8 +280,9 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
             .origin = state.rules().has_peers ? leading.active.writer : state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
-            .dependencies = spans_regions || state.rules().has_peers ? leading.writes.seen_
-                                                                     : model::VersionVector(),
+            .dependencies = spans_regions || state.has_twins || state.rules().has_peers
+                                ? leading.writes.seen_
+                                : model::VersionVector(),
             .begins_tenure = begins_tenure};
 }
 

@@ -83,6 +83,10 @@ public:
     // Commits a new state of the group. Returns kInvalid if it has decided on another one.
     Task<Result<void>> configure(base::GroupId id, GroupState state);
 
+    // Takes the loose locks of a group that is led here, and bars new ones for a moment. Returns
+    // whether no transaction is left, so that the caller may seal the group without an intent.
+    [[nodiscard]] bool make_way_for_split(base::GroupId id);
+
     // For a sealed group that is led here: returns the stamp above which its successor must write.
     [[nodiscard]] Result<time::Hlc> promised(base::GroupId id);
 
@@ -166,8 +170,8 @@ private:
     Result<Attempt> check_and_append(Batch& batch, const model::Request& request,
                                      const LockWaits& waits);
     [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
-    std::optional<Attempt> make_way_for_clear(base::GroupId id, Leading& leading,
-                                              const Record& record);
+    std::optional<Attempt> end_transactions(base::GroupId id, Leading& leading,
+                                            const Record& record);
     [[nodiscard]] Result<void> check_request_id(const Leading& leading,
                                                 const model::Request& request) const;
     Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);

@@ -58,6 +58,7 @@ struct KeyspaceInfo {
     std::optional<std::uint64_t> backup_age_s = {};
     std::vector<base::NodeId> pinning = {};
     bool sun_paused = false;
+    std::optional<std::string> splitting = {};
     Fields fields() {
         return {{"name", name},
                 {"state", state, "opening, active or dropping."},
@@ -69,6 +70,8 @@ struct KeyspaceInfo {
                 {"spreads", spreads, "It gets a copy in each region that joins."},
                 {"paused", paused},
                 {"partitions", partitions},
+                maybe({"splitting", splitting,
+                       "Only while it wants more partitions: how many, and what it waits for."}),
                 inlined({"replication", policy}),
                 {"quorums", quorums},
                 inlined({"protection", safety}),

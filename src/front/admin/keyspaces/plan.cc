@@ -116,6 +116,24 @@ Result<void> give_new_mode(const directory::Keyspace& keyspace, KeyspaceDraft& d
     return {};
 }
 
+Result<void> check_partitions_of_database(const std::string& name, std::uint64_t partitions) {
+    return service::database_named(name).value_or(0) != 0 && partitions != 1
+               ? fail(Errc::kInvalid,
+                      fmt::format("partitions: '{}' is a Redis database, which has one", name))
+               : Result<void>();
+}
+
+// In one partition every command is atomic, and programs may have come to rely on that.
+Result<void> want_partitions(const directory::Keyspace& keyspace, std::uint64_t number,
+                             directory::Policy& policy) {
+    TRY(check_partitions_of_database(keyspace.name, number));
+    if (number != std::max(keyspace.partitions, keyspace.partitions_wanted)) {
+        policy.partitions_wanted = number;
+        policy.is_atomic = policy.is_atomic || (keyspace.partitions == 1 && number > 1);
+    }
+    return {};
+}
+
 Result<directory::Command> unchecked_command_for(const Parts& parts, const ChangeSetting& request) {
     const State& state = parts.state();
     const KeyspaceId id = TRY(find_keyspace(state, request.name));
@@ -128,6 +146,9 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
     TRY(check_second_number(keyspace.name, draft.policy));
+    if (draft.partitions) {
+        TRY(want_partitions(keyspace, *draft.partitions, draft.policy));
+    }
     if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
         return fail(Errc::kInvalid,
                     "access: a view is closed until it is built, and then read-only");
@@ -208,11 +229,7 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     TRY(check_second_number(wanted.name, draft.policy));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
-    if (is_database && wanted.partitions != 1) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("partitions: '{}' is a Redis database, which has one", wanted.name));
-    }
+    TRY(check_partitions_of_database(wanted.name, wanted.partitions));
     wanted.replication = draft.policy.replication_factor;
     if (draft.regions.empty()) {
         wanted.home = draft.home;

@@ -158,7 +158,7 @@ constexpr Setting kKeyspaceSettings[] = {
          return Json(rule.empty() ? "last-writer" : rule);
      }},
     {.name = "partitions", .type = kNumber, .example = "64", .by_default = "`64`",
-     .help = "The number of partitions, a power of two.", .is_fixed = true,
+     .help = "The number of partitions, a power of two. If it is raised, they split while they serve.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          constexpr std::uint64_t kMax = std::bit_floor(directory::kPartitionsMax);
          draft.partitions = value.number();

@@ -30,8 +30,9 @@ constexpr auto kSharedTexts = [](auto& f, auto& texts) {
 
 std::vector<std::string> words_for(const directory::State& state,
                                    const directory::Keyspace& keyspace) {
-    std::vector<std::string> words{fmt::format("mode={}", rules_of(keyspace.wanted_mode()).name),
-                                   fmt::format("partitions={}", keyspace.partitions)};
+    std::vector<std::string> words{
+        fmt::format("mode={}", rules_of(keyspace.wanted_mode()).name),
+        fmt::format("partitions={}", std::max(keyspace.partitions, keyspace.partitions_wanted))};
     const std::string regions = directory::list_of(state, keyspace.places());
     if (!regions.empty() && !keyspace.spreads) {
         words.push_back("regions=" + regions);

@@ -12,6 +12,7 @@
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
+#include "control/reconcile/splits.h"
 #include "directory/global.h"
 #include "directory/overview.h"
 #include "directory/places/freed_prefixes.h"
@@ -54,7 +55,8 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
                       .policy = SettingValues::of(keyspace.policy(), state),
                       .backup_age_s = backup_age_s(parts, id),
                       .pinning = directory::unconfirmed_nodes(state, keyspace),
-                      .sun_paused = keyspace.sun.is_paused};
+                      .sun_paused = keyspace.sun.is_paused,
+                      .splitting = control::progress_of_splits(state, parts.probes, id)};
     if (keyspace.is_opening && keyspace.state == directory::KeyspaceState::kActive) {
         info.state = "opening";
     }

@@ -10,6 +10,7 @@
 #include "directory/global.h"
 #include "directory/overview.h"
 #include "directory/places/pins.h"
+#include "directory/splits.h"
 #include "directory/voters.h"
 #include "directory/weight.h"
 
@@ -326,7 +327,7 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
     return "";
 }
 
-std::string changes_of_mode(const directory::State& state) {
+std::string changes_of_keyspaces(const directory::State& state) {
     std::string text;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         const std::size_t left = directory::changing_partitions(state, id);
@@ -334,6 +335,11 @@ std::string changes_of_mode(const directory::State& state) {
             text += fmt::format("{}'{}' is becoming {}, {} to go", text.empty() ? "" : "; ",
                                 keyspace.name, rules_of(keyspace.wanted_mode()).name,
                                 many(left, "partition"));
+        }
+        if (!directory::homes_to_split(state, id).empty()) {
+            text += fmt::format("{}'{}' has {} of the {} partitions that an operator has asked for",
+                                text.empty() ? "" : "; ", keyspace.name, keyspace.partitions,
+                                keyspace.partitions_wanted);
         }
     }
     return text;
@@ -378,7 +384,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
-        if (probes.leader_of(group) == NodeId{}) {
+        if (probes.leader_of(group) == NodeId{} && !branch.is_twin()) {
             ++(branch.is_sole_home() ? status.leaderless : status.leaderless_branches);
         }
     }
@@ -420,7 +426,7 @@ namespace {
 
 Verdict verdict_on_the_present(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
-    const std::string modes = changes_of_mode(status.directory);
+    const std::string modes = changes_of_keyspaces(status.directory);
     const std::string ahead = stamps_ahead(status);  // It may last for days, and hides nothing.
     for (const std::string& wrong :
          {hanging_disks(status), stuck_directory(status), forgotten_decisions(status),

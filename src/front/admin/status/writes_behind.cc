@@ -38,8 +38,8 @@ std::optional<std::uint64_t> writes_in(ByteView bytes, model::SpaceId space) {
     const base::Overloaded by_kind{
         [](const partition::Changes& changes) { return writes_in(changes); },
         [](const Clear&) { return Count(1); },
-        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack,
-                             Merged> auto&) { return Count(0); }};
+        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack, Merged,
+                             Recounted> auto&) { return Count(0); }};
     const auto entry = decode_entry(bytes, space);
     return entry ? std::visit(by_kind, entry->what) : std::nullopt;
 }

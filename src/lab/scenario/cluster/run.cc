@@ -276,12 +276,13 @@ private:
     }
 
     node::AssemblyOptions options_for(NodeId node, std::size_t reactors) {
-        node::AssemblyOptions options =
-            simulated_node(node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
-                           {.cluster = {run_.seed + 1},
-                            .name = "simulated",
-                            .partitions = kPartitions / (run_.disasters || run_.active ? 4 : 1),
-                            .replication_factor = bed_.layout.replicas});
+        node::AssemblyOptions options = simulated_node(
+            node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
+            {.cluster = {run_.seed + 1},
+             .name = "simulated",
+             .partitions = run_.splits ? 1 + (run_.seed / 2 % 2)
+                                       : kPartitions / (run_.disasters || run_.active ? 4 : 1),
+             .replication_factor = bed_.layout.replicas});
         // Only in the first region does each node have a rack of its own. So a planner that looked
         // at racks alone would put all replicas there.
         if (run_.branches && options.enrolment.region == run_.regions.front()) {
@@ -345,6 +346,7 @@ ClusterRun mixed_run(std::uint64_t seed) {
     run.example = one_in(4) ? kExamples[rng.below(std::size(kExamples) - 1)] : "";
     run.database = one_in(4) ? 1 : 0;
     run.reactors = one_in(4) ? 3 : 1;
+    run.splits = one_in(2);
     return run;
 }
 

@@ -1,0 +1,37 @@
+// When the directory's leader begins the splits that keyspaces want (directory/splits.h). The
+// leader of each home takes them from there (failover/split.cc).
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "control/probes/probes.h"
+
+namespace distkv::control {
+
+// Tells an operator how far a keyspace has grown, and why it does not go on. Returns nullopt if it
+// has all the partitions that it wants.
+[[nodiscard]] std::optional<std::string> progress_of_splits(const directory::State& state,
+                                                            const Probes& probes,
+                                                            directory::KeyspaceId id);
+
+// Each try copies the partition, and may hold up its writes. So the pauses between tries double. A
+// new leader of the directory begins with short ones again.
+class SplitSchedule {
+public:
+    std::vector<directory::BeginSplit> due(const directory::State& state, const Probes& probes,
+                                           time::MonoTime now);
+
+private:
+    struct Tries {
+        int count = 0;
+        time::MonoTime again{};
+    };
+    std::map<std::pair<base::GroupId, std::uint64_t>, Tries>
+        tries_;  // By the home, and its splits.
+};
+
+}  // namespace distkv::control

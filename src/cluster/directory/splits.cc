@@ -1,0 +1,281 @@
+#include "directory/splits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/format.h"
+#include "base/mutant.h"
+#include "directory/branch.h"
+#include "directory/global.h"
+#include "directory/weight.h"
+#include "model/slot.h"
+
+namespace distkv::directory {
+
+using base::fail;
+
+namespace {
+
+// A region that is added needs a branch of each partition, so splits leave room for those.
+constexpr std::size_t kBranchesBySplitsMax = kPartitionsMax / 2;
+
+std::vector<GroupId> home_and_followers(const State& state, GroupId home) {
+    std::vector<GroupId> all = state.others_of(home);
+    all.push_back(home);
+    return all;
+}
+
+// What must hold from the beginning of a split to its end.
+Result<void> check_can_go_on(const State& state, GroupId group) {
+    const Branch& home = *state.find(group);
+    const Keyspace& keyspace = *state.find(home.keyspace);
+    const auto fails_over = [&state](GroupId one) {
+        return state.find(one)->deposed != Deposed::kNo;
+    };
+    const std::pair<bool, const char*> obstacles[] = {
+        {keyspace.state != KeyspaceState::kActive, "the keyspace is being dropped"},
+        {width_of(home.slots) * keyspace.partitions_wanted <= model::kSlots,
+         "the partition is as small as the keyspace wants it"},
+        // A restore or an import keeps a cursor in each partition, and a new half would have none.
+        {keyspace.access != model::Access::kReadWrite, "it needs access=readwrite"},
+        {keyspace.has_goal() || (keyspace.is_global() && !keyspace.regions.empty()) ||
+             has_outliers(state, home),
+         "its mode is changing"},
+        {!keyspace.paused.empty(), "one of its regions is paused"},
+        {state.followers_of(group).size() + 1 < keyspace.regions.size(),
+         "one of its regions has no copy yet"},
+        // A failover with loss cuts all partitions at one stamp, and counts them to know its end.
+        {std::ranges::any_of(state.branches_in(home.keyspace), fails_over), "it is failing over"},
+        {state.home_wanted(group).has_value(), "its home is moving"}};
+    for (const auto& [is_there, what] : obstacles) {
+        if (is_there) {
+            return fail(Errc::kInvalid, what);
+        }
+    }
+    return {};
+}
+
+// Nobody moves or replaces the replicas of a twin. A new twin is cheap, and is made where its
+// branch is by then.
+bool has_all_its_replicas(const State& state, const Branch& branch) {
+    return std::ranges::all_of(branch.replicas, [&state](const auto& at) {
+        return at.second.is_wanted() && takes_replicas(*state.find(at.second.node));
+    });
+}
+
+}  // namespace
+
+std::vector<GroupId> homes_to_split(const State& state, KeyspaceId id) {
+    const Keyspace& keyspace = *state.find(id);
+    if (keyspace.partitions >= keyspace.partitions_wanted ||
+        keyspace.state != KeyspaceState::kActive) {
+        return {};
+    }
+    const auto width = [&state](GroupId home) { return width_of(state.find(home)->slots); };
+    std::vector<GroupId> homes = state.branches_in(id);
+    std::erase_if(homes, [&](GroupId home) {
+        return width(home) * keyspace.partitions_wanted <= model::kSlots;
+    });
+    std::ranges::sort(homes, {},
+                      [&](GroupId home) { return std::pair(model::kSlots / width(home), home); });
+    return homes;
+}
+
+Result<void> check_can_split(const State& state, GroupId home) {
+    TRY(check_can_go_on(state, home));
+    const std::vector<GroupId> all = home_and_followers(state, home);
+    if (std::ranges::any_of(all, [&state](GroupId group) {
+            return is_changing(*state.find(group)) ||
+                   !has_all_its_replicas(state, *state.find(group));
+        })) {
+        return fail(Errc::kInvalid, "its replicas are moving");
+    }
+    if (state.contents().branches.size() + all.size() > kBranchesBySplitsMax) {
+        return fail(Errc::kInvalid,
+                    fmt::format("splits stop when the cluster has {} partitions, counted in each "
+                                "region",
+                                kBranchesBySplitsMax));
+    }
+    return {};
+}
+
+std::string_view explain(SplitTrouble trouble) {
+    switch (trouble) {
+        case SplitTrouble::kNone:
+            return "";
+        case SplitTrouble::kSilence:
+            return "the new copy in a region did not answer";
+        case SplitTrouble::kLowDisk:
+            return "a node has too little free disk space for a second copy of the partition";
+        case SplitTrouble::kUnevenHalves:
+            return "one half would be above its share of maxmemory, as a large {hash tag} makes it";
+        case SplitTrouble::kTransactions:
+            return "a transaction did not end";
+        case SplitTrouble::kLag:
+            return "a region did not get the last writes in time";
+    }
+    std::unreachable();
+}
+
+Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
+    const char* const what = rules_of(policy.wanted_mode()).has_peers ? "mode=active"
+                             : policy.is_audited                      ? "audit=on"
+                             : !policy.tags.empty()                   ? "tags"
+                                                                      : nullptr;
+    if (what != nullptr && partitions < policy.partitions_wanted) {
+        return fail(Errc::kInvalid,
+                    fmt::format("a keyspace with {} cannot split, and this one has {} of {} "
+                                "partitions; let it finish growing first, or restore a backup "
+                                "into a new keyspace with more partitions",
+                                what, partitions, policy.partitions_wanted));
+    }
+    return {};
+}
+
+Result<void> check_new_number(const State& state, KeyspaceId id, std::uint64_t wanted) {
+    const Keyspace& keyspace = *state.find(id);
+    std::uint64_t least = 1;
+    for (const GroupId home : state.branches_in(id)) {
+        least = std::max(least, model::kSlots / width_of(state.find(home)->slots));
+    }
+    if (!model::can_cut_into(wanted) || wanted < least) {
+        return fail(Errc::kInvalid,
+                    fmt::format("partitions: must be a power of two from {} on, since partitions "
+                                "never merge; to have fewer, restore a backup into a new keyspace",
+                                least));
+    }
+    // The origins of active writes, and the cursors of a view, belong to their partitions.
+    if (keyspace.may_have_conflicts() || !keyspace.view.empty() ||
+        keyspace.source != KeyspaceId{}) {
+        return fail(Errc::kInvalid,
+                    keyspace.may_have_conflicts()
+                        ? "partitions: a keyspace that is or was active cannot split; restore a "
+                          "backup into a new keyspace with more partitions"
+                        : "partitions: a view cannot split; create it again with more partitions");
+    }
+    const std::size_t more =
+        (wanted - keyspace.partitions) * std::max(1UZ, keyspace.regions.size());
+    if (state.contents().branches.size() + more > kBranchesBySplitsMax) {
+        return fail(Errc::kInvalid,
+                    fmt::format("partitions: splits stop when the cluster has {}, counted in each "
+                                "region, and these would bring it to {}",
+                                kBranchesBySplitsMax, state.contents().branches.size() + more));
+    }
+    return {};
+}
+
+// ---- Commands
+
+Result<Answer> State::run(const BeginSplit& command) {
+    const Branch home = *TRY(home_at(command.group, command.epoch));
+    if (!twins_of(command.group).empty()) {
+        return Answer{};
+    }
+    TRY(check_can_split(*this, command.group));
+    for (const GroupId group : home_and_followers(*this, command.group)) {
+        add_branch({.keyspace = home.keyspace,
+                    .slots = home.slots,
+                    .epoch = home.epoch,
+                    .region = find(group)->region,
+                    .follows = command.group,
+                    .splits = home.splits,
+                    .twin_since = find(home.keyspace)->policy_version},
+                   wanted_nodes(*find(group)));
+    }
+    return Answer{.changed = true};
+}
+
+Result<Answer> State::run(const Split& command) {
+    if (const Branch* const first = command.twins.empty() ? nullptr : find(command.twins.front());
+        first != nullptr && !first->is_twin() && first->epoch > command.epoch) {
+        return Answer{};
+    }
+    const Branch home = *TRY(home_at(command.group, command.epoch));
+    if (command.twins.empty() || !std::ranges::equal(command.twins, twins_of(command.group))) {
+        return fail(Errc::kInvalid,
+                    fmt::format("the split of partition {} has been given up", command.group));
+    }
+    std::map<RegionId, GroupId> twin_in;
+    for (const GroupId twin : command.twins) {
+        twin_in[find(twin)->region] = twin;
+    }
+    const GroupId new_home = twin_in.at(home.region);
+    const model::SlotRange upper = upper_half(home.slots);
+    for (const GroupId group : home_and_followers(*this, command.group)) {
+        Branch& lower = contents_.branches.at(group);
+        lower.slots.until = upper.from;
+        ++lower.splits;
+    }
+    begin_epoch(command.group, command.group);
+    for (const GroupId group : command.twins) {
+        forget(group, *find(group));
+    }
+    for (const GroupId group : command.twins) {
+        Branch& twin = contents_.branches.at(group);
+        twin.twin_since = 0;
+        twin.slots = upper;
+        twin.epoch = home.epoch + 1;
+        twin.splits = home.splits + 1;
+        twin.split_at = command.split_at;
+        twin.follows = group == new_home ? GroupId{} : new_home;
+        index(group, twin);
+    }
+    // The new home must wait for the same regions from its first write on. A standby whose region
+    // has left stays as it is: it never answers, until the home replaces it.
+    const auto twins_for = [&](std::vector<GroupId> groups) {
+        for (GroupId& group : groups) {
+            group = find(group) != nullptr ? twin_in.at(find(group)->region) : group;
+        }
+        std::ranges::sort(groups);
+        return groups;
+    };
+    Branch& next = contents_.branches.at(new_home);
+    next.after = std::max(command.after, home.after);
+    next.inherits = command.split_at;
+    if (!MUTANT(directory_splits_without_standbys)) {
+        next.standbys = {.wanted = twins_for(home.standbys.wanted),
+                         .confirmed = twins_for(home.standbys.confirmed)};
+    }
+    Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
+    ++keyspace.partitions;
+    ++keyspace.splits;
+    keyspace.split_trouble = SplitTrouble::kNone;
+    return Answer{.changed = true};
+}
+
+Result<Answer> State::run(const GiveUpSplit& command) {
+    const Branch& home = *TRY(home_at(command.group, command.epoch));
+    if (twins_of(command.group).empty()) {
+        return Answer{};
+    }
+    contents_.keyspaces.at(home.keyspace).split_trouble = command.why;
+    begin_epoch(command.group, command.group);
+    return Answer{.changed = true};
+}
+
+// It runs after every command, so no other command needs to know about twins.
+void State::drop_outdated_twins() {
+    const auto is_current = [this](GroupId group, const std::set<GroupId>& twins) {
+        const Branch* const home = find(group);
+        const auto fits = [&](GroupId one) {
+            const Branch& twin = *find(one);
+            return twin.epoch == home->epoch &&
+                   twin.twin_since == find(twin.keyspace)->policy_version &&
+                   has_all_its_replicas(*this, twin);
+        };
+        return home != nullptr && home->is_home() && std::ranges::all_of(twins, fits) &&
+               twins.size() == followers_of(group).size() + 1 && check_can_go_on(*this, group);
+    };
+    std::vector<GroupId> outdated;
+    for (const auto& [home, twins] : twins_) {
+        if (!is_current(home, twins)) {
+            outdated.insert(outdated.end(), twins.begin(), twins.end());
+        }
+    }
+    for (const GroupId twin : outdated) {
+        forget_branch(twin);
+    }
+}
+
+}  // namespace distkv::directory

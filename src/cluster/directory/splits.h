@@ -1,0 +1,46 @@
+// How a partition is halved while it serves (decision 75).
+//
+// A split is like the move of a home, except that the old home stays too. Each branch first gets a
+// *twin*: a new group on the same nodes, which copies the whole partition and then follows the
+// home. When all of them have the home's whole log, each branch has an equal beside it. The old
+// groups keep the lower slots, the twins become a partition with the upper ones, and each group
+// removes the rows of the other half.
+//
+//                    BeginSplit                    Split
+//     one partition ────────────► it has twins ───────────► two partitions, in a new epoch
+//           ▲                          │
+//           └──────────────────────────┘
+//            GiveUpSplit, or anything else that changes its epoch, its policy or its regions
+//
+// Until Split, a twin serves nobody and counts for nothing, so it can be dropped at any time.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "directory/state.h"
+
+namespace distkv::directory {
+
+[[nodiscard]] constexpr std::uint64_t width_of(model::SlotRange slots) {
+    return slots.until.value - slots.from.value;
+}
+[[nodiscard]] constexpr model::SlotRange upper_half(model::SlotRange slots) {
+    return {{slots.from.value + (width_of(slots) / 2)}, slots.until};
+}
+
+// Returns the homes that have more slots than the keyspace wants, the widest first.
+[[nodiscard]] std::vector<GroupId> homes_to_split(const State& state, KeyspaceId id);
+
+// Fails, in an operator's words, if no split of that home can begin now.
+[[nodiscard]] Result<void> check_can_split(const State& state, GroupId home);
+
+[[nodiscard]] std::string_view explain(SplitTrouble trouble);
+
+// Refuses the settings that need equal partitions that stay, while the keyspace has too few.
+[[nodiscard]] Result<void> check_growth(const Policy& policy, std::uint64_t partitions);
+// Checks a new Policy::partitions_wanted.
+[[nodiscard]] Result<void> check_new_number(const State& state, KeyspaceId id,
+                                            std::uint64_t wanted);
+
+}  // namespace distkv::directory

@@ -1,0 +1,75 @@
+// An operator raises the number of partitions of any keyspace again and again, also before its last
+// splits have ended. No other workload knows of that, because a split must change no answer.
+//
+// In the end the keyspaces must have grown, and each half must have counted its keys. The checker in
+// checkers/audit.cc compares those counts with the rows.
+#include "control/reconcile/splits.h"
+
+#include "workloads/workload.h"
+
+namespace distkv::workloads {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::uint64_t kGrownPartitionsMax = 8;
+
+class Splits final : public Workload {
+public:
+    using Workload::Workload;
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        tasks.spawn("splits", raise(running));
+    }
+
+    void check_settled(const node::Running& leader) override {
+        const directory::State& state = leader.directory.state();
+        for (const auto& [id, keyspace] : state.contents().keyspaces) {
+            bed_.counter("splits") += keyspace.splits;
+            const auto progress = control::progress_of_splits(state, leader.probes, id);
+            if (progress && bed_.dead().empty()) {
+                bed_.miss(fmt::format("'{}' is still splitting {}", keyspace.name, *progress));
+            }
+        }
+        for (const auto& [at, running] : bed_.reactors) {
+            for (const auto& [group, machine] : running->store.machines()) {
+                if (!machine->now().state.is_counted() && bed_.dead().empty()) {
+                    bed_.miss(fmt::format("group {} has not counted its keys", group));
+                }
+            }
+        }
+    }
+
+private:
+    Task<void> raise(node::Running& running) {
+        base::Rng& rng = running.world.rng();
+        for (;;) {
+            co_await running.world.sleep_for(1s + up_to(rng, 12s));
+            const directory::State& state = running.directory.state();
+            if (running.directory.leads_in_term() == 0 || bed_.now() > run_.length * 3 / 5 ||
+                state.find(kDefaultKeyspace) == nullptr) {
+                continue;
+            }
+            const auto& all = state.contents().keyspaces;
+            const auto& [id, keyspace] = *std::next(
+                all.begin(), rng.below(2) == 0 ? 0 : rng.between(0, std::ssize(all) - 1));
+            directory::SetPolicy command{id, keyspace.policy_version, keyspace.policy()};
+            command.policy.partitions_wanted =
+                2 * std::max(keyspace.partitions, keyspace.partitions_wanted);
+            // As the admin API does. The directory refuses what cannot split.
+            command.policy.is_atomic = keyspace.is_atomic || keyspace.partitions == 1;
+            if (command.policy.partitions_wanted <= kGrownPartitionsMax) {
+                co_await submit(running, std::move(command), 2s);
+            }
+        }
+    }
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_splits(Testbed& bed) {
+    return std::make_unique<Splits>(bed);
+}
+
+}  // namespace distkv::workloads
