@@ -64,8 +64,9 @@ function details(keyspace) {
       facts([
         ['keys', sizes ? number(sizes.keys) : '…'],
         ['size', !sizes ? '…' : sizes.bytes === null ? 'unknown' : size(sizes.bytes)],
-        ['partitions', keyspace.partitions],
+        ['partitions', keyspace.partitions + (keyspace.growth ? ` (${keyspace.growth})` : '')],
         ...(keyspace.splitting ? [['splitting', keyspace.splitting]] : []),
+        ...(keyspace.no_split ? [['no split, because', keyspace.no_split]] : []),
         ...(keyspace.database ? [['database', keyspace.database]] : []),
         ...settings.map((setting) => [setting, String(keyspace[setting])]),
       ]),

@@ -18,6 +18,7 @@
 #include "control/enrolment.h"
 #include "control/failover/failovers.h"
 #include "control/probes/probes.h"
+#include "control/reconcile/growth.h"
 #include "control/reconcile/reconciler.h"
 #include "coordinator/coordinator.h"
 #include "http/server.h"
@@ -82,6 +83,8 @@ struct AssemblyOptions {
     time::Duration shutdown_grace = std::chrono::seconds(5);
 
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;  // See room.h.
+
+    control::SplitThresholds split_thresholds;
 
     // How often the replicas of each partition are compared.
     time::Duration audit_every = std::chrono::hours(1);

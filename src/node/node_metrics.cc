@@ -2,8 +2,10 @@
 
 #include <limits>
 #include <map>
+#include <ranges>
 
 #include "admin/status/held_keys.h"
+#include "directory/splits/splits.h"
 #include "orphans/list.h"
 #include "service/last_backup.h"
 #include "storage/version_key.h"
@@ -98,21 +100,25 @@ void write_links(const Running& node, MetricsText& text) {
 
 // A scrape asks no other node, so the RPO covers only the homes that are led here.
 void write_splits(const directory::State& state, MetricsText& text) {
-    const auto write = [&](const auto& value_of) {
-        for (const auto& [id, keyspace] : state.contents().keyspaces) {
-            if (keyspace.state == directory::KeyspaceState::kActive) {
-                text.sample({{"keyspace", keyspace.name}}, value_of(keyspace));
-            }
-        }
-    };
+    auto keyspaces = state.contents().keyspaces | std::views::filter([](const auto& at) {
+                         return at.second.state == directory::KeyspaceState::kActive;
+                     });
     text.family("distkv_keyspace_partitions", Kind::kGauge, "The partitions that a keyspace has.");
-    write([](const directory::Keyspace& one) { return one.partitions; });
-    text.family("distkv_keyspace_partitions_wanted", Kind::kGauge,
-                "The partitions that it will have when its splits are done.");
-    write([](const auto& one) { return std::max(one.partitions, one.partitions_wanted); });
+    for (const auto& [id, keyspace] : keyspaces) {
+        text.sample({{"keyspace", keyspace.name}}, keyspace.partitions);
+    }
+    text.family("distkv_partitions_to_split", Kind::kGauge,
+                "Those that are to split, and have not yet.");
+    for (const auto& [id, keyspace] : keyspaces) {
+        text.sample({{"keyspace", keyspace.name}}, homes_to_split(state, id).size());
+    }
     text.family("distkv_splits_total", Kind::kCounter,
                 "How often one of its partitions has split.");
-    write([](const directory::Keyspace& one) { return one.splits; });
+    for (const auto& [id, keyspace] : keyspaces) {
+        for (const auto& [cause, count] : keyspace.splits) {
+            text.sample({{"keyspace", keyspace.name}, {"cause", name_of(cause)}}, count);
+        }
+    }
 }
 
 void write_safety(const Running& node, const admin::Safety& safety, admin::RegionReport own,

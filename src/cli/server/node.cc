@@ -282,6 +282,8 @@ private:
                                      .settings = *first_settings_};
         }
         assembly.start_again = options_.start_again;
+        assembly.split_thresholds = {.large_bytes = settings.split_bytes,
+                                     .busy_percent = settings.split_busy_percent};
         assembly.contacts = member.seats;
         assembly.tls = tls_;
         assembly.admission = admission_;

@@ -282,8 +282,8 @@ Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRa
     co_return Result<void>();
 }
 
-// If the partition splits meanwhile, the same request goes on to its upper half. Both halves know it
-// if it has run before the split, so it does not remove later writes. `left` shrinks as it goes.
+// If the partition splits meanwhile, the same request goes on to its upper half. Both halves know
+// it if it has run before the split, so it does not remove later writes. `left` shrinks as it goes.
 Task<Result<void>> Coordinator::clear_partition(model::Context context, model::SlotRange& left,
                                                 time::Hlc& last) {
     const Result<time::Hlc> stamp = co_await world::with_deadline(

@@ -38,7 +38,7 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     }
     const bool is_closed = found->access == model::Access::kClosed;
     if (found->places().empty()) {
-        const std::uint64_t splits = found->splits > 0 ? directory.find(*group)->splits : 0;
+        const std::uint64_t splits = found->splits.empty() ? 0 : directory.find(*group)->splits;
         return Route{*group, found->policy_version + splits, 0, is_closed};
     }
     const directory::Branch& home = *directory.find(*group);

@@ -328,6 +328,7 @@ GroupId State::open_branch(GroupId home, RegionId region, const std::vector<Node
                        .mode = like.mode,
                        .mode_changes = like.mode_changes,
                        .splits = like.splits,
+                       .wants_split = like.wants_split,
                        .split_at = like.split_at},
                       nodes);
 }

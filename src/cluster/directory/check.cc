@@ -113,8 +113,10 @@ private:
             if (keyspace.state == KeyspaceState::kActive) {
                 names.insert(keyspace.name);
             }
-            require(model::can_cut_into(std::max(keyspace.partitions, keyspace.partitions_wanted)),
-                    name + " has a number of partitions that is no power of two up to 16384");
+            require(
+                keyspace.growth == Growth::kSharded ||
+                    model::can_cut_into(std::max(keyspace.partitions, keyspace.partitions_wanted)),
+                name + " has a number of partitions that is no power of two up to 16384");
             require(keyspace.replication_factor >= 1 &&
                         keyspace.replication_factor <= kReplicationFactorMax,
                     name + " has a replication factor outside 1 to 7");
@@ -281,7 +283,8 @@ private:
             for (const auto& [from, until] : ranges) {
                 const std::uint64_t shares = (until.value - from.value) * most;
                 covered = from == covered ? until : covered;
-                require(is_growing ? shares >= model::kSlots : shares == model::kSlots,
+                require(keyspace.growth == Growth::kSharded ||
+                            (is_growing ? shares >= model::kSlots : shares == model::kSlots),
                         fmt::format("keyspace {} has slots that are not its own", of.first));
             }
             require(keyspace.state != KeyspaceState::kActive ||

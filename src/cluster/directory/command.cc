@@ -177,6 +177,12 @@ void home_of_split(auto& f, auto& command) {
     f.check(command.epoch != 0, "it names no epoch");
 }
 
+void fields(auto& f, Like<AskForSplit> auto& command) {
+    home_of_split(f, command);
+    kSplitCause(f, command.cause);
+    f.choice(command.but, SplitTrouble::kNone, SplitTrouble::kAllBusy);
+}
+
 void fields(auto& f, Like<BeginSplit> auto& command) {
     home_of_split(f, command);
 }
@@ -261,7 +267,8 @@ std::string_view name_of(const Command& command) {
         "rejoin",
         "begin split",
         "split",
-        "give up split"};
+        "give up split",
+        "ask for split"};
     return kNames[command.index()];
 }
 

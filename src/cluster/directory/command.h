@@ -293,10 +293,21 @@ struct ChangeMode {
 
 // ---- Splits -------------------------------------------------------------------------------------
 
+// The leader of a home has found a cause to split it, and a keyspace with `auto` becomes sharded.
+// Without a cause, it only tells operators what holds the split back, or that nothing does any
+// more.
+struct AskForSplit {
+    GroupId group;
+    std::uint64_t epoch = 0;  // Never 0. That is how the commands of splits need feature level 2.
+    SplitCause cause = SplitCause::kNone;
+    SplitTrouble but = SplitTrouble::kNone;
+    bool operator==(const AskForSplit&) const = default;
+};
+
 // Gives each branch of the home's partition a twin (splits.h).
 struct BeginSplit {
     GroupId group;
-    std::uint64_t epoch = 0;  // Never 0. That is how these three commands need feature level 2.
+    std::uint64_t epoch = 0;
     bool operator==(const BeginSplit&) const = default;
 };
 
@@ -380,7 +391,7 @@ using Command =
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
-                 OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit>;
+                 OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

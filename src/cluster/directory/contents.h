@@ -189,7 +189,15 @@ struct PinRecord {
 };
 inline constexpr std::size_t kPinRecordsMax = 16;  // A keyspace remembers the latest ones.
 
-// Why the leader of a home has given up a split.
+enum class SplitCause : std::uint8_t {
+    kNone = 0,
+    kOperator = 1,
+    kMachines = 2,  // Reactors would stay without a partition.
+    kLoad = 3,
+    kSize = 4,
+};
+
+// Why the leader of a home has given up a split, or has not asked for one in spite of a cause.
 enum class SplitTrouble : std::uint8_t {
     kNone = 0,
     kSilence = 1,       // A twin has not answered.
@@ -197,11 +205,14 @@ enum class SplitTrouble : std::uint8_t {
     kUnevenHalves = 3,  // One half would be above its share of the memory limit.
     kTransactions = 4,  // An intent has stayed for too long.
     kLag = 5,           // A branch or a twin has not got the last writes in time.
+    kCrossing = 6,      // Many writes would become transactions.
+    kOneHalf = 7,       // Nearly all of its load or its size is in one half.
+    kAllBusy = 8,       // No reactor of the region could take a half.
 };
 
 struct Keyspace : Policy {
     std::string name;
-    std::uint64_t partitions = 1;      // A power of two, except while it grows (splits.h).
+    std::uint64_t partitions = 1;      // A power of two, unless it grows (splits.h).
     std::uint64_t policy_version = 1;  // Grows when its policy or its regions change.
     time::Hlc created;
     KeyspaceState state = KeyspaceState::kActive;
@@ -221,7 +232,7 @@ struct Keyspace : Policy {
     time::Hlc sun_moved = {};              // When the sun last moved the home.
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
-    std::uint64_t splits = 0;
+    std::map<SplitCause, std::uint64_t> splits = {};  // How many each cause has made.
     SplitTrouble split_trouble =
         SplitTrouble::kNone;  // The last one, unless a split came after it.
 
@@ -297,6 +308,7 @@ struct Branch {
     std::uint64_t mode_changes = 0;  // The same in all branches, too.
     bool is_sealed = false;          // It must not write in this epoch: the mode is changing.
     std::uint64_t splits = 0;        // How often its slots were halved; the same in all branches.
+    SplitCause wants_split = SplitCause::kNone;  // By AskForSplit; the same in all branches.
     // If its partition began as an upper half: the last write that both halves have in common.
     time::Hlc split_at = {};
     // Not 0 only for a twin (splits.h): the version of the policy under which it was made.

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "base/format.h"
 #include "directory/check.h"
@@ -77,9 +78,11 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
         f.table(keyspace.children, model::kChildrenMax, "child");
         f.check(needs_places(), "places are announced, and none follow");
     }
-    f.since(model::kFeatureLevel2, keyspace.splits, 0);
+    f.since(model::kFeatureLevel2, keyspace.splits, {}, [](auto& f, auto& all) {
+        f.table(all, std::to_underlying(SplitCause::kSize), "cause", base::ByType{}, kSplitCause);
+    });
     f.since(model::kFeatureLevel2, keyspace.split_trouble, SplitTrouble::kNone,
-            [](auto& f, auto& why) { f.choice(why, SplitTrouble::kNone, SplitTrouble::kLag); });
+            [](auto& f, auto& why) { f.choice(why, SplitTrouble::kNone, SplitTrouble::kAllBusy); });
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {
@@ -110,6 +113,7 @@ void fields(auto& f, Like<Branch> auto& partition) {
     f.derive(partition.mode, active ? Mode::kActive : Mode::kPrimary);
     f(partition.mode_changes);
     f.since(model::kFeatureLevel2, partition.splits, 0);
+    f.since(model::kFeatureLevel2, partition.wants_split, SplitCause::kNone, kSplitCause);
     f.since(model::kFeatureLevel2, partition.split_at.word, 0);
     f.since(model::kFeatureLevel2, partition.twin_since, 0);
 }

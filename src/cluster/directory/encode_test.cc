@@ -130,6 +130,7 @@ std::vector<CommandBytes> one_of_each_command() {
         {Split{GroupId{2}, 3, {GroupId{4}, GroupId{5}}, time::Hlc{6}, time::Hlc{7}},
          "022502030204050607"},
         {GiveUpSplit{GroupId{2}, 3, SplitTrouble::kLowDisk}, "0226020302"},
+        {AskForSplit{GroupId{2}, 3, SplitCause::kLoad}, "022702030300"},
     };
 }
 
@@ -210,7 +211,7 @@ TEST(DirectoryBytes, OfModes) {
 
 TEST(DirectoryBytes, ADatabaseNumberNeedsLevel2) {
     const SetPolicy numbered{KeyspaceId{2}, 3, {.database = 16}};
-    EXPECT_EQ(base::hex(encode(numbered)), "020c020300011000");
+    EXPECT_EQ(base::hex(encode(numbered)), "020c02030001100000");
     EXPECT_EQ(decode_command(encode(numbered)).value(), Command(numbered));
 }
 

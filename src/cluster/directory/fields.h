@@ -45,4 +45,8 @@ void fields(auto& f, Like<MemberInfo> auto& info) {
     f(info.feature_level, info.reactors);
 }
 
+inline constexpr auto kSplitCause = [](auto& f, auto& cause) {
+    f.choice(cause, SplitCause::kNone, SplitCause::kSize);
+};
+
 }  // namespace distkv::directory

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "directory/global.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 #include "directory/state.h"
 #include "directory/views.h"
 #include "directory/weight.h"
@@ -145,8 +145,9 @@ Result<void> State::check_new_database(std::uint64_t number) const {
 }
 
 Result<void> State::check_new(const CreateKeyspace& command) const {
-    if (command.policy.partitions_wanted != 0) {
-        return fail(Errc::kInvalid, "a new keyspace has all its partitions from the start");
+    if (command.policy.partitions_wanted != 0 ||
+        (command.policy.growth == Growth::kAuto && command.placement.size() > 1)) {
+        return fail(Errc::kInvalid, "a new keyspace has the partitions that its policy names");
     }
     TRY(check_new_child(command.policy));
     TRY(check_new_database(command.policy.database));
@@ -351,8 +352,9 @@ Result<Answer> State::run(const SetPolicy& command) {
     Policy policy = command.policy;
     TRY(check_factor(policy.replication_factor));
     TRY(check_level(policy.level));
-    if (policy.partitions_wanted != keyspace.partitions_wanted) {
-        TRY(check_new_number(*this, command.keyspace, policy.partitions_wanted));
+    if (policy.partitions_wanted != keyspace.partitions_wanted ||
+        policy.growth != keyspace.growth) {
+        TRY(check_new_number(*this, command.keyspace, policy));
     }
     if (policy.span() != keyspace.span()) {
         TRY(check_new_span(keyspace, policy));

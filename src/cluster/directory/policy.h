@@ -51,6 +51,13 @@ struct Global {
 // The mode that a policy asks for, with the settings that only it has. In the order of Mode.
 using ModeSetting = std::variant<Primary, Active, Global>;
 
+// Whether the cluster raises the number of a keyspace's partitions by itself (splits.h).
+enum class Growth : std::uint8_t {
+    kFixed = 0,
+    kAuto = 1,  // It has one partition, until that has a cause to split. Then it becomes sharded.
+    kSharded = 2,
+};
+
 struct Policy {
     std::uint64_t replication_factor = 1;
     std::uint64_t history_ms = 0;  // How long replaced versions are kept. 0: a few seconds.
@@ -81,8 +88,9 @@ struct Policy {
     Bytes prefix = {};
     // If not 0, clients can SELECT it by this number too. No two active keyspaces have the same.
     std::uint64_t database = 0;
-    // Partitions split until none has more than this share of the slots (splits.h). A power of two,
-    // or 0 if nobody has raised the number.
+    Growth growth = Growth::kFixed;
+    // Only with kFixed: partitions split until there are this many equal ones. A power of two, or 0
+    // if nobody has raised the number.
     std::uint64_t partitions_wanted = 0;
 
     [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }
@@ -175,6 +183,8 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
     f(policy.replication_factor);
     f.since(model::kFeatureLevel2, policy.database, 0);
     f.since(model::kFeatureLevel2, policy.partitions_wanted, 0);
+    f.since(model::kFeatureLevel2, policy.growth, Growth::kFixed,
+            [](auto& f, auto& growth) { f.choice(growth, Growth::kFixed, Growth::kSharded); });
 }
 
 }  // namespace distkv::directory

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "directory/branch.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 
 namespace distkv::directory {
 namespace {

@@ -15,8 +15,9 @@ inline constexpr std::uint64_t kRecoveryGap = 1'000'000;
 // The slots that the logs of surviving replicas have, where they are fewer than in a directory.
 using LoggedSlots = std::map<GroupId, model::SlotRange>;
 
-// Finishes the splits that `logged` shows. Removes all other nodes, and makes one survivor the only voter; the planner adds more. Deposes
-// each home that has lost its majority, if it has a branch that has not.
+// Finishes the splits that `logged` shows. Removes all other nodes, and makes one survivor the only
+// voter; the planner adds more. Deposes each home that has lost its majority, if it has a branch
+// that has not.
 Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
                            time::Hlc now, const LoggedSlots& logged = {});
 

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "directory/branch.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 #include "directory/state.h"
 
 namespace distkv::directory {

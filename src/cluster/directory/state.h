@@ -190,6 +190,7 @@ private:
     static Result<void> check_new_mode(const Keyspace& keyspace);
 
     // splits.cc
+    Result<Answer> run(const AskForSplit& command);
     Result<Answer> run(const BeginSplit& command);
     Result<Answer> run(const Split& command);
     Result<Answer> run(const GiveUpSplit& command);

@@ -25,7 +25,7 @@ Op put_if_absent(Bytes key, Bytes value) {
 }
 
 // One branch may have found a write in its store, and another one in its log, which says more.
-void drop_twins(std::vector<Listed>& all) {
+void drop_doubles(std::vector<Listed>& all) {
     std::set<std::pair<time::Hlc, Bytes>> logged;
     std::set<std::pair<time::Hlc, Bytes>> handled;
     for (const Listed& one : all) {
@@ -186,7 +186,7 @@ Task<Result<std::vector<Listed>>> List::read() const {
         }
         from = page.next;
     }
-    drop_twins(all);
+    drop_doubles(all);
     std::ranges::sort(all, {}, [](const Listed& one) {
         return std::tie(one.write.at, one.slot, one.key, one.number, one.kind);
     });

@@ -17,6 +17,7 @@
 #include "partition/active/peering.h"
 #include "partition/regions/loss.h"
 #include "partition/state/group_state.h"
+#include "partition/traffic.h"
 #include "partition/txn/locks.h"
 #include "partition/write/cache.h"
 #include "partition/write/gone_keys.h"
@@ -220,6 +221,7 @@ private:
 struct Leading {
     Tenure tenure;
     std::uint64_t requests = 0;  // Reads and writes in this tenure, for balancing the load.
+    Traffic traffic;
     Proposals proposals;
     WritesInFlight writes;
     Promises promises;

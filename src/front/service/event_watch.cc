@@ -60,7 +60,8 @@ void EventWatch::start(Source source, model::SlotRange slots) {
 
 // Both halves of a split have the earlier events of the whole, and do not know whose they were. So
 // the loop hears all of those from the lower half, and the upper half's loop begins after them.
-// Returns false while the loop has more slots than its partition, because it has not heard them yet.
+// Returns false while the loop has more slots than its partition, because it has not heard them
+// yet.
 bool EventWatch::follow_splits(Source source, Partition& partition, bool has_heard_all) {
     while (const auto split_at = cluster_.split_at(source.member, partition.slots)) {
         const bool has_begun = partition.heard != time::Hlc{};

@@ -116,6 +116,7 @@ time::Duration Reactor::run_step(world::WaitList& steps) {
     scheduler().run_now(steps.front());
     const time::MonoTime ended = mono_now();
     pacer_.note_spare(began, ended);
+    spare_ += ended - began;
     return ended - began;
 }
 
@@ -144,6 +145,7 @@ void Reactor::sleep_until_something_happens() {
     poller_.wait(due ? std::optional(*due - now_) : std::nullopt);
     mailbox().awake();
     polled_ = mono_now();
+    spare_ += polled_ - now_;
     pacer_.note_spare(std::exchange(now_, polled_), polled_);
 }
 

@@ -60,6 +60,7 @@ public:
     time::MonoTime mono_now() override;
     time::WallTime wall_now() override;
     time::MonoTime pass_began() override { return now_; }
+    time::Duration spare_time() override { return spare_; }
     world::Network& network() override { return *network_; }
     world::Streams& streams() override { return *streams_; }
     world::Disk& disk() override { return *disk_; }
@@ -88,6 +89,7 @@ private:
     bool has_begun_stop_ = false;
     time::MonoTime now_;  // When this pass began.
     time::MonoTime polled_;
+    time::Duration spare_{};
     world::WaitList half_steps_;
     world::WaitList tenth_steps_;
     time::MonoTime next_tenth_step_{};

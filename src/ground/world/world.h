@@ -47,6 +47,9 @@ public:
     // The earliest time at which the running work could have begun: the reactor reads the clock
     // before it looks for work. The call is free. Waiting times are counted from here.
     [[nodiscard]] virtual time::MonoTime pass_began() { return mono_now(); }
+    // How long this reactor has slept so far, or done work that could wait. Simulated work takes no
+    // time, so a simulated reactor is never busy.
+    [[nodiscard]] virtual time::Duration spare_time() { return mono_now().time_since_epoch(); }
     [[nodiscard]] virtual Network& network() = 0;
     [[nodiscard]] virtual Streams& streams() = 0;
     [[nodiscard]] virtual Disk& disk() = 0;

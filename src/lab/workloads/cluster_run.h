@@ -44,7 +44,8 @@ struct ClusterRun {
     bool feeds = false;          // The default keyspace has a journal, and more clients follow it.
     bool event_streams = false;  // More clients race to append events, and fold them.
     bool lifetimes = false;      // More clients let the fields of hashes expire.
-    // The default keyspace begins with few partitions. An operator raises the numbers of partitions.
+    // The default keyspace begins with few partitions. An operator raises the numbers of
+    // partitions.
     bool splits = false;
     // The seed has drawn the features above. Nodes start with wrong clocks, and the run ends with a
     // backup, a restore and a comparison.

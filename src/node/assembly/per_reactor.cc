@@ -177,6 +177,8 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
           std::move(options.watch)),
       auditor(storage.world, *storage.host, storage.calls, *storage.partitions, plane.directory,
               plane.probes, options.audit_every),
+      growth(storage.world, *storage.partitions, plane.directory, plane.probes,
+             options.split_thresholds),
       compare_regions_every(options.compare_regions_every),
       coordinator({.world = storage.world,
                    .calls = storage.calls,
@@ -207,6 +209,7 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("views", run_views(running));
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());
+    actors.spawn("growth", growth.run());
     actors.spawn("count", running.partitions.upkeep.count());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());
 }

@@ -36,6 +36,7 @@ struct ReactorServices {
     replication::Replicator replicator;
     control::Reconciler reconciler;
     control::Auditor auditor;
+    control::GrowthWatch growth;
     time::Duration compare_regions_every;
     coordinator::Coordinator coordinator;
     txn::Driver driver;

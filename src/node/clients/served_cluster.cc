@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/version.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 #include "directory/spread.h"
 #include "directory/views.h"
 #include "node/clients/served_snapshot.h"

@@ -4,7 +4,7 @@
 
 #include "base/fields.h"
 #include "base/format.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 #include "multiraft/machine.h"
 
 namespace distkv::node {

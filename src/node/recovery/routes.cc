@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "admin/api/operation.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 #include "node/recovery/file.h"
 
 namespace distkv::node {
@@ -30,8 +30,8 @@ std::set<base::GroupId> whole_replicas(const Running& running) {
     return whole;
 }
 
-// Returns the last slots in the log of each replica. Even an entry that is not committed proves that
-// the directory has decided the split.
+// Returns the last slots in the log of each replica. Even an entry that is not committed proves
+// that the directory has decided the split.
 Task<Result<directory::LoggedSlots>> logged_slots(Running& running) {
     directory::LoggedSlots all;
     for (const base::GroupId group : running.host.groups()) {

@@ -74,7 +74,9 @@ struct Settings {
     std::uint64_t keys_bytes = 0;
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;
     std::string compaction = "leveled";  // Or "tiered".
-    std::uint64_t clock_error_ms = 0;    // The operator's bound on the clock error; 0: none.
+    std::uint64_t split_bytes = std::uint64_t{4} << 30;
+    std::uint64_t split_busy_percent = 70;
+    std::uint64_t clock_error_ms = 0;  // The operator's bound on the clock error; 0: none.
     bool refuse_faster_than_light = false;
     base::LogLevel log_level = base::LogLevel::kInfo;
     std::uint64_t connections = 10'000;  // Per listener for clients.

@@ -321,7 +321,9 @@ async function users() {
 async function changes() {
   await call('createKeyspace', {body: {name: 'shop', partitions: 1}});
   for (const name of [...operations.keys()].filter((each) => each.startsWith('setKeyspace'))) {
-    await call(name, {name: 'shop', forced: true});
+    // With the examples of other settings, such as tags, it cannot split.
+    const body = name === 'setKeyspacePartitions' ? {partitions: 1} : undefined;
+    await call(name, {name: 'shop', forced: true, body});
   }
   await call('noteBackup', {name: 'shop'});
   await call('addSharedSettings', {body: Buffer.from([1, 0])});

@@ -216,7 +216,8 @@ Task<Result<void>> Auditor::judge(GroupId group, std::uint64_t index, const Sums
     co_return Result<void>();
 }
 
-// If another leader has compared the replicas since, it raises the alarm, or knows that there is none.
+// If another leader has compared the replicas since, it raises the alarm, or knows that there is
+// none.
 std::size_t Auditor::unmended() const {
     return static_cast<std::size_t>(std::ranges::count_if(damaged_, [this](const auto& at) {
         const directory::Branch* const branch = client_.state().find(at.first);

@@ -1,4 +1,4 @@
-// What the leader of a home does while its partition has twins (directory/splits.h):
+// What the leader of a home does while its partition has twins (directory/splits/splits.h):
 //
 //     all branches and twins keep up ──► the transactions here end ──► sealed: no more writes
 //         ──► all have the whole log ──► directory: Split
@@ -16,7 +16,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "control/reconcile/reconciler.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 #include "time/duration_text.h"
 
 namespace distkv::control {

@@ -5,7 +5,7 @@
 #include "base/format.h"
 #include "control/reconcile/cluster_view.h"
 #include "directory/global.h"
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 
 namespace distkv::control {
 
@@ -44,6 +44,16 @@ Result<void> check_may_split(const directory::State& state, const Probes& probes
 
 }  // namespace
 
+std::optional<std::string> why_no_split(const directory::State& state, directory::KeyspaceId id) {
+    const directory::Keyspace& keyspace = *state.find(id);
+    if (keyspace.growth == directory::Growth::kFixed || !homes_to_split(state, id).empty()) {
+        return std::nullopt;
+    }
+    return keyspace.split_trouble != directory::SplitTrouble::kNone
+               ? std::string(explain(keyspace.split_trouble))
+               : "no partition is busy or large enough";
+}
+
 std::optional<std::string> progress_of_splits(const directory::State& state, const Probes& probes,
                                               directory::KeyspaceId id) {
     const directory::Keyspace& keyspace = *state.find(id);
@@ -52,7 +62,8 @@ std::optional<std::string> progress_of_splits(const directory::State& state, con
         return std::nullopt;
     }
     std::string text =
-        fmt::format("to {} partitions, as an operator has asked", keyspace.partitions_wanted);
+        fmt::format("because {}", explain(cause_of_split(state, *state.find(homes.front()))));
+    text += keyspace.partitions_wanted > 0 ? fmt::format(" to {}", keyspace.partitions_wanted) : "";
     const auto has_begun = [&state](GroupId home) { return !state.twins_of(home).empty(); };
     const auto may_begin = [&](GroupId home) {
         return check_may_split(state, probes, home).has_value();

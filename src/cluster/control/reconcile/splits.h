@@ -1,4 +1,4 @@
-// When the directory's leader begins the splits that keyspaces want (directory/splits.h). The
+// When the directory's leader begins the splits that keyspaces want (directory/splits/splits.h). The
 // leader of each home takes them from there (failover/split.cc).
 #pragma once
 
@@ -12,11 +12,15 @@
 
 namespace distkv::control {
 
-// Tells an operator how far a keyspace has grown, and why it does not go on. Returns nullopt if it
+// Tells an operator why a keyspace splits, and what holds that up. Returns nullopt if it
 // has all the partitions that it wants.
 [[nodiscard]] std::optional<std::string> progress_of_splits(const directory::State& state,
                                                             const Probes& probes,
                                                             directory::KeyspaceId id);
+
+// For a keyspace that grows by itself and wants no split now: why not. Else nullopt.
+[[nodiscard]] std::optional<std::string> why_no_split(const directory::State& state,
+                                                      directory::KeyspaceId id);
 
 // Each try copies the partition, and may hold up its writes. So the pauses between tries double. A
 // new leader of the directory begins with short ones again.

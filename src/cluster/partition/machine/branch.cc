@@ -63,8 +63,8 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
     return {};
 }
 
-// The writes so far become firm, because a cut would take each of them back in both halves, and list
-// it twice. The journal stays whole, and its readers leave out other slots.
+// The writes so far become firm, because a cut would take each of them back in both halves, and
+// list it twice. The journal stays whole, and its readers leave out other slots.
 void StoreMachine::stage_split(const GroupState& before, Staged& staged) const {
     staged.state->uncounted = {before.stored_slots(), staged.position.index};
     staged.cuts.firm = std::max(staged.cuts.firm, staged.seen.newest());

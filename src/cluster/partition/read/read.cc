@@ -148,6 +148,9 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
         return std::nullopt;
     }
     const auto value = string_now(*replica, basis, context.seen, slot, key);
+    if (value && basis.leading != nullptr) {
+        basis.leading->traffic.note(state.slots, slot);
+    }
     if (value) {
         count(basis);
     }
@@ -309,6 +312,9 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     Result<Attempt> attempt = basis.need.is_snapshot
                                   ? try_snapshot(id, here, request, basis, progress.seed)
                                   : try_present(id, here, request, basis, progress);
+    if (basis.leading != nullptr) {
+        basis.leading->traffic.note(here.machine.now().state.slots, request);
+    }
     if (basis.leading != nullptr ||
         (attempt && std::holds_alternative<Answered>(attempt->result))) {
         count(basis);

@@ -85,8 +85,8 @@ Task<void> Upkeep::count() {
     }
 }
 
-// It scans the other half too. Otherwise a damaged leader would log its own wrong count, and all the
-// sound replicas would seem to be damaged from then on.
+// It scans the other half too. Otherwise a damaged leader would log its own wrong count, and all
+// the sound replicas would seem to be damaged from then on.
 Task<Result<void>> Upkeep::recount(GroupId id) {
     const Leading& leading = *CO_TRY(replicas_.lead_now(id));
     const StoreMachine& machine = *store_.find(id);
@@ -122,20 +122,26 @@ Task<Result<void>> Upkeep::recount(GroupId id) {
     co_return co_await host_.outcome(id, at);
 }
 
-Task<Result<void>> Upkeep::weigh_halves(GroupId id) {
-    const Leading& leading = *CO_TRY(replicas_.lead_now(id));
-    if (leading.larger_half) {
-        co_return Result<void>();
+Task<Result<std::uint64_t>> Upkeep::weigh_larger_half(GroupId id) {
+    const Record& record = CO_TRY(replicas_.here(id)).machine.now();
+    if (!record.state.is_counted()) {
+        co_return base::fail(Errc::kRetry, "the partition has just split");
     }
-    const Tenure tenure = leading.tenure;
-    const Record& record = store_.find(id)->now();
     const std::uint64_t whole = record.counts.size();
     const auto [from, until] = record.state.slots;
     const auto snapshot = store_.engine().snapshot();
     const KeyCounts lower = CO_TRY(co_await count_rows(store_, *snapshot, record.state.space(),
                                                        {from, {(from.value + until.value) / 2}}));
-    if (Leading& still = *CO_TRY(replicas_.lead_now(id)); still.tenure == tenure) {
-        still.larger_half = std::max(lower.size(), whole - std::min(whole, lower.size()));
+    co_return std::max(lower.size(), whole - std::min(whole, lower.size()));
+}
+
+Task<Result<void>> Upkeep::weigh_halves(GroupId id) {
+    const Leading& leading = *CO_TRY(replicas_.lead_now(id));
+    if (const Tenure tenure = leading.tenure; !leading.larger_half) {
+        const std::uint64_t bytes = CO_TRY(co_await weigh_larger_half(id));
+        if (Leading& still = *CO_TRY(replicas_.lead_now(id)); still.tenure == tenure) {
+            still.larger_half = bytes;
+        }
     }
     co_return Result<void>();
 }

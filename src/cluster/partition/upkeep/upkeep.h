@@ -30,6 +30,8 @@ public:
     // halves of those that are about to. count_soon() spares them the wait for its next round.
     Task<void> count();
     void count_soon() { may_count_.wake_all(); }
+    // Returns the bytes of the larger half of a group that is led here. It reads half of its keys.
+    Task<Result<std::uint64_t>> weigh_larger_half(base::GroupId id);
 
     // Comparing replicas: the leader appends an audit entry, and returns its index. Every replica
     // sums up its state at that index while sum_up() runs; sum_at() has the sum some time later.

@@ -166,6 +166,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
     TRY(check_route(state, request));
     TRY(check_reign(replica.machine.now().reigns, request.epoch));
     ++leading->requests;
+    leading->traffic.note(state.slots, request);
     if (leading->proposals.state() && leading->proposals.state()->epoch != leading->tenure.epoch) {
         return Attempt{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
     }

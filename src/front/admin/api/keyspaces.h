@@ -58,7 +58,9 @@ struct KeyspaceInfo {
     std::optional<std::uint64_t> backup_age_s = {};
     std::vector<base::NodeId> pinning = {};
     bool sun_paused = false;
+    std::optional<std::string> growth = {};
     std::optional<std::string> splitting = {};
+    std::optional<std::string> no_split = {};
     Fields fields() {
         return {{"name", name},
                 {"state", state, "opening, active or dropping."},
@@ -70,8 +72,10 @@ struct KeyspaceInfo {
                 {"spreads", spreads, "It gets a copy in each region that joins."},
                 {"paused", paused},
                 {"partitions", partitions},
+                maybe({"growth", growth, "auto or sharded. Absent if the number is fixed."}),
                 maybe({"splitting", splitting,
-                       "Only while it wants more partitions: how many, and what it waits for."}),
+                       "Only while it wants more partitions: why, and what holds that up."}),
+                maybe({"no_split", no_split, "Only with a growth: why nothing splits now."}),
                 inlined({"replication", policy}),
                 {"quorums", quorums},
                 inlined({"protection", safety}),

@@ -116,22 +116,25 @@ Result<void> give_new_mode(const directory::Keyspace& keyspace, KeyspaceDraft& d
     return {};
 }
 
-Result<void> check_partitions_of_database(const std::string& name, std::uint64_t partitions) {
-    return service::database_named(name).value_or(0) != 0 && partitions != 1
+Result<void> check_partitions_of_database(const std::string& name, const KeyspaceDraft& draft) {
+    return service::database_named(name).value_or(0) != 0 &&
+                   (draft.partitions.value_or(1) != 1 ||
+                    draft.policy.growth != directory::Growth::kFixed)
                ? fail(Errc::kInvalid,
                       fmt::format("partitions: '{}' is a Redis database, which has one", name))
                : Result<void>();
 }
 
 // In one partition every command is atomic, and programs may have come to rely on that.
-Result<void> want_partitions(const directory::Keyspace& keyspace, std::uint64_t number,
-                             directory::Policy& policy) {
-    TRY(check_partitions_of_database(keyspace.name, number));
-    if (number != std::max(keyspace.partitions, keyspace.partitions_wanted)) {
-        policy.partitions_wanted = number;
-        policy.is_atomic = policy.is_atomic || (keyspace.partitions == 1 && number > 1);
+void want_partitions(const directory::Keyspace& keyspace, std::uint64_t number,
+                     directory::Policy& policy) {
+    const bool is_fixed = policy.growth == directory::Growth::kFixed;
+    if (policy.growth != keyspace.growth ||
+        (is_fixed && number != std::max(keyspace.partitions, keyspace.partitions_wanted))) {
+        policy.partitions_wanted = is_fixed ? number : 0;
+        policy.is_atomic =
+            policy.is_atomic || (keyspace.partitions == 1 && (number > 1 || !is_fixed));
     }
-    return {};
 }
 
 Result<directory::Command> unchecked_command_for(const Parts& parts, const ChangeSetting& request) {
@@ -147,7 +150,8 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     TRY(request.values.apply_to(draft));
     TRY(check_second_number(keyspace.name, draft.policy));
     if (draft.partitions) {
-        TRY(want_partitions(keyspace, *draft.partitions, draft.policy));
+        TRY(check_partitions_of_database(keyspace.name, draft));
+        want_partitions(keyspace, *draft.partitions, draft.policy);
     }
     if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
         return fail(Errc::kInvalid,
@@ -229,7 +233,11 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     TRY(check_second_number(wanted.name, draft.policy));
     const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
-    TRY(check_partitions_of_database(wanted.name, wanted.partitions));
+    TRY(check_partitions_of_database(wanted.name, draft));
+    if (const auto atomic = request.settings.values.find("atomic");
+        atomic == request.settings.values.end() || !atomic->second) {
+        draft.policy.is_atomic = draft.policy.growth != directory::Growth::kFixed;
+    }
     wanted.replication = draft.policy.replication_factor;
     if (draft.regions.empty()) {
         wanted.home = draft.home;

@@ -12,6 +12,7 @@
 #include "commands/active/siblings.h"
 #include "consistency/need.h"
 #include "directory/region_names.h"
+#include "directory/splits/splits.h"
 
 namespace distkv::admin {
 
@@ -97,6 +98,18 @@ Result<void> parse_regions(const Json& value, KeyspaceDraft& draft) {
 
 using enum Setting::Type;
 
+Result<void> parse_partitions(const Json& value, KeyspaceDraft& draft) {
+    using enum directory::Growth;
+    constexpr std::uint64_t kMax = std::bit_floor(directory::kPartitionsMax);
+    const std::string word = value.text() != nullptr ? *value.text() : "";
+    draft.policy.growth = word == "auto" ? kAuto : word == "sharded" ? kSharded : kFixed;
+    draft.partitions = draft.policy.growth == kAuto      ? 1
+                       : draft.policy.growth == kSharded ? partitions_for_machines(draft.state)
+                                                         : value.number().value_or(0);
+    return require(std::has_single_bit(*draft.partitions) && *draft.partitions <= kMax,
+                   fmt::format("must be auto, sharded, or a power of two up to {}", kMax));
+}
+
 // clang-format off
 constexpr Setting kKeyspaceSettings[] = {
     {.name = "regions", .type = kList, .example = "us-east,eu-west",
@@ -157,14 +170,9 @@ constexpr Setting kKeyspaceSettings[] = {
          const std::string rule = policy.merge.substr(0, policy.merge.find(':'));
          return Json(rule.empty() ? "last-writer" : rule);
      }},
-    {.name = "partitions", .type = kNumber, .example = "64", .by_default = "`64`",
-     .help = "The number of partitions, a power of two. If it is raised, they split while they serve.",
-     .parse = [](const Json& value, KeyspaceDraft& draft) {
-         constexpr std::uint64_t kMax = std::bit_floor(directory::kPartitionsMax);
-         draft.partitions = value.number();
-         return require(std::has_single_bit(*draft.partitions) && *draft.partitions <= kMax,
-                        fmt::format("must be a power of two up to {}", kMax));
-     }},
+    {.name = "partitions", .type = kCount, .example = "64", .by_default = "`64`",
+     .help = "A power of two, which can be raised; or auto or sharded, to grow by itself.",
+     .parse = parse_partitions},
     {.name = "replication", .type = kNumber, .example = "3", .by_default = "`3`",
      .help = "The replicas of a partition in each region, 1 to 7. If global: in all together.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
@@ -329,9 +337,12 @@ constexpr Shape kCheckedJson{
         }};
 
 // In the order of Setting::Type.
-constexpr const Shape* kSettingShapes[] = {
-    &kCheckedJson<std::string>, &kCheckedJson<std::uint64_t>, &kCheckedJson<bool, true>,
-    &kCheckedJson<std::uint64_t, true>, &kCheckedJson<std::vector<std::string>>};
+constexpr const Shape* kSettingShapes[] = {&kCheckedJson<std::string>,
+                                           &kCheckedJson<std::uint64_t>,
+                                           &kCheckedJson<bool, true>,
+                                           &kCheckedJson<std::uint64_t, true>,
+                                           &kCheckedJson<std::vector<std::string>>,
+                                           &kCheckedJson<std::uint64_t, true>};
 
 }  // namespace
 
@@ -353,7 +364,7 @@ Result<Json> Setting::json_of(const std::string& text) const {
         }
         return Json(std::move(items));
     }
-    if (type != kNumber) {
+    if (type != kNumber && (type != kCount || !from_json<std::uint64_t>(text))) {
         return type == kFlag && std::ranges::count(kFlagValues, text) > 0 ? Json(text == "true")
                                                                           : Json(text);
     }

@@ -28,8 +28,9 @@ struct KeyspaceDraft {
 };
 
 struct Setting {
-    // In JSON. A flag may also be "true" or "false", and a size a number or a string like "1gb".
-    enum class Type : std::uint8_t { kText, kNumber, kFlag, kSize, kList };
+    // In JSON. A flag may also be "true" or "false", a size a number or a string like "1gb", and a
+    // count a number or a word.
+    enum class Type : std::uint8_t { kText, kNumber, kFlag, kSize, kList, kCount };
 
     std::string_view name;
     Type type = Type::kText;

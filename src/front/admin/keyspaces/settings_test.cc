@@ -30,7 +30,7 @@ TEST(KeyspaceSettings, AWrongWordIsExplained) {
     EXPECT_EQ(error("histroy=1h"), "unknown setting 'histroy'; did you mean 'history'?");
     EXPECT_EQ(error("history"), "setting 'history' needs a value, like history=24h");
     EXPECT_EQ(error("replication=two"), "replication: 'two' is not a whole number");
-    EXPECT_TRUE(error("partitions=8").contains("cannot be changed"));
+    EXPECT_TRUE(error("prefix=eu:").contains("cannot be changed"));
     SettingValues twice;
     EXPECT_TRUE(twice.take("history=1h", false));
     EXPECT_EQ(twice.take("history=2h", false).error().detail,

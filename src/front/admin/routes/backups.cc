@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "directory/places/freed_prefixes.h"
 #include "directory/places/pins.h"
+#include "directory/splits/splits.h"
 #include "http/caller.h"
 #include "service/last_backup.h"
 
@@ -30,9 +31,12 @@ constexpr auto kSharedTexts = [](auto& f, auto& texts) {
 
 std::vector<std::string> words_for(const directory::State& state,
                                    const directory::Keyspace& keyspace) {
-    std::vector<std::string> words{
-        fmt::format("mode={}", rules_of(keyspace.wanted_mode()).name),
-        fmt::format("partitions={}", std::max(keyspace.partitions, keyspace.partitions_wanted))};
+    const std::string partitions =
+        keyspace.growth == directory::Growth::kFixed
+            ? std::to_string(std::max(keyspace.partitions, keyspace.partitions_wanted))
+            : std::string(name_of(keyspace.growth));
+    std::vector<std::string> words{fmt::format("mode={}", rules_of(keyspace.wanted_mode()).name),
+                                   "partitions=" + partitions};
     const std::string regions = directory::list_of(state, keyspace.places());
     if (!regions.empty() && !keyspace.spreads) {
         words.push_back("regions=" + regions);

@@ -17,6 +17,7 @@
 #include "directory/overview.h"
 #include "directory/places/freed_prefixes.h"
 #include "directory/places/pins.h"
+#include "directory/splits/splits.h"
 
 namespace distkv::admin {
 
@@ -56,7 +57,11 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
                       .backup_age_s = backup_age_s(parts, id),
                       .pinning = directory::unconfirmed_nodes(state, keyspace),
                       .sun_paused = keyspace.sun.is_paused,
-                      .splitting = control::progress_of_splits(state, parts.probes, id)};
+                      .splitting = control::progress_of_splits(state, parts.probes, id),
+                      .no_split = control::why_no_split(state, id)};
+    if (keyspace.growth != directory::Growth::kFixed) {
+        info.growth = name_of(keyspace.growth);
+    }
     if (keyspace.is_opening && keyspace.state == directory::KeyspaceState::kActive) {
         info.state = "opening";
     }

@@ -9,6 +9,7 @@
 #include "base/format.h"
 #include "directory/global.h"
 #include "directory/places/pins.h"
+#include "directory/splits/splits.h"
 #include "directory/spread.h"
 
 namespace distkv::admin {
@@ -56,8 +57,10 @@ void add_steps_of_directory(const Safety& safety, directory::KeyspaceId id, Pend
     add(directory::next_spread(state, id) ? 1 : 0, "is not in all regions yet");
     add(changing, fmt::format("has the old mode in {} of its partitions", changing));
     add(moving, fmt::format("has the old home in {} of its partitions", moving));
-    add(keyspace.partitions_wanted - std::min(keyspace.partitions_wanted, keyspace.partitions),
-        fmt::format("has {} of {} partitions", keyspace.partitions, keyspace.partitions_wanted));
+    const std::uint64_t splitting = keyspace.partitions < keyspace.partitions_wanted
+                                        ? keyspace.partitions_wanted - keyspace.partitions
+                                        : homes_to_split(state, id).size();
+    add(splitting, fmt::format("has {} partitions, and is still splitting", keyspace.partitions));
     add(pinning, fmt::format("waits for {} of the nodes to confirm its pin", pinning));
     if (has_safety(keyspace) && !is_as_safe_as_set(keyspace, safety.state_of(id))) {
         add(1, "is not protected (" + plain_text(to_json(safety.state_of(id))) + ")");

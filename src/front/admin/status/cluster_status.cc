@@ -10,7 +10,6 @@
 #include "directory/global.h"
 #include "directory/overview.h"
 #include "directory/places/pins.h"
-#include "directory/splits.h"
 #include "directory/voters.h"
 #include "directory/weight.h"
 
@@ -325,24 +324,6 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
         }
     }
     return "";
-}
-
-std::string changes_of_keyspaces(const directory::State& state) {
-    std::string text;
-    for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        const std::size_t left = directory::changing_partitions(state, id);
-        if (left > 0 && keyspace.state == directory::KeyspaceState::kActive) {
-            text += fmt::format("{}'{}' is becoming {}, {} to go", text.empty() ? "" : "; ",
-                                keyspace.name, rules_of(keyspace.wanted_mode()).name,
-                                many(left, "partition"));
-        }
-        if (!directory::homes_to_split(state, id).empty()) {
-            text += fmt::format("{}'{}' has {} of the {} partitions that an operator has asked for",
-                                text.empty() ? "" : "; ", keyspace.name, keyspace.partitions,
-                                keyspace.partitions_wanted);
-        }
-    }
-    return text;
 }
 
 }  // namespace

@@ -49,6 +49,9 @@ Verdict verdict_on(const ClusterStatus& status);
 // Names the stamps that a wrong clock has left ahead of the time, and the cure; empty if none are.
 std::string stamps_ahead(const ClusterStatus& status);
 
+// Names the keyspaces that change their mode, or split; empty if there are none.
+std::string changes_of_keyspaces(const directory::State& state);
+
 // Names the nodes that are up and cannot do commit-wait, and the remedy; empty if there are none.
 std::string missing_clock_bounds(const ClusterStatus& status);
 

@@ -339,8 +339,11 @@ TEST(LostTransactions, AreListedTogetherAndNoRuleAppliesThem) {
         EXPECT_EQ(co_await Shop::metrics(one, {"decisions"}), "1");
     });
     shop.act(Shop::kSettled, Shop::kThird, [](Shopper clerk) -> Task<void> {
-        EXPECT_EQ(co_await clerk.orphans({"key", "by", "part", "state"}),
-                  "c 1 applied; a -5 decided open; b 5 finished open; b 1 open");
+        // A transaction stands where its finish does, and that races with the write of c.
+        const std::string listed = co_await clerk.orphans({"key", "by", "part", "state"});
+        EXPECT_TRUE(listed == "c 1 applied; a -5 decided open; b 5 finished open; b 1 open" ||
+                    listed == "a -5 decided open; b 5 finished open; c 1 applied; b 1 open")
+            << listed;
         EXPECT_EQ(co_await clerk.get("a"), "nil");
         EXPECT_EQ(co_await clerk.get("b"), "nil");
         std::string ids = co_await clerk.orphans({"transaction"});

@@ -5,54 +5,12 @@
 #include "base/mutant.h"
 #include "crdt/merge.h"
 #include "scenario/cluster/run.h"
-#include "scenario/regions/globe_test.h"
+#include "scenario/nodes/grower_test.h"
 #include "scenario/swarm_test.h"
 #include "storage/version_key.h"
 
 namespace distkv::scenario::test {
 namespace {
-
-// The operator of `shop`.
-struct Grower : Globetrotter {
-    Task<void> open(std::string members = "") {
-        EXPECT_EQ(co_await call("POST", "/v1/keyspaces",
-                                R"({"name":"shop","partitions":1)" + members + "}"),
-                  "OK");
-        co_await settle();
-    }
-    [[nodiscard]] model::KeyspaceId id() const { return *state().keyspace_named("shop"); }
-    [[nodiscard]] const directory::Keyspace& shop() const { return *state().find(id()); }
-    [[nodiscard]] base::GroupId first_home() const { return state().branches_in(id()).front(); }
-    [[nodiscard]] bool is_growing() const { return shop().partitions < shop().partitions_wanted; }
-
-    Task<void> raise(std::uint64_t number) {
-        EXPECT_EQ(co_await try_set("partitions", std::to_string(number), "shop"), "OK");
-    }
-    Task<void> until(std::function<bool()> holds) {
-        while (!holds()) {
-            co_await node.world.sleep_for(1ms);
-        }
-    }
-    Task<void> grown() {
-        return until([this] { return !is_growing(); });
-    }
-    Task<std::string> in_shop(std::uint64_t other, std::string lines) {
-        return at(other, "SELECT shop," + lines);
-    }
-    Task<void> connect(RespClient& to, std::uint64_t other) const {
-        EXPECT_TRUE(co_await to.connect(fmt::format("node-{}:6379", other), 1s));
-        EXPECT_TRUE(co_await to.ask(workloads::split("SELECT shop"), 5s));
-    }
-};
-
-void tell_grower(ThreeNodes& planet, const std::function<Task<void>(Grower&)>& story,
-                 std::uint64_t node = 1) {
-    planet.act(Globe::kBegins, node, [&story](node::Running& running) -> Task<void> {
-        Grower here{{running}};
-        co_await story(here);
-    });
-    planet.play();
-}
 
 Task<void> fill_shop(Grower& here) {
     for (int i = 0; i < 40; ++i) {
@@ -98,8 +56,7 @@ TEST(Splits, KeepEveryKeyWithItsPastAndItsCounts) {
         const model::KeyCount before = co_await count();
         co_await here.raise(8);
         EXPECT_TRUE(here.shop().is_atomic);
-        EXPECT_SAYS(planet.verdict_at(1).text,
-                    "of the 8 partitions that an operator has asked for");
+        EXPECT_SAYS(planet.verdict_at(1).text, "is splitting, because an operator has raised");
         co_await here.grown();
         const model::KeyCount after = co_await count();
         EXPECT_EQ(after.keys, 240U);
@@ -114,7 +71,8 @@ TEST(Splits, KeepEveryKeyWithItsPastAndItsCounts) {
         for (std::uint64_t node = 1; node <= kServers; ++node) {
             EXPECT_EQ(rows_of_other_halves(*planet.running(node), here.id()), 0U);
         }
-        EXPECT_SAYS(co_await here.get("/metrics"), R"(distkv_splits_total{keyspace="shop"} 7)");
+        EXPECT_SAYS(co_await here.get("/metrics"),
+                    R"(distkv_splits_total{keyspace="shop",cause="operator"} 7)");
     });
     planet.expect_all_write(100, Globe::kBegins);
 }
@@ -149,7 +107,8 @@ TEST(Splits, ChangeNoCountAndNoListOfKeys) {
     EXPECT_EQ(counts_while_splitting(), std::set<std::string>{"240"});
 }
 
-// Returns how many of the writes that were acknowledged meanwhile a waiting feed has not shown once.
+// Returns how many of the writes that were acknowledged meanwhile a waiting feed has not shown
+// once.
 std::size_t changes_missed_by_a_feed() {
     std::map<std::string, int> shown;
     Globe globe(1);

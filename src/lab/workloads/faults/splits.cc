@@ -1,10 +1,13 @@
 // An operator raises the number of partitions of any keyspace again and again, also before its last
 // splits have ended. No other workload knows of that, because a split must change no answer.
 //
-// In the end the keyspaces must have grown, and each half must have counted its keys. The checker in
-// checkers/audit.cc compares those counts with the rows.
+// In the end the keyspaces must have grown, and each half must have counted its keys. The checker
+// in checkers/audit.cc compares those counts with the rows.
 #include "control/reconcile/splits.h"
 
+#include <bit>
+
+#include "directory/splits/splits.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -26,9 +29,12 @@ public:
     void check_settled(const node::Running& leader) override {
         const directory::State& state = leader.directory.state();
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
-            bed_.counter("splits") += keyspace.splits;
+            for (const auto& [cause, count] : keyspace.splits) {
+                bed_.counter("splits") += count;
+            }
             const auto progress = control::progress_of_splits(state, leader.probes, id);
-            if (progress && bed_.dead().empty()) {
+            // A keyspace that a restore has left closed must not split.
+            if (progress && bed_.dead().empty() && keyspace.access == model::Access::kReadWrite) {
                 bed_.miss(fmt::format("'{}' is still splitting {}", keyspace.name, *progress));
             }
         }
@@ -42,6 +48,37 @@ public:
     }
 
 private:
+    // The directory refuses what cannot split. Simulated reactors are never busy, so this asks in
+    // the place of a leader whose partition is hot. That leaves partitions of unequal sizes.
+    static std::optional<directory::Command> next_step(const directory::State& state,
+                                                       model::KeyspaceId id, base::Rng& rng) {
+        const directory::Keyspace& keyspace = *state.find(id);
+        const std::vector<base::GroupId> homes = state.branches_in(id);
+        if (homes.empty()) {
+            return std::nullopt;
+        }
+        if (keyspace.growth == directory::Growth::kSharded && rng.below(4) > 0) {
+            const base::GroupId home = homes[rng.below(homes.size())];
+            const directory::Branch& branch = *state.find(home);
+            if (directory::width_of(branch.slots) * kGrownPartitionsMax <= model::kSlots) {
+                return std::nullopt;
+            }
+            return directory::AskForSplit{home, branch.epoch, directory::SplitCause::kLoad};
+        }
+        directory::SetPolicy command{id, keyspace.policy_version, keyspace.policy()};
+        const bool shards =
+            rng.below(3) == 0 && partitions_for_machines(state) < kGrownPartitionsMax;
+        command.policy.growth = shards ? directory::Growth::kSharded : directory::Growth::kFixed;
+        command.policy.partitions_wanted =
+            shards ? 0
+                   : 2 * std::bit_floor(std::max(keyspace.partitions, keyspace.partitions_wanted));
+        command.policy.is_atomic =
+            keyspace.is_atomic || keyspace.partitions == 1;  // As the API does.
+        return command.policy.partitions_wanted <= kGrownPartitionsMax
+                   ? std::optional<directory::Command>(command)
+                   : std::nullopt;
+    }
+
     Task<void> raise(node::Running& running) {
         base::Rng& rng = running.world.rng();
         for (;;) {
@@ -52,15 +89,11 @@ private:
                 continue;
             }
             const auto& all = state.contents().keyspaces;
-            const auto& [id, keyspace] = *std::next(
-                all.begin(), rng.below(2) == 0 ? 0 : rng.between(0, std::ssize(all) - 1));
-            directory::SetPolicy command{id, keyspace.policy_version, keyspace.policy()};
-            command.policy.partitions_wanted =
-                2 * std::max(keyspace.partitions, keyspace.partitions_wanted);
-            // As the admin API does. The directory refuses what cannot split.
-            command.policy.is_atomic = keyspace.is_atomic || keyspace.partitions == 1;
-            if (command.policy.partitions_wanted <= kGrownPartitionsMax) {
-                co_await submit(running, std::move(command), 2s);
+            const model::KeyspaceId id =
+                std::next(all.begin(), rng.below(2) == 0 ? 0 : rng.between(0, std::ssize(all) - 1))
+                    ->first;
+            if (auto command = next_step(state, id, rng)) {
+                co_await submit(running, *std::move(command), 2s);
             }
         }
     }

@@ -1,6 +1,8 @@
-#include "directory/splits.h"
+#include "directory/splits/splits.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <utility>
 
 #include "base/check.h"
@@ -35,8 +37,7 @@ Result<void> check_can_go_on(const State& state, GroupId group) {
     };
     const std::pair<bool, const char*> obstacles[] = {
         {keyspace.state != KeyspaceState::kActive, "the keyspace is being dropped"},
-        {width_of(home.slots) * keyspace.partitions_wanted <= model::kSlots,
-         "the partition is as small as the keyspace wants it"},
+        {cause_of_split(state, home) == SplitCause::kNone, "the partition has no cause to split"},
         // A restore or an import keeps a cursor in each partition, and a new half would have none.
         {keyspace.access != model::Access::kReadWrite, "it needs access=readwrite"},
         {keyspace.has_goal() || (keyspace.is_global() && !keyspace.regions.empty()) ||
@@ -66,16 +67,39 @@ bool has_all_its_replicas(const State& state, const Branch& branch) {
 
 }  // namespace
 
+std::uint64_t partitions_for_machines(const State& state) {
+    constexpr std::uint64_t kForMachinesMax = 64;
+    std::map<RegionId, std::uint64_t> reactors;
+    std::uint64_t most = 2;
+    for (const auto& [node, member] : state.contents().members) {
+        most = std::max(
+            most, reactors[member.region] += takes_replicas(member) ? member.info.reactors : 0);
+    }
+    return std::bit_ceil(std::min(most, kForMachinesMax));
+}
+
+SplitCause cause_of_split(const State& state, const Branch& home) {
+    const Keyspace& keyspace = *state.find(home.keyspace);
+    const std::uint64_t share = model::kSlots / width_of(home.slots);
+    if (keyspace.growth != Growth::kSharded) {
+        return share < keyspace.partitions_wanted ? SplitCause::kOperator : SplitCause::kNone;
+    }
+    return home.wants_split == SplitCause::kNone && share < partitions_for_machines(state)
+               ? SplitCause::kMachines
+               : home.wants_split;
+}
+
 std::vector<GroupId> homes_to_split(const State& state, KeyspaceId id) {
     const Keyspace& keyspace = *state.find(id);
-    if (keyspace.partitions >= keyspace.partitions_wanted ||
+    if ((keyspace.growth != Growth::kSharded &&
+         keyspace.partitions >= keyspace.partitions_wanted) ||
         keyspace.state != KeyspaceState::kActive) {
         return {};
     }
     const auto width = [&state](GroupId home) { return width_of(state.find(home)->slots); };
     std::vector<GroupId> homes = state.branches_in(id);
-    std::erase_if(homes, [&](GroupId home) {
-        return width(home) * keyspace.partitions_wanted <= model::kSlots;
+    std::erase_if(homes, [&state](GroupId home) {
+        return cause_of_split(state, *state.find(home)) == SplitCause::kNone;
     });
     std::ranges::sort(homes, {},
                       [&](GroupId home) { return std::pair(model::kSlots / width(home), home); });
@@ -100,63 +124,87 @@ Result<void> check_can_split(const State& state, GroupId home) {
     return {};
 }
 
+std::string_view name_of(Growth growth) {
+    static constexpr std::array<std::string_view, 3> kNames = {"fixed", "auto", "sharded"};
+    return kNames.at(std::to_underlying(growth));
+}
+
+std::string_view name_of(SplitCause cause) {
+    static constexpr std::array<std::string_view, 5> kNames = {"none", "operator", "machines",
+                                                               "load", "size"};
+    return kNames.at(std::to_underlying(cause));
+}
+
+std::string_view explain(SplitCause cause) {
+    static constexpr std::array<std::string_view, 5> kReasons = {
+        "", "an operator has raised the number", "there are machines for more partitions",
+        "a partition keeps its thread busy", "a partition has become large"};
+    return kReasons.at(std::to_underlying(cause));
+}
+
 std::string_view explain(SplitTrouble trouble) {
-    switch (trouble) {
-        case SplitTrouble::kNone:
-            return "";
-        case SplitTrouble::kSilence:
-            return "the new copy in a region did not answer";
-        case SplitTrouble::kLowDisk:
-            return "a node has too little free disk space for a second copy of the partition";
-        case SplitTrouble::kUnevenHalves:
-            return "one half would be above its share of maxmemory, as a large {hash tag} makes it";
-        case SplitTrouble::kTransactions:
-            return "a transaction did not end";
-        case SplitTrouble::kLag:
-            return "a region did not get the last writes in time";
-    }
-    std::unreachable();
+    static constexpr std::array<std::string_view, 9> kReasons = {
+        "",
+        "the new copy in a region did not answer",
+        "a node has too little free disk space for a second copy of the partition",
+        "one half would be above its share of maxmemory, as a large {hash tag} makes it",
+        "a transaction did not end",
+        "a region did not get the last writes in time",
+        "a tenth of its writes use keys without a common {hash tag}, and would become slower",
+        "a hot key or a {hash tag} has nearly all of the partition's load or size",
+        "no other thread of its region has time for a half"};
+    return kReasons.at(std::to_underlying(trouble));
 }
 
 Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
-    const char* const what = rules_of(policy.wanted_mode()).has_peers ? "mode=active"
-                             : policy.is_audited                      ? "audit=on"
-                             : !policy.tags.empty()                   ? "tags"
-                                                                      : nullptr;
-    if (what != nullptr && partitions < policy.partitions_wanted) {
-        return fail(Errc::kInvalid,
-                    fmt::format("a keyspace with {} cannot split, and this one has {} of {} "
-                                "partitions; let it finish growing first, or restore a backup "
-                                "into a new keyspace with more partitions",
-                                what, partitions, policy.partitions_wanted));
+    // The origins of active writes, the chains of the audit, and the cursors of a view all belong
+    // to their partitions. A tag names the home of its whole partition.
+    const char* const what = rules_of(policy.wanted_mode()).has_peers ? "with mode=active"
+                             : policy.is_audited                      ? "with audit=on"
+                             : !policy.tags.empty()                   ? "with tags"
+                             : !policy.view.empty() || policy.source != KeyspaceId{}
+                                 ? "that is a view"
+                                 : nullptr;
+    if (what == nullptr ||
+        (policy.growth == Growth::kFixed && partitions >= policy.partitions_wanted)) {
+        return {};
     }
-    return {};
+    return fail(Errc::kInvalid,
+                fmt::format("a keyspace {} cannot split, and needs a fixed number of partitions; "
+                            "first set that number and let it finish growing, or restore a backup "
+                            "into a new keyspace with more partitions",
+                            what));
 }
 
-Result<void> check_new_number(const State& state, KeyspaceId id, std::uint64_t wanted) {
+Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& next) {
     const Keyspace& keyspace = *state.find(id);
+    if (keyspace.may_have_conflicts()) {
+        return fail(Errc::kInvalid,
+                    "partitions: a keyspace that is or was active cannot split; restore a backup "
+                    "into a new keyspace with more partitions");
+    }
+    if (next.growth != Growth::kFixed) {
+        const bool fits = next.partitions_wanted == 0 &&
+                          (next.growth == Growth::kSharded || keyspace.partitions == 1);
+        return fits ? Result<void>()
+                    : fail(Errc::kInvalid,
+                           "partitions: auto begins with one, and partitions never merge; use "
+                           "sharded, or restore a backup into a new keyspace");
+    }
     std::uint64_t least = 1;
     for (const GroupId home : state.branches_in(id)) {
         least = std::max(least, model::kSlots / width_of(state.find(home)->slots));
     }
+    const std::uint64_t wanted = next.partitions_wanted;
     if (!model::can_cut_into(wanted) || wanted < least) {
         return fail(Errc::kInvalid,
                     fmt::format("partitions: must be a power of two from {} on, since partitions "
                                 "never merge; to have fewer, restore a backup into a new keyspace",
                                 least));
     }
-    // The origins of active writes, and the cursors of a view, belong to their partitions.
-    if (keyspace.may_have_conflicts() || !keyspace.view.empty() ||
-        keyspace.source != KeyspaceId{}) {
-        return fail(Errc::kInvalid,
-                    keyspace.may_have_conflicts()
-                        ? "partitions: a keyspace that is or was active cannot split; restore a "
-                          "backup into a new keyspace with more partitions"
-                        : "partitions: a view cannot split; create it again with more partitions");
-    }
     const std::size_t more =
         (wanted - keyspace.partitions) * std::max(1UZ, keyspace.regions.size());
-    if (state.contents().branches.size() + more > kBranchesBySplitsMax) {
+    if (more > 0 && state.contents().branches.size() + more > kBranchesBySplitsMax) {
         return fail(Errc::kInvalid,
                     fmt::format("partitions: splits stop when the cluster has {}, counted in each "
                                 "region, and these would bring it to {}",
@@ -166,6 +214,28 @@ Result<void> check_new_number(const State& state, KeyspaceId id, std::uint64_t w
 }
 
 // ---- Commands
+
+Result<Answer> State::run(const AskForSplit& command) {
+    const Branch& home = *TRY(home_at(command.group, command.epoch));
+    Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
+    if (keyspace.growth == Growth::kFixed || width_of(home.slots) == 1) {
+        return fail(Errc::kInvalid, "the partition does not split by itself");
+    }
+    if (home.wants_split != SplitCause::kNone) {
+        return Answer{};
+    }
+    if (command.cause == SplitCause::kNone) {
+        return Answer{.changed = std::exchange(keyspace.split_trouble, command.but) != command.but};
+    }
+    if (std::exchange(keyspace.growth, Growth::kSharded) != Growth::kSharded) {
+        ++keyspace.policy_version;
+    }
+    keyspace.split_trouble = SplitTrouble::kNone;
+    for (const GroupId group : home_and_followers(*this, command.group)) {
+        contents_.branches.at(group).wants_split = command.cause;
+    }
+    return Answer{.changed = true};
+}
 
 Result<Answer> State::run(const BeginSplit& command) {
     const Branch home = *TRY(home_at(command.group, command.epoch));
@@ -205,6 +275,7 @@ Result<Answer> State::run(const Split& command) {
     for (const GroupId group : home_and_followers(*this, command.group)) {
         Branch& lower = contents_.branches.at(group);
         lower.slots.until = upper.from;
+        lower.wants_split = SplitCause::kNone;
         ++lower.splits;
     }
     begin_epoch(command.group, command.group);
@@ -239,7 +310,7 @@ Result<Answer> State::run(const Split& command) {
     }
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
     ++keyspace.partitions;
-    ++keyspace.splits;
+    ++keyspace.splits[cause_of_split(*this, home)];
     keyspace.split_trouble = SplitTrouble::kNone;
     return Answer{.changed = true};
 }

@@ -29,18 +29,27 @@ namespace distkv::directory {
     return {{slots.from.value + (width_of(slots) / 2)}, slots.until};
 }
 
-// Returns the homes that have more slots than the keyspace wants, the widest first.
+// Returns how many partitions a sharded keyspace has at least: one for each reactor of the largest
+// region, as a power of two from 2 to 64.
+[[nodiscard]] std::uint64_t partitions_for_machines(const State& state);
+
+// Returns why the home's partition should split; kNone if it should not.
+[[nodiscard]] SplitCause cause_of_split(const State& state, const Branch& home);
+// Returns the homes that have such a cause, the widest first.
 [[nodiscard]] std::vector<GroupId> homes_to_split(const State& state, KeyspaceId id);
 
 // Fails, in an operator's words, if no split of that home can begin now.
 [[nodiscard]] Result<void> check_can_split(const State& state, GroupId home);
 
+[[nodiscard]] std::string_view name_of(Growth growth);
+[[nodiscard]] std::string_view name_of(SplitCause cause);
+// Both continue a sentence after "because".
+[[nodiscard]] std::string_view explain(SplitCause cause);
 [[nodiscard]] std::string_view explain(SplitTrouble trouble);
 
-// Refuses the settings that need equal partitions that stay, while the keyspace has too few.
+// Refuses the settings that need equal partitions that stay, while the keyspace may still split.
 [[nodiscard]] Result<void> check_growth(const Policy& policy, std::uint64_t partitions);
-// Checks a new Policy::partitions_wanted.
-[[nodiscard]] Result<void> check_new_number(const State& state, KeyspaceId id,
-                                            std::uint64_t wanted);
+// Checks a new Policy::growth or Policy::partitions_wanted.
+[[nodiscard]] Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& next);
 
 }  // namespace distkv::directory
