@@ -109,6 +109,8 @@ step_feature_swarm() {
     # Every fourth seed is audited, and not each of those gets as far as to verify an anchor.
     swarm journals $((PLANET_SEEDS * 3)) cluster --feeds --event-streams
     swarm places "$PLANET_SEEDS" cluster --global --places --regions 3 --nodes-per-region 1 --disasters
+    swarm splits "$PLANET_SEEDS" cluster --splits --transactions --regions 3 --nodes-per-region 1 --disasters
+    has_counted splits "splits"
     has_counted journals "journals verified"
     has_counted places "deposits found"
 }
@@ -412,6 +414,8 @@ step_memory_page() { timeout 120 tests/system/try_page.py docs/operate/memory.md
 step_bug_reports() { timeout 120 tests/system/try_page.py docs/operate/bug-reports.md; }
 step_simulator_page() { timeout 180 tests/system/try_page.py docs/guide/simulator.md; }
 step_cores() { timeout 120 tests/system/try_page.py docs/operate/cores.md; }
+step_growth_page() { timeout 120 tests/system/try_page.py docs/operate/growth.md; }
+step_growth() { timeout 600 tests/system/growth.py; }
 step_tutorial() { timeout 300 tests/system/try_page.py docs/learn/tutorial.md; }
 step_clocks() { timeout 300 tests/system/try_page.py docs/learn/clocks.md; }
 step_advise() { timeout 180 tests/system/try_page.py docs/guide/advise.md; }

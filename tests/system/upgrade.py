@@ -8,7 +8,8 @@ program is the present one, held at the first feature level. If the present prog
 than the old one, it is told to know the made-up level (model/feature_level.h).
 
 All nodes get the present program, go back to the old one, and get the present one for good. Then the
-level rises, and a return is refused. After each restart, every load must succeed through every node.
+level rises, a return is refused, and a keyspace splits. After each restart, every load must succeed
+through every node.
 After each phase, all that was ever written is judged. While the programs are mixed, each makes a backup
 that the other restores.
 """
@@ -446,6 +447,9 @@ def main(stack, folder, old_program=None):
                 upgrade.back_up_and_restore(nodes[0], nodes[-1])
                 upgrade.back_up_and_restore(nodes[-1], nodes[0])
         upgrade.return_too_late(nodes[1])
+    with upgrade.phase("A keyspace of the old program splits"):
+        distkv(f"127.0.0.1:{nodes[0].http}", f"keyspace set {FOLLOWED} partitions=8 --wait")
+        must(get(nodes[0], f"/v1/keyspaces/{FOLLOWED}")["partitions"] == 8, "it has not split")
     if old_program:
         expect("the base from release 1.0 is replaced", upgrade.backs_up(folder / "backup", "full"))
     upgrade.check.judge()
