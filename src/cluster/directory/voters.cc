@@ -16,12 +16,12 @@ std::size_t count_for(std::size_t candidates) {
 
 using Candidates = std::map<NodeId, const Member*>;
 
-// How many voters there can be if no region has more than `each`.
-std::size_t room_with(const Candidates& candidates, std::size_t each) {
-    std::map<RegionId, std::size_t> regions;
+// How many voters there can be if no region, or no rack, has more than `each`.
+std::size_t room_with(const Candidates& candidates, std::size_t each, bool by_rack = false) {
+    std::map<std::pair<RegionId, std::string>, std::size_t> taken;
     std::size_t room = 0;
     for (const auto& [node, member] : candidates) {
-        room += ++regions[member->region] <= each ? 1 : 0;
+        room += ++taken[{member->region, by_rack ? member->info.rack : ""}] <= each ? 1 : 0;
     }
     return room;
 }
@@ -46,8 +46,9 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
     std::map<RegionId, std::size_t> regions;  // The number of voters chosen in each region.
     std::map<std::pair<RegionId, std::string>, std::size_t> racks;
     std::vector<NodeId> chosen;
+    const bool by_rack = room_with(candidates, 1) == 1;
     const std::size_t count =
-        spreads && room_with(candidates, 2) < 5
+        room_with(candidates, 1, by_rack) >= 3 && room_with(candidates, 2, by_rack) < 5
             ? 3
             : std::max(count_for(active), std::min<std::size_t>(count_for(candidates.size()), 3));
     while (chosen.size() < count) {

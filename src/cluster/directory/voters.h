@@ -17,6 +17,9 @@ namespace distkv::directory {
 // With three or more regions, none gets a majority, so any one may fail. That has priority: if it
 // needs to, this picks three voters instead of five, or keeps a voter that is down or draining.
 //
+// Within a single region the same holds for three or more racks, but a voter that is down is
+// replaced in another rack.
+//
 // A draining voter also stays if fewer than three voters would be left. With one voter, one more
 // failure could block all changes for ever. Two are no better, since both are needed.
 std::vector<NodeId> choose_directory_voters(const State& state,

@@ -198,6 +198,23 @@ TEST(DirectoryVoters, SettleWhenTheWishAndTheGroupAreEquallyGood) {
     EXPECT_EQ(cluster.voters(), "+++++");
 }
 
+TEST(DirectoryVoters, SurviveAnyOfThreeRacks) {
+    const std::pair<std::string_view, std::string_view> cases[] = {
+        {"aaabbbccc", "aabbc"}, {"aaaabbc", "aabbc"}, {"aaabc", "abc"}, {"aaaab", "aaaab"}};
+    for (const auto& [racks, wanted] : cases) {
+        Contents contents = cluster_of(racks.size()).contents();
+        for (auto& [node, member] : contents.members) {
+            member.info.rack = racks[node.value - 1];
+        }
+        std::string chosen;
+        for (const NodeId node : choose_directory_voters(State::decode(contents.encode()).value(),
+                                                         [](NodeId) { return true; })) {
+            chosen += racks[node.value - 1];
+        }
+        EXPECT_EQ(chosen, wanted) << racks;
+    }
+}
+
 TEST(DirectoryVoters, SurviveAnyRegionWhileTheyShrinkAndGrow) {
     const std::vector<NodeId> drained{{1}, {7}, {2}, {4}, {8}, {5}};
     for (const int gap : {0, 1, 2, 3, 10}) {

@@ -55,6 +55,7 @@ void Board::take_members(const Cluster& cluster) {
     std::map<std::string, std::uint32_t> racks;
     for (const Member* member : by_id(cluster.members)) {
         CHECK(member->weight >= 1 && member->weight <= kWeightMax);
+        rack_names_[member->id] = member->rack;
         if (member->state == MemberState::kActive || MUTANT(placement_counts_leaving_replicas)) {
             const auto rack = static_cast<std::uint32_t>(racks.size());
             nodes_.push_back({.id = member->id,
@@ -187,6 +188,10 @@ std::uint32_t Board::in_rack(const Row& row, std::uint32_t rack) const {
         count += nodes_[holder].rack == rack ? 1U : 0U;
     }
     return count;
+}
+
+bool Board::share_a_rack(NodeId one, NodeId other) const {
+    return rack_names_.contains(one) && rack_names_.at(one) == rack_names_.at(other);
 }
 
 bool Board::may_move(const Row& row, NodeIndex from, NodeIndex to) const {

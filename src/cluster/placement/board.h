@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -89,6 +90,8 @@ public:
     void move(RowIndex row, NodeIndex from, NodeIndex to);
 
     [[nodiscard]] std::uint32_t in_rack(const Row& row, std::uint32_t rack) const;
+    // The first node may have gone; the other is a member.
+    [[nodiscard]] bool share_a_rack(NodeId one, NodeId other) const;
     // Whether a replica may go there, as far as nodes and racks are concerned.
     [[nodiscard]] bool may_move(const Row& row, NodeIndex from, NodeIndex to) const;
     // Whether the replicas of a partition are spread over the racks as they should be.
@@ -103,6 +106,7 @@ private:
 
     std::vector<BoardNode> nodes_;
     std::vector<NodeId> draining_;
+    std::map<NodeId, std::string> rack_names_;
     std::size_t racks_ = 0;
     std::vector<Space> spaces_;
     std::vector<Row> rows_;

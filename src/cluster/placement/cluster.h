@@ -35,6 +35,9 @@ enum class MemberState : std::uint8_t {
 inline constexpr std::uint32_t kWeightOrdinary = 100;
 inline constexpr std::uint32_t kWeightMax = 10'000;
 
+// The fewest racks of which any one may fail while a majority of replicas remains.
+inline constexpr std::uint64_t kRacksEnough = 3;
+
 struct Member {
     NodeId id;
     std::string rack;  // Nodes of one rack fail together. Nodes with an empty name share a rack.

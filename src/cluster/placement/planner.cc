@@ -54,6 +54,24 @@ std::vector<Leaving> leaving_of(const Board& board, const Row& row) {
     return leaving;
 }
 
+// The last ones of `coming` replace the first ones of `leaving`, in order. Gives each of those a
+// successor in its own rack, if there is one.
+void pair_by_rack(const Board& board, std::vector<NodeIndex>& coming,
+                  const std::vector<Leaving>& leaving) {
+    const std::size_t only_come = coming.size() - std::min(coming.size(), leaving.size());
+    const auto suits = [&](std::size_t comes, std::size_t place) {
+        return place >= only_come &&
+               board.share_a_rack(leaving[place - only_come].node, board.nodes()[coming[comes]].id);
+    };
+    for (std::size_t place = only_come; place < coming.size(); ++place) {
+        for (std::size_t other = 0; other < coming.size() && !suits(place, place); ++other) {
+            if (suits(other, place) && !suits(other, other)) {
+                std::swap(coming[place], coming[other]);
+            }
+        }
+    }
+}
+
 // Orders a partition's moves: additions, then replacements, then removals. So it never has fewer
 // replicas than necessary.
 void add_moves(const Board& board, const Row& row, std::vector<Urgent>& moves) {
@@ -65,6 +83,7 @@ void add_moves(const Board& board, const Row& row, std::vector<Urgent>& moves) {
     }
     std::ranges::sort(coming);
     const std::vector<Leaving> leaving = leaving_of(board, row);
+    pair_by_rack(board, coming, leaving);
     const std::size_t living = row.start.size() + row.draining.size();
     const std::size_t only_come = coming.size() - std::min(coming.size(), leaving.size());
     for (std::size_t i = 0; i < std::max(coming.size(), leaving.size()); ++i) {

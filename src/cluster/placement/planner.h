@@ -4,9 +4,9 @@
 // small. Its goals, by priority:
 //   1. Each partition has as many replicas as wanted, or as there are active nodes, on different
 //      nodes; none is on a node that drains or is gone.
-//   2. No node has more than (1 + epsilon) times its fair share, rounded up.
-//   3. No rack holds more replicas of a partition than it must (share.h).
-//   4. Each node has its share, rounded up or down, of each keyspace and of all together. (Where
+//   2. No rack holds more replicas of a partition than it must. With too few racks, this yields
+//      to a bound on what one node gets (share.h).
+//   3. Each node has its share, rounded up or down, of each keyspace and of all together. (Where
 //      racks and nodes leave no way to that, as near as single moves come.)
 //
 // A plan moves nothing that need not move. A joining node gets its share from nodes that have too
@@ -20,7 +20,8 @@
 // How to use it: plan again whenever something has changed (a member, a keyspace), make the
 // first few moves, forget the rest. The moves of one partition must be made in their order; those
 // of different partitions are independent. Each adds before it removes, so there are never fewer
-// replicas than there were, or than wanted.
+// replicas than there were, or than wanted. A replica is replaced within its rack if the plan has
+// a new one there, so a partition whose racks were apart keeps them apart between two moves.
 #pragma once
 
 #include <cstdint>

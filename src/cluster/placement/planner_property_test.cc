@@ -69,36 +69,38 @@ TEST(PlannerProperty, PlannedIsStable) {
     }
 }
 
-// Returns whether the racks have room to keep replicas apart. A rack is limited by what its nodes
-// may hold, and by one replica of each partition.
-bool racks_have_room(const Cluster& cluster, const Keyspace& keyspace) {
-    std::map<std::string, std::uint64_t> room;
-    const auto fair = fair_shares(cluster, keyspace);
+std::size_t racks_of(const Cluster& cluster) {
+    std::set<std::string> racks;
     for (const Member* member : active_members(cluster)) {
-        const std::uint64_t most = fair.at(member->id) * 15 / 10;
-        room[member->rack] += std::min<std::uint64_t>(most / kOne, keyspace.partitions.size());
+        racks.insert(member->rack);
     }
-    std::uint64_t all = 0;
-    for (const auto& [rack, count] : room) {
-        all += std::min<std::uint64_t>(count, keyspace.partitions.size());
-    }
-    return all >= keyspace.partitions.size() * replicas_of(cluster, keyspace);
+    return racks.size();
 }
 
-TEST(PlannerProperty, RacksAreKeptApartWhereTheyHaveRoom) {
-    std::uint64_t with_room = 0;
+// Several nodes leave at once, so a partition may need several moves.
+TEST(PlannerProperty, EnoughRacksAreKeptApartAfterEachMove) {
+    std::uint64_t checked = 0;
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
-        const Cluster cluster =
-            planned_cluster(rng, {.racks_max = 7, .weights = rng.below(2) == 0});
-        for (const Keyspace& keyspace : cluster.keyspaces) {
-            if (replicas_of(cluster, keyspace) > 1 && racks_have_room(cluster, keyspace)) {
-                ++with_room;
-                ASSERT_EQ(pairs_in_one_rack(cluster, keyspace), 0U) << seed;
+        Cluster cluster = planned_cluster(
+            rng, {.racks_max = 7, .weights = rng.below(2) == 0, .partitions_max_log2 = 5});
+        for (Member& member : cluster.members) {
+            member.state = rng.below(4) == 0 ? MemberState::kDraining : member.state;
+        }
+        const std::vector<Move> moves = plan(cluster);
+        for (std::size_t done = 0; done <= moves.size(); ++done) {
+            for (const Keyspace& keyspace : cluster.keyspaces) {
+                if (keyspace.replicas_wanted <= racks_of(cluster)) {
+                    checked += keyspace.replicas_wanted > 1 ? 1 : 0;
+                    ASSERT_EQ(pairs_in_one_rack(cluster, keyspace), 0U) << seed << " " << done;
+                }
+            }
+            if (done < moves.size()) {
+                apply(moves[done], cluster);
             }
         }
     }
-    EXPECT_GT(with_room, kCases / 4);
+    EXPECT_GT(checked, kCases);
 }
 
 TEST(PlannerProperty, WithFewRacksEachHasAsManyAsTheOthers) {
@@ -106,15 +108,11 @@ TEST(PlannerProperty, WithFewRacksEachHasAsManyAsTheOthers) {
         base::Rng rng(seed);
         const Cluster cluster = planned_cluster(
             rng, {.nodes_min = 12, .racks_max = 4, .even_racks = true, .replicas_max = 7});
-        std::set<std::string> racks;
-        for (const Member& member : cluster.members) {
-            racks.insert(member.rack);
-        }
         for (const Keyspace& keyspace : cluster.keyspaces) {
             const std::uint64_t replicas = replicas_of(cluster, keyspace);
             std::uint64_t pairs = 0;
             for (std::uint64_t i = 0; i < replicas; ++i) {
-                pairs += i / racks.size();
+                pairs += i / racks_of(cluster);
             }
             ASSERT_EQ(pairs_in_one_rack(cluster, keyspace), pairs * keyspace.partitions.size())
                 << seed;
@@ -122,12 +120,15 @@ TEST(PlannerProperty, WithFewRacksEachHasAsManyAsTheOthers) {
     }
 }
 
-TEST(PlannerProperty, NobodyHasMoreThanItsBound) {
+TEST(PlannerProperty, WithTooFewRacksNobodyHasMoreThanItsBound) {
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {
         base::Rng rng(seed);
         const Cluster cluster =
-            planned_cluster(rng, {.racks_max = 7, .weights = rng.below(2) == 0});
+            planned_cluster(rng, {.racks_max = 2, .weights = rng.below(2) == 0});
         for (const Keyspace& keyspace : cluster.keyspaces) {
+            if (replicas_of(cluster, keyspace) == 2 && racks_of(cluster) == 2) {
+                continue;
+            }
             auto counts = counts_of({keyspace});
             for (const auto& [node, share] : fair_shares(cluster, keyspace)) {
                 ASSERT_LE(counts[node] * kOne, share * 15 / 10 + kOne) << seed;

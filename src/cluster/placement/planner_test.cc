@@ -174,7 +174,7 @@ TEST(Planner, WhoJoinsIsNamed) {
 }
 
 // The last node of a rack does not get all that its rack has lost.
-TEST(Planner, ABoundHoldsEvenForTheLastOfARack) {
+TEST(Planner, RacksStayApartEvenForTheLastNodeOfOne) {
     Cluster cluster = planned(9, empty_keyspace(1, 128, 3), 3);
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);
     cluster.members[0].state = MemberState::kGone;  // Nodes 1, 4 and 7 are of one rack.
@@ -182,9 +182,11 @@ TEST(Planner, ABoundHoldsEvenForTheLastOfARack) {
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);
     cluster.members[3].state = MemberState::kGone;
     apply_plan(cluster);
-    // Its fair share is 3 * 128 / 7 = 54.9. The bound is 1.5 times that, rounded up: 83.
-    EXPECT_EQ(counts_of(cluster.keyspaces)[NodeId{7}], 83U);
-    EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 128U - 83U);
+    EXPECT_EQ(counts_of(cluster.keyspaces)[NodeId{7}], 128U);
+    EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);
+    cluster.members[6].state = MemberState::kGone;
+    apply_plan(cluster);
+    EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 128U) << "and none has all three";
     cluster.members[3].state = MemberState::kActive;
     apply_plan(cluster);
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);

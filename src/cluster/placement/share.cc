@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "base/check.h"
+#include "placement/cluster.h"
 
 namespace distkv::placement {
 namespace {
@@ -131,9 +132,12 @@ std::vector<Share> shares_of(const ShareQuestion& question) {
         racks.resize(std::max<std::size_t>(racks.size(), node.rack + 1));
     }
     const std::vector<Share> fair = divide(total, portions);
+    const bool has_enough_racks = racks.size() >= std::min(question.replicas, kRacksEnough);
     for (std::size_t i = 0; i < portions.size(); ++i) {
-        const Share bound = fair[i] + fair[i] / 100 * question.epsilon_percent;
-        portions[i].high = std::max(fair[i], std::min(each, kReplica * share_ceil(bound)));
+        if (!has_enough_racks) {
+            const Share bound = fair[i] + fair[i] / 100 * question.epsilon_percent;
+            portions[i].high = std::max(fair[i], std::min(each, kReplica * share_ceil(bound)));
+        }
         racks[question.nodes[i].rack].fair += fair[i];
         racks[question.nodes[i].rack].room += portions[i].high;
     }

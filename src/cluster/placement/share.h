@@ -4,8 +4,8 @@
 //   - a node holds one replica of a partition at most;
 //   - racks: of each partition, a rack holds as few replicas as can be, so a rack with many nodes
 //     gets less than its weight, and the others get more;
-//   - but no node gets more than (1 + epsilon) times what its weight alone would give it, whatever
-//     that means for the racks: the last node of a rack must not inherit all its neighbours' load.
+//   - with too few racks, no node gets more than (1 + epsilon) times what its weight alone would
+//     give it. Two racks cannot keep a majority of three, so they are not worth any load.
 //
 // A placement with these shares, rounded up or down, always exists, and spreads each partition over
 // the racks as evenly as the shares do. The shares themselves are such a placement in fractions,

@@ -66,12 +66,15 @@ TEST(Share, IsProportionalWhereNothingIsInTheWay) {
     EXPECT_EQ(thousandths(shares_of(question)), (Shares{50000, 50000, 100000}));
 }
 
-TEST(Share, RacksAreLimitedAndNodesMoreSo) {
+TEST(Share, RacksAreLimited) {
     // Rack 0 should have 150 of 200, and has 100: one replica of each partition.
     EXPECT_EQ(thousandths(shares_of(question_of({0, 0, 0, 1, 2}, 2))),
               (Shares{33333, 33333, 33333, 50000, 50000}));
-    // Rack 1 would have to hold 100, but may hold only 1.5 times 60.
+    // Three racks are enough, so the only node of rack 1 has a replica of each partition.
     EXPECT_EQ(thousandths(shares_of(question_of({0, 0, 1, 2, 2}, 3))),
+              (Shares{50000, 50000, 100000, 50000, 50000}));
+    // Two are not. Rack 1 would have to hold 100, but may hold only 1.5 times 60.
+    EXPECT_EQ(thousandths(shares_of(question_of({0, 0, 1, 0, 0}, 3))),
               (Shares{52500, 52500, 90000, 52500, 52500}));
     // Two racks for three replicas: one to two in each.
     EXPECT_EQ(thousandths(shares_of(question_of({0, 0, 1, 1}, 3))),

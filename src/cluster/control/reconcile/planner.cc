@@ -31,7 +31,8 @@ constexpr time::Duration kVoterSilence = 4s;  // A voter that answers no probe i
 // The most leader transfers in one round. The next round sees their results.
 constexpr std::size_t kTransfersMax = 4;
 
-// A replica leaves a reactor that its node no longer wants by way of another node.
+// A replica leaves a reactor that its node no longer wants by way of another node. That is in a
+// rack without another replica of the partition, if there is such a node.
 std::vector<placement::Move> moves_off_surplus(const directory::State& state,
                                                const ClusterView& view) {
     std::vector<placement::Move> moves;
@@ -49,7 +50,14 @@ std::vector<placement::Move> moves_off_surplus(const directory::State& state,
                     replica.reactor.value < state.find(replica.node)->info.reactors) {
                     continue;
                 }
-                if (const auto to = std::ranges::find_if(members, is_free); to != members.end()) {
+                const auto to = std::ranges::min_element(members, {}, [&](const auto& member) {
+                    const auto is_beside = [&](NodeId node) {
+                        return node != replica.node && state.find(node)->info.rack == member.rack;
+                    };
+                    return std::pair(!is_free(member),
+                                     std::ranges::count_if(partition.replicas, is_beside));
+                });
+                if (to != members.end() && is_free(*to)) {
                     moves.push_back({.partition = {keyspace.id, partition.id},
                                      .from = replica.node,
                                      .to = to->id});
