@@ -32,6 +32,29 @@ void write_backups(const Running& node, MetricsText& text) {
     }
 }
 
+void write_healing(const directory::State& state, MetricsText& text) {
+    std::size_t nodes = 0;
+    std::size_t replicas = 0;
+    for (const auto& [id, member] : state.contents().members) {
+        nodes += member.is_dead ? 1 : 0;
+    }
+    for (const auto& [group, branch] : state.contents().branches) {
+        for (const auto& [id, replica] : branch.replicas) {
+            replicas +=
+                state.find(replica.node)->is_dead && replica.votes() &&
+                        state.find(branch.keyspace)->state == directory::KeyspaceState::kActive
+                    ? 1
+                    : 0;
+        }
+    }
+    text.one("distkv_dead_nodes", Kind::kGauge,
+             "Nodes that have been silent for so long that their replicas are made again.", nodes);
+    text.one("distkv_replicas_to_heal", Kind::kGauge,
+             "Replicas on those nodes that have not been replaced yet.", replicas);
+    text.one("distkv_healing_paused", Kind::kGauge, "1 if an operator has paused healing.",
+             state.cluster().healing.is_paused ? 1 : 0);
+}
+
 void write_clocks(const Running& node, MetricsText& text) {
     text.family("distkv_clock_ahead_seconds", Kind::kGauge,
                 "How far another node's clock is ahead of ours, between two bounds.");
@@ -170,6 +193,7 @@ void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
 
 Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch, MetricsText& text) {
     write_backups(node, text);
+    write_healing(node.directory.state(), text);
     write_clocks(node, text);
     write_links(node, text);
     write_splits(node.directory.state(), text);

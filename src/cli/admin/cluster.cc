@@ -130,6 +130,16 @@ void print_status(const ClusterInfo& status, const Output& output) {
         output.out << fmt::format("The TLS certificates of this node last {} more days.\n",
                                   *status.certificate_expires_in_s / 3600 / 24);
     }
+    const admin::HealingInfo healing = status.healing.value_or(admin::HealingInfo());
+    if (healing.paused) {
+        output.out << output.paint("Healing is paused.", Tone::kWarn) << "\n";
+    }
+    for (const std::string& note : healing.notes) {
+        output.out << "Healing: " << shown(note) << "\n";
+    }
+    for (const std::string& note : status.racks) {
+        output.out << "Racks: " << shown(note) << "\n";
+    }
     output.out << "\n";
     print_nodes(status, output);
     output.out << "\n";
@@ -425,6 +435,7 @@ void add_cluster_verbs(AdminVerbs& verbs) {
         .help("Save them on the new machine as /etc/distkv/node.toml, and start its node.",
               {"--region eu-west --host 10.0.2.2"});
     add_leaving_verbs(verbs, options);
+    add_heal_verb(verbs);
     verbs.add("move", "Move a replica of a partition to another node", options, cluster_move)
         .option({"--partition", "N"}, options.move.partition, "The partition")
         .required()

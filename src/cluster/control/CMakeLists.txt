@@ -4,4 +4,4 @@ distkv_module(control TEST_DEPS sim memory_engine
     audit/auditor.h failover/failovers.h failover/standbys.h failover/succession.h probes/probes.h
     probes/recent_durations.h
     reconcile/cluster_view.h reconcile/growth.h reconcile/hand_over.h reconcile/planner.h
-    reconcile/reconciler.h reconcile/spans.h reconcile/splits.h)
+    reconcile/reconciler.h reconcile/spans.h reconcile/splits.h reconcile/healing.h)

@@ -157,6 +157,23 @@ void fields(auto& f, Like<Rejoin> auto& command) {
     f.check(command.last_decision != 0, "it names no decision");
 }
 
+// For a command that release 1.0 does not know, whatever its fields are. It takes no bytes.
+void needs_level_2(auto& f) {
+    bool is_new = true;
+    f.since(model::kFeatureLevel2, is_new, false, [](auto& /*f*/, auto& /*is_new*/) {});
+}
+
+void fields(auto& f, Like<SetHealing> auto& command) {
+    needs_level_2(f);
+    f.maybe(command.after_s, "seconds");
+    f.maybe(command.is_paused, "pause");
+}
+
+void fields(auto& f, Like<SetDead> auto& command) {
+    needs_level_2(f);
+    f(command.node, command.is_dead);
+}
+
 void fields(auto& f, Like<GiveUpCut> auto& command) {
     f(command.keyspace, command.cut);
 }
@@ -268,7 +285,9 @@ std::string_view name_of(const Command& command) {
         "begin split",
         "split",
         "give up split",
-        "ask for split"};
+        "ask for split",
+        "set healing",
+        "set dead"};
     return kNames[command.index()];
 }
 

@@ -2,6 +2,7 @@
 // A proposer may get no answer and retry, so each command may come twice, late, or out of date.
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -100,6 +101,19 @@ struct Rehearse {
 struct SetDirectoryVoters {
     std::vector<NodeId> nodes;
     bool operator==(const SetDirectoryVoters&) const = default;
+};
+
+// Changes what it names of Cluster::healing. Needs feature level 2.
+struct SetHealing {
+    std::optional<std::uint64_t> after_s = {};
+    std::optional<bool> is_paused = {};
+    bool operator==(const SetHealing&) const = default;
+};
+// Sets Member::is_dead. Needs feature level 2.
+struct SetDead {
+    NodeId node;
+    bool is_dead = false;
+    bool operator==(const SetDead&) const = default;
 };
 
 // ---- Keyspaces ----------------------------------------------------------------------------------
@@ -391,7 +405,8 @@ using Command =
                  ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
-                 OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit>;
+                 OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit,
+                 SetHealing, SetDead>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

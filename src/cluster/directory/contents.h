@@ -90,6 +90,15 @@ struct Region {
     bool operator==(const Region&) const = default;
 };
 
+// How the cluster treats a node that stays silent (control/reconcile/healing.h).
+struct Healing {
+    std::uint64_t after_s = 600;
+    bool is_paused = false;
+
+    bool operator==(const Healing&) const = default;
+};
+inline constexpr std::uint64_t kHealAfterSecondsMax = std::uint64_t{30} * 24 * 3600;
+
 struct Cluster {
     ClusterId id;  // 0: the cluster is not bootstrapped yet.
     std::string name;
@@ -104,6 +113,7 @@ struct Cluster {
     KeyspaceId next_keyspace{1};
 
     std::uint64_t revision = 0;  // Counts the commands that changed something.
+    Healing healing = {};
 
     bool operator==(const Cluster&) const = default;
 };
@@ -154,6 +164,8 @@ struct Member {
     bool directory_voter = false;  // Wanted as a voter of the directory; else as a learner.
     // It has stopped, because it knows decisions that the directory has forgotten (rejoin.cc).
     bool knows_more = false;
+    // It has been silent for Healing::after_s. It gets no replicas, and loses its own if it can.
+    bool is_dead = false;
 
     [[nodiscard]] bool is_removed() const { return state == MemberState::kRemoved; }
     bool operator==(const Member&) const = default;

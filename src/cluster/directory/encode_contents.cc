@@ -29,6 +29,10 @@ void fields(auto& f, Like<Cluster> auto& cluster) {
     f.table(cluster.regions, kRegionsMax, "region");
     f(cluster.next_node, cluster.next_group, cluster.next_replica, cluster.next_keyspace);
     f(cluster.revision);
+    f.since(model::kFeatureLevel2, cluster.healing, Healing{}, [](auto& f, auto& healing) {
+        f(healing.after_s, healing.is_paused);
+        f.check(healing.after_s <= kHealAfterSecondsMax, "healing waits too long");
+    });
 }
 
 void fields(auto& f, Like<Member> auto& member) {
@@ -36,6 +40,7 @@ void fields(auto& f, Like<Member> auto& member) {
     f.choice(member.state, MemberState::kJoining, MemberState::kRemoved);
     f(member.said, member.directory_replica, member.directory_voter);
     f.since(model::kFeatureLevel2, member.knows_more, false);
+    f.since(model::kFeatureLevel2, member.is_dead, false);
 }
 
 void fields(auto& f, Like<Failover> auto& failover) {

@@ -131,6 +131,8 @@ std::vector<CommandBytes> one_of_each_command() {
          "022502030204050607"},
         {GiveUpSplit{GroupId{2}, 3, SplitTrouble::kLowDisk}, "0226020302"},
         {AskForSplit{GroupId{2}, 3, SplitCause::kLoad}, "022702030300"},
+        {SetHealing{300, true}, "022801ac020101"},
+        {SetDead{NodeId{2}, false}, "02290200"},
     };
 }
 
@@ -213,6 +215,19 @@ TEST(DirectoryBytes, ADatabaseNumberNeedsLevel2) {
     const SetPolicy numbered{KeyspaceId{2}, 3, {.database = 16}};
     EXPECT_EQ(base::hex(encode(numbered)), "020c02030001100000");
     EXPECT_EQ(decode_command(encode(numbered)).value(), Command(numbered));
+}
+
+TEST(DirectoryBytes, HealingNeedsLevel2) {
+    State state = cluster_of(2);
+    refused(state, SetHealing{}, Errc::kInvalid, "needs feature level 2");
+    refused(state, SetDead{NodeId{2}, true}, Errc::kInvalid, "needs feature level 2");
+    done(state, SetFeatureLevel{2});
+    refused(state, SetHealing{.after_s = 0}, Errc::kInvalid, "pause it");
+    done_once(state, SetHealing{.after_s = 7});
+    done_once(state, SetHealing{.is_paused = true});
+    done_once(state, SetDead{NodeId{2}, true});
+    EXPECT_EQ(state.cluster().healing, (Healing{7, true}));
+    EXPECT_EQ(Contents::decode(state.encode()).value(), state.contents());
 }
 
 TEST(DirectoryBytes, OfDrops) {

@@ -28,8 +28,9 @@ bool is_decision(const Command& command) {
     }
     const bool ends_with_its_epoch =
         is_one_of<FailOver, MoveHome, SetStandbys, GiveUpCut, FollowSun, Rejoin>(command);
-    const bool comes_again_if_needed = is_one_of<UpdateMember, Activate, SetDirectoryVoters,
-                                                 PreferLeader, ReportMembers, ConfirmPin>(command);
+    const bool comes_again_if_needed =
+        is_one_of<UpdateMember, Activate, SetDirectoryVoters, PreferLeader, ReportMembers,
+                  ConfirmPin, SetDead>(command);
     return !ends_with_its_epoch && !comes_again_if_needed;
 }
 

@@ -1,5 +1,6 @@
-// How a node leaves.
+// How a node leaves, for good or until it is heard again.
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/format.h"
@@ -8,6 +9,22 @@
 namespace distkv::directory {
 
 using base::fail;
+
+Result<Answer> State::run(const SetHealing& command) {
+    Healing& healing = contents_.cluster.healing;
+    const Healing next{.after_s = command.after_s.value_or(healing.after_s),
+                       .is_paused = command.is_paused.value_or(healing.is_paused)};
+    if (next.after_s < 1 || next.after_s > kHealAfterSecondsMax) {
+        return fail(Errc::kInvalid,
+                    "healing begins after 1 second to 30 days; to switch it off, pause it");
+    }
+    return Answer{.changed = std::exchange(healing, next) != next};
+}
+
+Result<Answer> State::run(const SetDead& command) {
+    Member& member = *TRY(member_at(command.node));
+    return Answer{.changed = std::exchange(member.is_dead, command.is_dead) != command.is_dead};
+}
 
 Result<Answer> State::run(const Remove& command) {
     const auto found = contents_.members.find(command.node);
@@ -40,6 +57,7 @@ Result<Answer> State::run(const Remove& command) {
                                       " removed nodes: drop their keyspaces first");
     }
     member.state = MemberState::kRemoved;
+    member.is_dead = false;
     member.directory_voter = false;
     member.directory_replica = raft::kNobody;
     give_up(command.node);

@@ -130,6 +130,8 @@ private:
     Result<Answer> run(const ChangeSettings& command);
 
     // remove.cc
+    Result<Answer> run(const SetHealing& command);
+    Result<Answer> run(const SetDead& command);
     Result<Answer> run(const Remove& command);
     void give_up(NodeId node);
     [[nodiscard]] bool is_forgettable(NodeId node, const Member& member) const;

@@ -28,7 +28,7 @@ using model::PartitionId;
 enum class MemberState : std::uint8_t {
     kActive = 0,
     kDraining = 1,  // Still serves its replicas, but must give them up.
-    kGone = 2,      // Gone for ever: its replicas count as lost.
+    kGone = 2,      // Dead: its replicas count as lost.
 };
 
 // An ordinary node's weight. One of 200 is twice as large, and gets twice as much.
@@ -53,7 +53,7 @@ struct Load {
 struct Partition {
     PartitionId id;
     std::vector<NodeId> replicas;  // A node that is not a member counts as gone.
-    std::vector<NodeId> leaving;   // Nodes with a leaving replica; they can take no new one yet.
+    std::vector<NodeId> leaving;   // Nodes that can take none yet, as with a leaving replica.
     std::optional<NodeId> leader;  // nullopt if not known.
     std::optional<Load> load;      // nullopt if not known.
 };

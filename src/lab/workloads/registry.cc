@@ -14,6 +14,12 @@ bool has_old_disks(const ClusterRun& run) {
     return run.disasters && !run.active && !has_wanderers(run);
 }
 
+// A region of one node has nowhere to put its replicas.
+bool heals(const ClusterRun& run) {
+    return run.is_mixed && run.nodes > std::max<std::size_t>(1, run.regions.size()) &&
+           base::Rng(run.seed).fork("healing").below(3) != 0;
+}
+
 }  // namespace
 
 // Each workload, and the runs that it takes part in. NAME.cc defines make_NAME(). They are set up,
@@ -23,6 +29,7 @@ bool has_old_disks(const ClusterRun& run) {
     X(clocks, true)                                  \
     X(failovers, true)                               \
     X(staleness, run.branches)                       \
+    X(healing, heals(run))                           \
     X(replacement, true)                             \
     X(audit, true)                                   \
     X(regions, run.branches)                         \

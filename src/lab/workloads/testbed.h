@@ -30,6 +30,8 @@ struct Facts {
     std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers;
     // failovers: when the first one of any keyspace began that has admitted a loss.
     time::Duration first_loss_at = time::Duration::max();
+    // healing: the replicas of a silent node are made again within seconds.
+    bool heals = false;
     // replacement: the node on which one replica is corrupted; 0: none.
     base::NodeId corrupted;
     std::set<base::GroupId> corrupted_groups;  // At most one for each of its reactors.

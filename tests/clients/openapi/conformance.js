@@ -333,6 +333,7 @@ async function changes() {
   await call('resumeRegion', {region: 'asia-pac', keyspace: 'default'});
   await call('drainNode', {node: 3});
   await call('undrainNode', {node: 3});
+  await call('setHealing');
   await call('resolveOrphans');
   await call('addRegion');
   await call('inviteNode');

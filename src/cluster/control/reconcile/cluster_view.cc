@@ -1,6 +1,7 @@
 #include "control/reconcile/cluster_view.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -17,7 +18,7 @@ using base::NodeId;
 
 ClusterView::ClusterView(const directory::State& state, const Probes& probes,
                          directory::RegionId region)
-    : state_(state), region_(region) {
+    : state_(state), region_(region), sight_(sight_of(state, probes)) {
     add_members();
     add_keyspaces(probes);
 }
@@ -31,11 +32,13 @@ void ClusterView::add_members() {
             (!drains && member.state != directory::MemberState::kActive)) {
             continue;
         }
+        has_dead_members_ = has_dead_members_ || member.is_dead;
         cluster_.members.push_back({.id = node,
                                     .rack = member.info.rack,
                                     .weight = static_cast<std::uint32_t>(member.info.weight),
-                                    .state = drains ? placement::MemberState::kDraining
-                                                    : placement::MemberState::kActive});
+                                    .state = drains           ? placement::MemberState::kDraining
+                                             : member.is_dead ? placement::MemberState::kGone
+                                                              : placement::MemberState::kActive});
     }
 }
 
@@ -57,6 +60,9 @@ void ClusterView::add_keyspaces(const Probes& probes) {
                                       .load = {}};
             for (const auto& [replica_id, replica] : branch.replicas) {
                 (replica.is_wanted() ? part.replicas : part.leaving).push_back(replica.node);
+            }
+            if (has_dead_members_) {
+                avoid_unfit_nodes(state_, sight_, branch, cluster_.members, part);
             }
             // Plan by the usual leader. Otherwise each death and each return would change it.
             const NodeId leader = usual_leader_of(branch).value_or(probes.leader_of(group));
@@ -90,7 +96,8 @@ std::map<NodeId, std::size_t> moves_by_node(const directory::State& state) {
     for (const auto& [group, branch] : state.contents().branches) {
         for (const auto& [id, replica] : branch.replicas) {
             const bool rests = replica.is_wanted() && replica.role == directory::Role::kVoter;
-            moves[replica.node] += rests && !branch.is_twin() ? 0 : 1;
+            moves[replica.node] +=
+                (rests && !branch.is_twin()) || state.find(replica.node)->is_dead ? 0 : 1;
         }
     }
     return moves;
@@ -105,8 +112,11 @@ bool may_change(const directory::State& state, const directory::Branch& branch) 
 
 bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
     const directory::Branch& branch = *state_.find(group);
-    return !(move.to && directory::holds_any(branch, *move.to)) && may_change(state_, branch) &&
-           !directory::must_span(state_, branch) && !directory::has_outliers(state_, branch);
+    const bool repairs = move.from && move.to && move.from == dead_newcomer(state_, branch) &&
+                         !directory::has_lost_majority(branch);
+    return !(move.to && directory::holds_any(branch, *move.to)) &&
+           (repairs || may_change(state_, branch)) && !directory::must_span(state_, branch) &&
+           !directory::has_outliers(state_, branch);
 }
 
 directory::Place ClusterView::place(GroupId group, const placement::Move& move) const {
@@ -129,12 +139,50 @@ std::optional<directory::PreferLeader> ClusterView::prefer(
     return directory::PreferLeader{.group = group, .replica = replica};
 }
 
+// Placement wants no more replicas than there are living nodes. But a group of three with a dead
+// voter is as good as a group of two, and is whole again as soon as the node returns.
+bool ClusterView::must_wait(const directory::Branch& branch, const placement::Move& move) const {
+    if (move.from && !may_take_from(state_, sight_, branch, *move.from)) {
+        return true;
+    }
+    if (!move.to) {
+        return directory::wanted_voters(branch) <= state_.replicas_wanted(branch);
+    }
+    return directory::holds_any(branch, *move.to) || !can_take(state_, sight_, branch, *move.to);
+}
+
 std::vector<placement::Move> ClusterView::moves() const {
-    std::vector<placement::Move> all = placement::plan(cluster_);
-    std::erase_if(all, [this](const placement::Move& move) {
-        return directory::stays_single(state_, *state_.find(group_of(move.partition)));
-    });
-    return all;
+    std::vector<placement::Move> moves;
+    std::set<placement::PartitionName> waiting;  // Later moves of a partition wait too.
+    for (const placement::Move& move : placement::plan(cluster_)) {
+        const directory::Branch& branch = *state_.find(group_of(move.partition));
+        const std::optional<NodeId> first = dead_newcomer(state_, branch);
+        if (directory::stays_single(state_, branch) || (first && move.from != first)) {
+            continue;
+        }
+        if (has_dead_members_ && must_wait(branch, move)) {
+            waiting.insert(move.partition);
+        }
+        if (!waiting.contains(move.partition)) {
+            moves.push_back(move);
+        }
+    }
+    return moves;
+}
+
+void avoid_unfit_nodes(const directory::State& state, const Sight& sight,
+                       const directory::Branch& branch,
+                       const std::vector<placement::Member>& members, placement::Partition& part) {
+    const auto is_dead = [&state](NodeId node) { return state.find(node)->is_dead; };
+    if (std::ranges::none_of(part.replicas, is_dead)) {
+        return;
+    }
+    for (const placement::Member& member : members) {
+        if (!directory::holds_any(branch, member.id) &&
+            !can_take(state, sight, branch, member.id)) {
+            part.leaving.push_back(member.id);
+        }
+    }
 }
 
 void keep_one_member(placement::Cluster& region, const Probes& probes) {

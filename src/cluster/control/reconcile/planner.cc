@@ -88,6 +88,7 @@ Task<void> Planner::run() {
                 continue;
             }
             read_in_term_ = term;
+            deaths_ = {};
         }
         const Result<void> done = co_await step();
         if (!done) {
@@ -104,6 +105,7 @@ Task<Result<void>> Planner::step() {
     CO_TRY(co_await raise_feature_level());
     CO_TRY(co_await activate_members());
     CO_TRY(co_await choose_voters());
+    CO_TRY(co_await judge_silent_nodes());
     CO_TRY(co_await spread_keyspaces());
     CO_TRY(co_await open_branches());
     const auto splits = splits_.due(client_.state(), probes_, world_.mono_now());
@@ -191,6 +193,17 @@ Task<Result<void>> Planner::choose_voters() {
         [group](raft::ReplicaId id) { return group->core.has_caught_up(id); });
     if (change) {
         CO_TRY(co_await propose(*change));
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Planner::judge_silent_nodes() {
+    const std::vector<directory::SetDead> verdicts =
+        deaths_.look(client_.state(), sight_of(client_.state(), probes_), world_.mono_now());
+    for (const directory::SetDead& verdict : verdicts) {
+        CO_TRY(co_await submit(verdict));
+        world_.log().warn(verdict.is_dead ? "node_is_dead" : "dead_node_returned",
+                          {{"node", verdict.node}});
     }
     co_return Result<void>();
 }
@@ -287,7 +300,10 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
             (!move.from || busy[*move.from] < kMovesPerNodeMax);
         const bool spreads_stamps = move.to && probes_.runs_ahead(*move.to) &&
                                     !probes_.runs_ahead(*client_.state().find(group));
-        if (!fits || spreads_stamps) {
+        const bool lacks_room = move.to && move.why == placement::Why::kGone &&
+                                !can_take(client_.state(), view.sight(),
+                                          *client_.state().find(group), *move.to, busy[*move.to]);
+        if (!fits || spreads_stamps || lacks_room) {
             continue;
         }
         for (const auto& end : {move.from, move.to}) {

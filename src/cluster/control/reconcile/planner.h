@@ -3,7 +3,7 @@
 // a few steps at a time, and plans again when they are done. All its state is in the directory, so
 // another leader can continue.
 //
-// A silent node gets no new replicas, but keeps its own: only an operator declares it dead.
+// A silent node gets no new replicas, but keeps its own until it counts as dead (healing.h).
 #pragma once
 
 #include <vector>
@@ -28,6 +28,7 @@ private:
     Task<Result<void>> raise_feature_level();
     Task<Result<void>> activate_members();
     Task<Result<void>> choose_voters();
+    Task<Result<void>> judge_silent_nodes();
     Task<Result<void>> spread_keyspaces();
     Task<Result<void>> open_branches();
     Task<Result<void>> place_replicas(directory::RegionId region);
@@ -44,6 +45,7 @@ private:
     SplitSchedule splits_;
     std::uint64_t read_in_term_ = 0;
     time::MonoTime place_again_{};
+    DeathWatch deaths_;
 };
 
 }  // namespace distkv::control

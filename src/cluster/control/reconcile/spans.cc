@@ -25,6 +25,16 @@ constexpr std::size_t kSpanStepsMax = 16;  // In one round. The next one sees th
 // Returns where each group should have its replicas in that region. A new keyspace has no groups.
 std::vector<Nodes> plan_within(const State& state, const Probes& probes, RegionId region,
                                const std::vector<GroupId>& groups, placement::Keyspace keyspace) {
+    const ClusterView view(state, probes, region);
+    placement::Cluster there{view.cluster().members, {}};
+    // Dead nodes keep their seats unless the living ones can fill them all.
+    using enum placement::MemberState;
+    if (std::cmp_less(std::ranges::count(there.members, kActive, &placement::Member::state),
+                      keyspace.replicas_wanted)) {
+        for (placement::Member& member : there.members) {
+            member.state = member.state == kGone ? kActive : member.state;
+        }
+    }
     for (std::uint64_t i = 0; i < keyspace.partitions.size(); ++i) {
         placement::Partition& part = keyspace.partitions[i];
         part.id = {i};
@@ -36,8 +46,8 @@ std::vector<Nodes> plan_within(const State& state, const Probes& probes, RegionI
                 (replica.is_wanted() ? part.replicas : part.leaving).push_back(replica.node);
             }
         }
+        avoid_unfit_nodes(state, view.sight(), *state.find(groups[i]), there.members, part);
     }
-    const placement::Cluster there{ClusterView(state, probes, region).cluster().members, {}};
     std::vector<Nodes> planned;
     for (placement::Partition& part : placement::placed(there, std::move(keyspace)).partitions) {
         planned.push_back(std::move(part.replicas));
@@ -61,8 +71,8 @@ public:
         const std::vector<Nodes> planned = plan_span(state_, probes_, id, keyspace, homes.size());
         for (std::size_t i = 0; i < planned.size(); ++i) {
             const Branch& home = *state_.find(homes[i]);
-            // A group whose new voter has been removed may wait for another.
-            if (!directory::is_changing(home) ||
+            // A group whose new voter is dead, or has been removed, may wait for another.
+            if (!directory::is_changing(home) || dead_newcomer(state_, home) ||
                 !directory::survives_any_region(state_, directory::wanted_nodes(home))) {
                 place(homes[i], planned[i]);
             }
@@ -85,7 +95,7 @@ public:
             const Branch& branch = *state_.find(group);
             return directory::has_outliers(state_, branch) &&
                    !directory::must_span(state_, branch) && !state_.needs_outliers(group) &&
-                   may_change(state_, branch);
+                   (may_change(state_, branch) || dead_newcomer(state_, branch));
         };
         if (std::ranges::none_of(groups, gathers)) {
             return;
@@ -120,11 +130,21 @@ private:
     void place(GroupId group, const Nodes& nodes) {
         const Branch& branch = *state_.find(group);
         const Nodes wanted = directory::wanted_nodes(branch);
+        bool heals = false;
+        for (const NodeId node : wanted) {
+            if (std::ranges::count(nodes, node) == 0 && is_being_healed(*state_.find(node))) {
+                heals = true;
+                if (!may_take_from(state_, sight_, branch, node)) {
+                    return;
+                }
+            }
+        }
         const auto is_ready = [&](NodeId node) {
             return std::ranges::binary_search(wanted, node) ||
                    (is_free_or_wanted(branch, node) && probes_.is_up(node) &&
                     state_.find(node)->state == directory::MemberState::kActive &&
-                    busy_[node] < kMovesPerNodeMax);
+                    busy_[node] < kMovesPerNodeMax &&
+                    (!heals || can_take(state_, sight_, branch, node, busy_[node])));
         };
         if (std::ranges::is_permutation(nodes, wanted) || directory::has_lost_majority(branch) ||
             !std::ranges::all_of(nodes, is_ready)) {
@@ -146,6 +166,7 @@ private:
 
     const State& state_;
     const Probes& probes_;
+    const Sight sight_ = sight_of(state_, probes_);
     std::map<NodeId, std::size_t> busy_ = moves_by_node(state_);
     std::vector<directory::Command> steps_;
 };

@@ -149,6 +149,17 @@ struct MemoryInfo {
     Fields fields() { return {{"resident_bytes", resident_bytes}, {"limit_bytes", limit_bytes}}; }
 };
 
+struct HealingInfo {
+    std::uint64_t after_s = 0;
+    bool paused = false;
+    std::vector<std::string> notes;
+    Fields fields() {
+        return {{"after_s", after_s, "The silence after which a node's replicas are made again."},
+                {"paused", paused},
+                {"notes", notes, "What it does about silent nodes, or why it does nothing."}};
+    }
+};
+
 struct ClusterInfo {
     bool healthy = false;
     std::string verdict;
@@ -160,6 +171,8 @@ struct ClusterInfo {
     std::uint64_t changes_in_all = 0;
     std::optional<std::int64_t> certificate_expires_in_s = {};
     std::optional<MemoryInfo> memory = {};
+    std::optional<HealingInfo> healing = {};
+    std::vector<std::string> racks = {};
     Fields fields() {
         return {{"healthy", healthy},
                 {"verdict", verdict, "What is wrong, and what to do."},
@@ -171,7 +184,9 @@ struct ClusterInfo {
                 {"changes_in_all", changes_in_all},
                 maybe({"certificate_expires_in_s", certificate_expires_in_s,
                        "The first of the answering node's TLS certificates."}),
-                maybe({"memory", memory, "Of the answering node."})};
+                maybe({"memory", memory, "Of the answering node."}),
+                maybe({"healing", healing}),
+                maybe({"racks", racks, "Where the loss of one rack may stop partitions."})};
     }
 };
 inline constexpr Operation<NoFields, ClusterInfo> kClusterStatus{
@@ -250,6 +265,19 @@ struct RemoveNode {
 inline constexpr Operation<RemoveNode, Changed> kRemoveNode{
     {"removeNode", "DELETE", "/v1/cluster/nodes/{node}", Permission::kClusterAdmin,
      "Removes a drained node, or with ?forced=true a dead one."}};
+
+struct SetHealing {
+    std::optional<std::uint64_t> after_s = {};
+    std::optional<bool> paused = {};
+    Fields fields() {
+        return {maybe({"after_s", after_s, "From one second to 30 days."}),
+                maybe({"paused", paused})};
+    }
+};
+inline constexpr Operation<SetHealing, Changed> kSetHealing{
+    {"setHealing", "PUT", "/v1/cluster/healing", Permission::kClusterAdmin,
+     "Sets when the replicas of a silent node are made again elsewhere, or pauses that.",
+     R"({"after_s":600,"paused":false})"}};
 
 struct MoveReplica {
     std::string keyspace;

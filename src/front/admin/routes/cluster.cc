@@ -79,6 +79,15 @@ Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
     return Commands{directory::Remove{.node = node, .forced = forced}};
 }
 
+Task<Result<Changed>> set_healing(const Parts& parts, SetHealing request, Call& call) {
+    const Changed done = CO_TRY(co_await submit(parts, call, [&]() -> Result<Commands> {
+        return Commands{directory::SetHealing{request.after_s, request.paused}};
+    }));
+    // The caller may ask this node for the status next.
+    static_cast<void>(co_await parts.directory.catch_up(call.turn.budget));
+    co_return done;
+}
+
 Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
     const auto groups =
         parts.state().branches_in(TRY(find_keyspace(parts.state(), request.keyspace)));
@@ -160,6 +169,7 @@ Routes cluster_routes(const Parts& parts) {
             change_route(kDrainNode, parts, drain_node),
             change_route(kUndrainNode, parts, undrain_node),
             change_route(kRemoveNode, parts, remove_node),
+            route(kSetHealing, parts, set_healing),
             change_route(kMoveReplica, parts, move_replica),
             route(kTraffic, parts, show_traffic)};
 }

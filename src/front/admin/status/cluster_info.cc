@@ -129,7 +129,10 @@ ClusterInfo cluster_info(const directory::State& directory, const control::Probe
                                  .held_back_by = directory::holding_back(directory),
                                  .revision = cluster.revision,
                                  .leaderless = status.leaderless},
-                     .changes_in_all = overview.changes_in_all};
+                     .changes_in_all = overview.changes_in_all,
+                     .healing = HealingInfo{cluster.healing.after_s, cluster.healing.is_paused,
+                                            notes_on_healing(status)},
+                     .racks = notes_on_racks(directory)};
     std::map<NodeId, std::uint64_t> leads;
     for (const auto& [group, branch] : directory.contents().branches) {
         ++leads[probes.leader_of(group)];

@@ -6,6 +6,7 @@
 #include "admin/status/availability.h"
 #include "admin/status/failover_advice.h"
 #include "base/format.h"
+#include "control/reconcile/healing.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/overview.h"
@@ -339,6 +340,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
     status.directory_group = probes.directory_group();
     status.now = time::Hlc::at(probes.wall_now());
+    const control::Sight sight = control::sight_of(directory, probes);
     for (const auto& [node, member] : directory.contents().members) {
         if (member.is_removed()) {
             continue;
@@ -347,10 +349,8 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         const control::AddressGossip::Last* const last = probes.gossip().last_of(node);
         if (last != nullptr) {
             seen.lacks_clock_bound = last->news.lacks_clock_bound;
-            seen.disk = last->news.disk;
-            // The sizes are gossip, and seconds old. Probes tell at once.
-            seen.disk->is_short = probes.conditions_of(node).has(control::Condition::kDiskLow);
         }
+        seen.disk = sight.disk_of(node);
         // If a node is silent, it is unknown which nodes it hears now.
         if (last != nullptr && probes.is_up(node)) {
             seen.hears = {last->news.hears.begin(), last->news.hears.end()};

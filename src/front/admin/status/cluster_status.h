@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "control/probes/probes.h"
 #include "directory/overview.h"
@@ -54,6 +55,10 @@ std::string changes_of_keyspaces(const directory::State& state);
 
 // Names the nodes that are up and cannot do commit-wait, and the remedy; empty if there are none.
 std::string missing_clock_bounds(const ClusterStatus& status);
+
+// Return sentences: what healing does about silent nodes, and where one rack may stop partitions.
+std::vector<std::string> notes_on_healing(const ClusterStatus& status);
+std::vector<std::string> notes_on_racks(const directory::State& state);
 
 // Says why a draining node cannot give its replicas away, and what would help; empty if it can.
 std::string why_it_stays(const ClusterStatus& status, base::NodeId node);

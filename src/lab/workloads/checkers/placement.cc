@@ -1,6 +1,7 @@
 // Checks that a destroyed replica never returns, and that in the end the cluster is as the
 // directory wants it: every group has its replicas and one leader, and every branch has caught up.
 #include <algorithm>
+#include <ranges>
 
 #include "directory/branch.h"
 #include "directory/global.h"
@@ -82,12 +83,18 @@ private:
                        (branch.region != directory::RegionId{} &&
                         branch.region != at.second.region);
             });
+        // A dead node destroys the replicas that healing has replaced only when it returns.
+        const auto size = static_cast<std::size_t>(
+            std::ranges::count_if(std::views::values(branch.replicas), [&](const auto& replica) {
+                return replica.is_wanted() || replica.role != directory::Role::kNone ||
+                       !bed_.facts.heals || !bed_.dead().contains(replica.node);
+            }));
         // A keyspace cannot become global while one of its regions is gone.
         const bool has_its_size =
             directory::must_span(state, branch)
-                ? branch.replicas.size() == state.replicas_wanted(branch) ||
+                ? size == state.replicas_wanted(branch) ||
                       (branch.region != directory::RegionId{} && !bed_.dead().empty())
-                : branch.replicas.size() == bed_.layout.replicas;
+                : size == bed_.layout.replicas;
         if ((directory::is_changing(branch) && !has_no_target) || !has_its_size) {
             bed_.miss(fmt::format("group {} is still changing:{}", group, replicas_of(branch)));
         }

@@ -1,5 +1,6 @@
-// A spare joins, and an operator drains an old node or removes it after its death. On another node
-// one replica is corrupted, and bits may flip in the log.
+// A spare joins, and an operator drains an old node or removes it after its death. If the cluster
+// heals, the operator first waits for that. On another node one replica is corrupted, and bits may
+// flip in the log.
 #include <algorithm>
 
 #include "directory/branch.h"
@@ -22,6 +23,17 @@ bool is_at_rest(const directory::State& state) {
         const directory::Keyspace& keyspace = *state.find(at.second.keyspace);
         return !directory::is_changing(at.second) &&
                directory::wanted_voters(at.second) == keyspace.replication_factor;
+    });
+}
+
+// Whether the node still votes in a group of a keyspace that stays.
+bool is_needed(const directory::State& state, NodeId node) {
+    return std::ranges::any_of(state.branches_on(node), [&](base::GroupId group) {
+        const directory::Branch& branch = *state.find(group);
+        return state.find(branch.keyspace)->state == directory::KeyspaceState::kActive &&
+               std::ranges::any_of(branch.replicas, [node](const auto& at) {
+                   return at.second.node == node && at.second.votes();
+               });
     });
 }
 
@@ -85,6 +97,9 @@ private:
             state.contents().members,
             [](const auto& at) { return at.second.state == directory::MemberState::kJoining; });
         const bool is_dead = bed_.dead().contains(leaver_);
+        if (is_dead && bed_.facts.heals && is_needed(state, leaver_)) {
+            co_return;
+        }
         if (is_dead || member->state == directory::MemberState::kDraining) {
             const directory::Remove remove{.node = leaver_, .forced = is_dead};
             if ((is_dead || (state.branches_on(leaver_).empty() && !member->directory_voter)) &&
@@ -132,7 +147,9 @@ private:
             co_await running.world.sleep_for(kOperatorPoll);
             // Three replicas survive the loss of one. The audit drops a corrupt replica if the two
             // others agree, so neither of them may die just then. A dead one gives no checksum.
-            if (leaver_dies_ && !bed_.dead().contains(leaver_)) {
+            if (leaver_dies_ &&
+                (!bed_.dead().contains(leaver_) ||
+                 (bed_.facts.heals && is_needed(running.directory.state(), leaver_)))) {
                 continue;
             }
             for (const auto& [group, machine] : running.store.machines()) {

@@ -1,0 +1,78 @@
+// An operator lets the cluster heal after seconds, and now and then pauses that. Other faults
+// seldom silence just one node for long, so this one does that too: the node returns before, during
+// or after its healing. The other workloads judge what clients see, and this one checks that no
+// living node stays dead.
+#include "workloads/workload.h"
+
+namespace distkv::workloads {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+class Healing final : public Workload {
+public:
+    explicit Healing(Testbed& bed) : Workload(bed) {
+        bed.facts.heals = true;
+        bed.after(run_.length / 5 + up_to(rng_, run_.length / 10), [this] { silence_a_node(); });
+    }
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        tasks.spawn("healing", operate(running));
+    }
+
+    void check_settled(const node::Running& leader) override {
+        for (const auto& [node, member] : leader.directory.state().contents().members) {
+            if (member.is_dead && !bed_.dead().contains(node)) {
+                bed_.miss(fmt::format("node {} is alive, and still counts as dead", node));
+            }
+        }
+    }
+
+private:
+    void silence_a_node() {
+        if (bed_.now() > run_.length / 2) {
+            return;
+        }
+        const time::Duration length = 5s + up_to(rng_, 10s);
+        const base::NodeId node{1 + rng_.below(run_.nodes)};
+        if (bed_.now() >= bed_.facts.disasters_begin_at && bed_.dead().empty()) {
+            if (rng_.below(2) == 0) {
+                bed_.restart(node, length);
+            } else {
+                bed_.cut_off({node}, length);
+            }
+        }
+        bed_.after(length + 2s + up_to(rng_, 5s), [this] { silence_a_node(); });
+    }
+
+    Task<void> operate(node::Running& running) {
+        for (;; co_await running.world.sleep_for(500ms)) {
+            const directory::State& state = running.directory.state();
+            if (running.directory.leads_in_term() == 0) {
+                continue;
+            }
+            for (const auto& [node, member] : state.contents().members) {
+                deaths_ +=
+                    !std::exchange(was_dead_[node], member.is_dead) && member.is_dead ? 1 : 0;
+            }
+            const bool pauses = bed_.now() < run_.length / 2 && bed_.now() % 20s > 16s;
+            if (state.cluster().healing != directory::Healing{after_s_, pauses}) {
+                co_await submit(running, directory::SetHealing{after_s_, pauses}, 3s);
+            }
+        }
+    }
+
+    base::Rng rng_ = bed_.rng.fork("healing");
+    const std::uint64_t after_s_ = 1 + rng_.below(3);
+    std::map<base::NodeId, bool> was_dead_;
+    std::uint64_t& deaths_ = bed_.counter("nodes taken for dead");
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_healing(Testbed& bed) {
+    return std::make_unique<Healing>(bed);
+}
+
+}  // namespace distkv::workloads
