@@ -29,6 +29,7 @@ constexpr std::string_view kChangeTheOutlook[] = {"mode",        "regions", "hom
 
 struct KeyspaceOptions {
     std::string name;
+    std::string new_name;
     std::vector<std::string> settings;  // "history=24h"
     bool yes = false;                   // Really drop it, or lower its protection.
     WaitOptions wait;
@@ -270,6 +271,17 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
     co_return Result<void>();
 }
 
+Task<Result<void>> keyspace_rename(const AdminClient& client, const KeyspaceOptions& options,
+                                   const Output& output) {
+    const admin::Changed done =
+        CO_TRY(co_await client.ask(admin::kRenameKeyspace, {options.name, options.new_name}));
+    co_return report(to_json(done),
+                     fmt::format("Keyspace {} is now {}. Change the name in your clients and "
+                                 "backup jobs.",
+                                 options.name, options.new_name),
+                     output);
+}
+
 Task<Result<void>> keyspace_drop(const AdminClient& client, const KeyspaceOptions& options,
                                  const Output& output) {
     if (options.name == directory::kDefaultKeyspace) {
@@ -338,6 +350,13 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
         .required()
         .flag("--yes", options.yes, "Even if it lowers the protection")
         .help(settings_help(false), {"shop history=forever", "shop acknowledge=async --yes"});
+    named(verbs.add("rename", "Give a keyspace another name", options, keyspace_rename))
+        .option({"new-name", "NEW"}, options.new_name, "Its new name")
+        .required()
+        .help(
+            "Its keys, settings and database number stay, and the rights of its users follow it. "
+            "Its Redis connections are closed. All nodes must be up.",
+            {"shop store"});
     named(verbs.add("drop", "Delete a keyspace with all its keys", options, keyspace_drop))
         .flag("--yes", options.yes, "Confirm it")
         .help(

@@ -70,7 +70,7 @@ Task<Result<Facts>> facts_at(const AdminClient& client) {
             facts["3 " + each.name] = {
                 fmt::format("Keyspace {}: {}; home {}{}", each.name, shown(each.safety->state),
                             shown(each.home), standbys.empty() ? "" : ", standby " + standbys),
-                "Keyspace " + each.name + " is dropped"};
+                "Keyspace " + each.name + " is dropped or renamed"};
         }
     }
     for (const admin::FailoverInfo& each : failovers.failovers) {

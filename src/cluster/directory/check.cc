@@ -108,7 +108,10 @@ private:
             const std::string name = "keyspace " + to_string(id);
             require(id != KeyspaceId{} && id < contents_.cluster.next_keyspace,
                     name + " was never given");
-            require(is_name(keyspace.name) && !names.contains(keyspace.name),
+            // A rename may give an older keyspace the name of one that is being dropped.
+            const bool may_share = keyspace.state == KeyspaceState::kDropping &&
+                                   contents_.cluster.feature_level >= model::kFeatureLevel2;
+            require(is_name(keyspace.name) && (may_share || !names.contains(keyspace.name)),
                     name + " has no name of its own");
             if (keyspace.state == KeyspaceState::kActive) {
                 names.insert(keyspace.name);

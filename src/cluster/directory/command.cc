@@ -174,6 +174,15 @@ void fields(auto& f, Like<SetDead> auto& command) {
     f(command.node, command.is_dead);
 }
 
+void fields(auto& f, Like<RenameKeyspace> auto& command) {
+    needs_level_2(f);
+    f(command.keyspace);
+    f.bytes(command.from, kNameBytesMax);
+    f.bytes(command.to, kNameBytesMax);
+    f(command.settings_version);
+    kSettingChanges(f, command.users);
+}
+
 void fields(auto& f, Like<GiveUpCut> auto& command) {
     f(command.keyspace, command.cut);
 }
@@ -287,7 +296,8 @@ std::string_view name_of(const Command& command) {
         "give up split",
         "ask for split",
         "set healing",
-        "set dead"};
+        "set dead",
+        "rename keyspace"};
     return kNames[command.index()];
 }
 

@@ -142,6 +142,17 @@ struct SetPolicy {
     bool operator==(const SetPolicy&) const = default;
 };
 
+// Gives a keyspace another name, and makes the changes that let its users' rights follow. Those
+// were worked out from that version of the settings. Needs feature level 2.
+struct RenameKeyspace {
+    KeyspaceId keyspace;
+    std::string from;
+    std::string to;
+    std::uint64_t settings_version = 0;
+    std::vector<model::SettingChange> users = {};
+    bool operator==(const RenameKeyspace&) const = default;
+};
+
 // A rebuilt view takes the name of the one before it (views.h).
 struct ReplaceView {
     KeyspaceId old;
@@ -406,7 +417,7 @@ using Command =
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
                  OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit,
-                 SetHealing, SetDead>;
+                 SetHealing, SetDead, RenameKeyspace>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

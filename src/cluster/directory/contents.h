@@ -245,8 +245,11 @@ struct Keyspace : Policy {
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
     std::map<SplitCause, std::uint64_t> splits = {};  // How many each cause has made.
-    SplitTrouble split_trouble =
-        SplitTrouble::kNone;  // The last one, unless a split came after it.
+    // The last one, unless a split came after it.
+    SplitTrouble split_trouble = SplitTrouble::kNone;
+    // Its name before the last rename, until another keyspace takes that. A node that has missed
+    // the rename still serves this keyspace under it.
+    std::string former_name = {};
 
     // Whether any partition is active, and whether any is not.
     [[nodiscard]] bool has_active() const {

@@ -133,6 +133,8 @@ std::vector<CommandBytes> one_of_each_command() {
         {AskForSplit{GroupId{2}, 3, SplitCause::kLoad}, "022702030300"},
         {SetHealing{300, true}, "022801ac020101"},
         {SetDead{NodeId{2}, false}, "02290200"},
+        {RenameKeyspace{KeyspaceId{2}, "a", "b", 3, {{"u", "x"}}},
+         "022a02016101620301017501017800"},
     };
 }
 

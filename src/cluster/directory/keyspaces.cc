@@ -232,6 +232,12 @@ Result<void> State::check_placement(const std::vector<std::vector<NodeId>>& plac
 
 Result<Answer> State::run(const CreateKeyspace& command) {
     TRY(check_level(command.policy.level));
+    for (const auto& [id, keyspace] : contents_.keyspaces) {
+        if (!command.name.empty() && keyspace.former_name == command.name &&
+            keyspace.created == command.created) {
+            return Answer{.keyspace = id};  // A late retry.
+        }
+    }
     if (const auto there = keyspace_named(command.name)) {
         const Keyspace& keyspace = *find(*there);
         if (keyspace.created == command.created && keyspace.state == KeyspaceState::kActive &&
@@ -265,6 +271,9 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
     ++contents_.cluster.next_keyspace.value;
     const std::uint64_t partitions = command.placement.size();
     CHECK(!contents_.keyspaces.contains(id), "ids are never reused");
+    if (command.policy.view.empty()) {  // A view takes no writes that could go astray.
+        take_name(command.name);
+    }
     contents_.keyspaces[id] = {
         .name = command.name,
         .partitions = partitions,

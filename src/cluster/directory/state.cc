@@ -58,11 +58,17 @@ const Branch* State::find(GroupId group) const {
     return find_in(contents_.branches, group);
 }
 
-// Returns the newest. Older ones of that name are being dropped.
+// Returns the one that is active, or else the newest of those that are being dropped.
 std::optional<KeyspaceId> State::keyspace_named(std::string_view name) const {
     std::optional<KeyspaceId> newest;
     for (const auto& [id, keyspace] : contents_.keyspaces) {
-        newest = keyspace.name == name ? id : newest;
+        if (keyspace.name != name) {
+            continue;
+        }
+        if (keyspace.state == KeyspaceState::kActive) {
+            return id;
+        }
+        newest = id;
     }
     return newest;
 }

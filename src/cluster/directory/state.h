@@ -129,6 +129,10 @@ private:
     // settings.cc
     Result<Answer> run(const ChangeSettings& command);
 
+    // rename.cc
+    Result<Answer> run(const RenameKeyspace& command);
+    void take_name(std::string_view name);
+
     // remove.cc
     Result<Answer> run(const SetHealing& command);
     Result<Answer> run(const SetDead& command);

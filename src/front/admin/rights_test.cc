@@ -188,6 +188,8 @@ TEST(Rights, AKeyspaceAdministratorHasOnlyItsKeyspaces) {
             {"GET /v1/kv/default/a?explain=true", "", 403},
             {"GET /v1/transactions?keyspace=shop", "", 200},
             {"POST /v1/orphans/resolve", R"({"keyspace":"shop"})", 403},
+            {"POST /v1/keyspaces/shop/rename", R"({"to":"other"})", 403},
+            {"POST /v1/keyspaces/default/rename", R"({"to":"shop2"})", 403},
             {"DELETE /v1/keyspaces/default", "", 403}};
         for (const auto& [line, body, status] : cases) {
             const HttpCallResult said = co_await ask_as(world, basic("shop:pw"), line, body);

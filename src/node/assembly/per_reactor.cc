@@ -2,6 +2,7 @@
 
 #include "control/directory_machine.h"
 #include "directory/branch.h"
+#include "node/clients/renames.h"
 #include "node/clients/saga_resumer.h"
 #include "node/orphan_parts.h"
 #include "node/views/runner.h"
@@ -206,6 +207,7 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("orphans", list_orphans(running));
     actors.spawn("transactions", driver.recover());
     actors.spawn("sagas", resume_sagas(running));
+    actors.spawn("renames", follow_renames(running));
     actors.spawn("views", run_views(running));
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());

@@ -122,8 +122,8 @@ Task<http::OrProblem<HttpReply>> HttpTransactions::begin(const HttpTurn& turn) {
     CommandBatch batch = CO_TRY(begin_command(turn.target));
     CO_TRY(room);
     const std::string id = new_id();
-    const auto [at, is_new] =
-        open_.try_emplace(id, Open{login.again(), login.rights_version(), context.keyspace_name});
+    const auto [at, is_new] = open_.try_emplace(
+        id, Open{login.again(), login.rights_version(), context.keyspace_name, context.keyspace});
     CHECK(is_new);
     Use use(open_, at);
     const wire::Json::Object json{
@@ -170,6 +170,10 @@ Task<http::OrProblem<HttpReply>> HttpTransactions::resume(const HttpTurn& turn, 
         co_return command_problem(same.error().detail);
     }
     auto context = CO_TRY(http::http_context(service_, turn, use.open().keyspace, {}));
+    if (context.keyspace != use.open().keyspace_id) {
+        co_return http::http_problem(Problem::kNoSuchTransaction,
+                                     "another keyspace has that name now; begin again");
+    }
     BatchRun next = CO_TRY(next_in_transaction(turn, command));
     co_return co_await run(turn, context, use, std::move(next));
 }

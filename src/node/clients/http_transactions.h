@@ -38,6 +38,7 @@ private:
         service::Login login;
         std::uint64_t rights_version = 0;
         std::string keyspace;
+        model::KeyspaceId keyspace_id;
         std::optional<resp::OpenSnapshot> snapshot = {};
         model::SessionToken session = {};
         std::optional<time::MonoTime> lapses = {};  // nullopt while it serves a request.

@@ -162,7 +162,9 @@ async function imports() {
   await call('putFillNote', {keyspace, note: 'import', body: Buffer.from('text')});
   await call('readNamedKeys', {keyspace, body: Buffer.from('\x01\x01\x01k\x00')});
   await call('readNamedKeys', {keyspace, body: Buffer.from('no keys')}, 400);
-  await call('dropKeyspace', {name: keyspace});
+  await call('setKeyspaceAccess', {name: keyspace, body: {access: 'readwrite'}});
+  await call('renameKeyspace', {name: keyspace, body: {to: 'renamed'}});
+  await call('dropKeyspace', {name: 'renamed'});
 }
 
 async function commands() {

@@ -126,6 +126,15 @@ inline constexpr Operation<KeyspaceRequest, Changed> kDropKeyspace{
     {"dropKeyspace", "DELETE", "/v1/keyspaces/{name}", Permission::kKeyspaceAdmin,
      "Drops a keyspace with all its keys."}};
 
+struct RenameKeyspace {
+    std::string name;
+    std::string to;
+    Fields fields() { return {{"name", name}, {"to", to, "The new name."}}; }
+};
+inline constexpr Operation<RenameKeyspace, Changed> kRenameKeyspace{
+    {"renameKeyspace", "POST", "/v1/keyspaces/{name}/rename", Permission::kKeyspaceAdmin,
+     "Gives a keyspace another name. The rights of its users follow it.", R"({"to":"store"})"}};
+
 struct CreateKeyspace {
     std::string name;
     SettingValues settings = {};

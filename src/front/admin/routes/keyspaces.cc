@@ -9,6 +9,7 @@
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/plan.h"
 #include "admin/keyspaces/prefix_search.h"
+#include "admin/keyspaces/rename.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
 #include "base/format.h"
@@ -191,6 +192,7 @@ Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& 
     const auto parent = request.settings.values.find("parent");
     const bool is_child = parent != request.settings.values.end() && parent->second &&
                           !request.settings.text("parent").empty();
+    CO_TRY(co_await check_name_is_given_up(parts, request.name, call));
     if (is_child) {
         CO_TRY(co_await check_prefix_is_free(parts, request, call));
     }
@@ -383,6 +385,7 @@ Routes keyspace_routes(const Parts& parts) {
     Routes all{route(kListKeyspaces, parts, list_keyspaces),
                route(kCreateKeyspace, parts, create_keyspace),
                route(kDescribeKeyspace, parts, describe_keyspace),
+               route(kRenameKeyspace, parts, rename_keyspace),
                route(kDropKeyspace, parts, drop_keyspace)};
     for (const Setting& setting : keyspace_settings()) {
         if (!setting.is_fixed) {

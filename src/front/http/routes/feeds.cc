@@ -126,6 +126,7 @@ HttpReply feed_failure(const Feed& feed, const base::Error& error) {
 
 Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& turn,
                                    const HttpContext& context) {
+    const std::uint64_t rights_version = turn.caller->login().rights_version();
     const auto limit = CO_TRY(http_number(turn.target, "limit", {1, service::kFeedCountMax}));
     const auto wait = CO_TRY(http_number(turn.target, "wait_ms", {0, service::kFeedWaitMsMax}));
     const auto text = std::make_shared<const Bytes>(turn.target.find("match").value_or("*"));
@@ -154,6 +155,10 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
                                     : is_routed ? kMarkEvery
                                                 : time::Duration::zero();
     const auto items = co_await feed->next(limit.value_or(service::kFeedCountUsual), patience);
+    // After a rename the user has no rights under the old name, and its cursor would pass changes.
+    if (!turn.caller->login().check_same(rights_version)) {
+        co_return base::fail(Errc::kRetry, "the rights of the user have changed; ask again");
+    }
     const std::optional<Bytes> events = streams ? events_of(*feed, items) : std::nullopt;
     if (!events) {
         co_return items ? feed_page(*feed, *items) : feed_failure(*feed, items.error());

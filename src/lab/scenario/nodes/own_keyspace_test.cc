@@ -1,5 +1,5 @@
 // What a client that can be given only a URL reaches: a user's own keyspace and level, and
-// keyspaces by their numbers.
+// keyspaces by their numbers. All that must also hold when a keyspace is renamed.
 #include "scenario/nodes/talk_test.h"
 #include "wire/base64.h"
 
@@ -305,6 +305,114 @@ TEST(OwnKeyspace, AndNumbersWaitForFeatureLevel2) {
         EXPECT_SAYS(co_await talk.say(0, "ACL SETUSER app level=strong"), "feature level 2");
     });
     planet.play();
+}
+
+Task<std::string> rename_to(Talk& talk, std::string from, std::string to) {
+    return request(talk, "POST", "/v1/keyspaces/" + from + "/rename",
+                   fmt::format(R"({{"to":"{}"}})", to));
+}
+
+Task<std::string> create_named(Talk& talk, std::string name) {
+    return request(talk, "POST", "/v1/keyspaces",
+                   fmt::format(R"({{"name":"{}","partitions":1}})", name));
+}
+
+// Returns the last reply that a new connection to node 2 gets.
+Task<std::string> say_anew(Talk& talk, std::string lines) {
+    Talk other(talk.planet, talk.world);
+    co_return co_await other.say(1, std::move(lines));
+}
+
+TEST(Rename, UsersNumbersAndChildrenFollowAndTheOldNameIsFree) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await request(talk, "POST", "/v1/keyspaces",
+                                     R"({"name":"eu","parent":"patients","prefix":"eu:"})"),
+                    "true");
+        co_await talk.say(0, "ACL SETUSER reader on >pw ~* +@all keyspaces=db1,patients");
+        EXPECT_EQ(co_await talk.say(1, "AUTH app pw, SET a 1, SET eu:a 2"), "OK");
+        EXPECT_EQ(co_await talk.say(2, "SELECT patients, GET a"), R"("1")");
+        EXPECT_SAYS(co_await rename_to(talk, "patients", "people"), "true");
+        EXPECT_SAYS(co_await rename_to(talk, "eu", "europe"), "true");
+        EXPECT_NE(co_await talk.say(1, "PING"), "PONG");
+        EXPECT_NE(co_await talk.say(2, "PING"), "PONG") << "its rights went by the old name";
+        EXPECT_EQ(co_await talk.say(0, "PING"), "PONG");
+
+        EXPECT_SAYS(co_await say_anew(talk, "SELECT patients"), "no keyspace");
+        EXPECT_SAYS(co_await create_named(talk, "patients"), "true");
+        EXPECT_EQ(co_await say_anew(talk, "AUTH app pw, SET b 3, MGET a eu:a"), R"(["1", "2"])");
+        EXPECT_EQ(co_await say_anew(talk, "AUTH reader pw, SELECT 16, GET b"), R"("3")");
+        EXPECT_EQ(co_await say_anew(talk, "AUTH reader pw, SELECT 1"), "OK");
+        EXPECT_SAYS(co_await say_anew(talk, "AUTH reader pw, SELECT patients"), "NOPERM");
+        EXPECT_EQ(co_await say_anew(talk, "SELECT patients, DBSIZE"), "0");
+    });
+}
+
+TEST(Rename, IsRefusedIfAccessWouldChange) {
+    with_patients([](Talk& talk) -> Task<void> {
+        co_await talk.say(0, "ACL SETUSER staff on ~* +@all keyspaces=pa*,pe*,other");
+        co_await talk.say(0, "ACL SETUSER guest on ~* +@all keyspaces=public");
+        EXPECT_SAYS(co_await create_named(talk, "past"), "true");
+        co_await talk.say(0, "ACL SETUSER late on keyspace=past allkeyspaces");
+        EXPECT_SAYS(co_await request(talk, "DELETE", "/v1/keyspaces/past"), "true");
+        const std::pair<const char*, const char*> refusals[] = {
+            {"sick", "user staff would lose access"},
+            {"public", "user guest would gain access"},
+            {"past", "user late has keyspace=past"},
+            {"db3", "belongs to database 3"},
+            {"_orphans.1", "reserved"},
+            {"17", "a bare number"},
+            {"patients", "already exists"}};
+        for (const auto& [name, refusal] : refusals) {
+            EXPECT_SAYS(co_await rename_to(talk, "patients", name), refusal);
+        }
+        EXPECT_SAYS(co_await rename_to(talk, "default", "people"), "belongs to database 0");
+        EXPECT_SAYS(co_await rename_to(talk, "patients", "people"), "true");
+    });
+}
+
+TEST(Rename, NoNodeTakesANameForAnotherKeyspace) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_SAYS(co_await rename_to(talk, "patients", "people"), "true");
+        talk.planet.cut({3}, {1});
+        talk.planet.cut({3}, {2});
+        EXPECT_SAYS(co_await create_named(talk, "patients"), "node 3 does not answer");
+        EXPECT_SAYS(co_await rename_to(talk, "people", "folk"), "node 3 does not answer");
+        EXPECT_SAYS(co_await create_named(talk, "other"), "true");
+    });
+}
+
+TEST(Rename, ATransactionOverHttpDoesNotCommitInTheNextKeyspaceOfItsName) {
+    with_patients([](Talk& talk) -> Task<void> {
+        const std::string begun = co_await request(talk, "POST", "/v1/txn/patients/begin");
+        const std::string open =
+            "/v1/txn/patients/" + *wire::parse_json(begun.substr(4))->find("id")->text();
+        EXPECT_SAYS(co_await request(talk, "POST", open, R"({"command":["SET","a","1"]})"), "200");
+        EXPECT_SAYS(co_await rename_to(talk, "patients", "people"), "true");
+        EXPECT_SAYS(co_await create_named(talk, "patients"), "true");
+        EXPECT_SAYS(co_await request(talk, "POST", open + "/commit"), "another keyspace");
+    });
+}
+
+TEST(Rename, AWaitingFeedPassesNoChange) {
+    with_patients([](Talk& talk) -> Task<void> {
+        co_await request(talk, "PUT", "/v1/keyspaces/patients/journal", R"({"journal":"1h"})");
+        const std::string page = co_await request(talk, "GET", "/v1/feeds/patients", "", "app:pw");
+        const std::string from =
+            "?wait_ms=4000&from=" + *wire::parse_json(page.substr(4))->find("cursor")->text();
+        std::string waited;
+        const auto wait = [&]() -> Task<void> {
+            waited = co_await request(talk, "GET", "/v1/feeds/patients" + from, "", "app:pw");
+        };
+        world::Scope waiting(talk.world.scheduler());
+        waiting.spawn("feed", wait());
+        co_await talk.world.sleep_for(500ms);
+        EXPECT_SAYS(co_await rename_to(talk, "patients", "people"), "true");
+        EXPECT_EQ(co_await say_anew(talk, "SELECT people, SET after 1"), "OK");
+        co_await waiting.join();
+        EXPECT_SAYS(waited, "ask again");
+        EXPECT_SAYS(co_await request(talk, "GET", "/v1/feeds/people" + from, "", "app:pw"),
+                    R"("key":"after")");
+    });
 }
 
 }  // namespace
