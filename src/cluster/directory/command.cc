@@ -198,9 +198,8 @@ void fields(auto& f, Like<ChangeMode> auto& command) {
 }
 
 void home_of_split(auto& f, auto& command) {
-    f(command.group);
-    f.since(model::kFeatureLevel2, command.epoch, 0);
-    f.check(command.epoch != 0, "it names no epoch");
+    needs_level_2(f);
+    f(command.group, command.epoch);
 }
 
 void fields(auto& f, Like<AskForSplit> auto& command) {

@@ -61,7 +61,8 @@ Result<void> check_can_go_on(const State& state, GroupId group) {
 // branch is by then.
 bool has_all_its_replicas(const State& state, const Branch& branch) {
     return std::ranges::all_of(branch.replicas, [&state](const auto& at) {
-        return at.second.is_wanted() && takes_replicas(*state.find(at.second.node));
+        const Member& member = *state.find(at.second.node);
+        return at.second.is_wanted() && takes_replicas(member) && !member.is_dead;
     });
 }
 
