@@ -63,7 +63,7 @@ struct CommandBytes {
     std::string_view bytes;
 };
 
-std::vector<CommandBytes> one_of_each_command() {
+std::vector<CommandBytes> commands_of_level_1() {
     return {
         {Bootstrap{ClusterId{7}, "c", at(1), 2, "r", {{1}}, short_info(), 4, 3},
          "010107016300100000000000000201720100000000000000000000000000000003613a310003623a3200"
@@ -125,6 +125,11 @@ std::vector<CommandBytes> one_of_each_command() {
         {OpenChild{KeyspaceId{2}, true}, "01210201"},
         {FollowSun{KeyspaceId{2}, 3, {4}, RegionId{5}, {6}},
          "012202030400000000000000050600000000000000"},
+    };
+}
+
+std::vector<CommandBytes> one_of_each_command() {
+    std::vector<CommandBytes> all{
         {Rejoin{NodeId{2}, 3, {{GroupId{4}, 5}}, 6}, "0223020301040506"},
         {BeginSplit{GroupId{2}, 3}, "02240203"},
         {Split{GroupId{2}, 3, {GroupId{4}, GroupId{5}}, time::Hlc{6}, time::Hlc{7}},
@@ -136,6 +141,8 @@ std::vector<CommandBytes> one_of_each_command() {
         {RenameKeyspace{KeyspaceId{2}, "a", "b", 3, {{"u", "x"}}},
          "022a02016101620301017501017800"},
     };
+    std::ranges::copy(commands_of_level_1(), std::back_inserter(all));
+    return all;
 }
 
 TEST(DirectoryBytes, OfEachCommand) {

@@ -1,5 +1,5 @@
-// When the directory's leader begins the splits that keyspaces want (directory/splits/splits.h). The
-// leader of each home takes them from there (failover/split.cc).
+// When the directory's leader begins the splits that keyspaces want (directory/splits/splits.h).
+// The leader of each home takes them from there (failover/split.cc).
 #pragma once
 
 #include <map>
