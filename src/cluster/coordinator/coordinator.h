@@ -68,7 +68,8 @@ public:
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
     // If an operation may touch keys beside its own, all go in one request, to keep their order.
-    // In a pipeline, some operations may be left for another round (model::Done::is_left).
+    // In a pipeline, some operations may be left for another round (model::Done::is_left). That
+    // keeps the order of its writes (stages.h).
     // At a level with snapshots, operations that all read are as of one moment.
     Task<std::vector<Result<model::Done>>> execute_each(model::Context context,
                                                         std::span<const model::Op> ops);

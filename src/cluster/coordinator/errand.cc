@@ -8,6 +8,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
+#include "model/feature_level.h"
 #include "model/slot.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
@@ -109,6 +110,11 @@ bool has_all_keys(model::SlotRange slots, const partition::TxnCall& call) {
 bool may_be_driven(const model::Request& request) {
     return request.ops.size() > 1 ||
            (!request.ops.empty() && std::holds_alternative<model::Call>(request.ops[0].action));
+}
+
+bool may_publish(const model::Op& op) {
+    return std::holds_alternative<model::Call>(op.action) &&
+           (model::is_wide(op) || model::is_message(op));
 }
 
 }  // namespace
@@ -238,6 +244,9 @@ void Errand::attempt(MonoTime now) {
     if (where_.group != GroupId{} && where_.policy_version != home->policy_version) {
         follow_split();
     }
+    if (writes_ && std::ranges::any_of(request_->ops, may_publish)) {
+        name_previous_message();
+    }
     check_home(now);
     where_ = is_nearby_ ? owner_.nearby(*context_, slot_, *home) : *home;
     note_route(trip_->asked, where_.policy_version,
@@ -311,6 +320,22 @@ Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) co
     return home;
 }
 
+// One partition keeps the order of its messages anyway, and the regions of an active keyspace have
+// no common stamps. Listeners rely on a message being stamped above the one that it names.
+void Errand::name_previous_message() {
+    const directory::State& directory = owner_.parts_.directory();
+    const directory::Keyspace* const keyspace = directory.find(context_->keyspace);
+    if (context_->last_message == nullptr || context_->session == nullptr || keyspace == nullptr ||
+        keyspace->partitions == 1 || !keyspace->strictest_rules().has_transactions ||
+        directory.cluster().feature_level < model::kFeatureLevel2) {
+        return;
+    }
+    const model::LastMessage& last = *context_->last_message;
+    request_->previous_message =
+        last.keyspace == context_->keyspace ? last.place : model::MessagePlace();
+    context_->seen = std::max(context_->seen, request_->previous_message->at);
+}
+
 // A read with `ap` turns to the nearest replica.
 void Errand::check_home(MonoTime now) {
     if (is_nearby_ || needs_homes_ || context_ == nullptr ||
@@ -370,6 +395,9 @@ void Errand::record(const Answered& answer) const {
         owner_.add_region(*context_, where_, reply.at, reply.vector);
         owner_.add_answer(*context_, admitted_, reply.at, writes_);
         Coordinator::add_snapshot(*context_, reply);
+        if (reply.has_published && request_->previous_message) {
+            *context_->last_message = {context_->keyspace, {slot_, reply.at}};
+        }
     } else if (const auto* const page = std::get_if<model::ScanPage>(&answer)) {
         owner_.add_region(*context_, where_, page->at);
         owner_.add_answer(*context_, admitted_, page->at, false);

@@ -54,6 +54,7 @@ private:
     Result<Route> route_home();
     [[nodiscard]] Result<Route> route_without_level(model::KeyspaceId keyspace) const;
     void follow_split();
+    void name_previous_message();
     void check_home(time::MonoTime now);
     base::NodeId pick();
     void take(Result<Answered>&& answer);

@@ -5,8 +5,8 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "commands/table.h"
 #include "coordinator/errand.h"
+#include "coordinator/stages.h"
 #include "model/feature_level.h"
 #include "model/slot.h"
 namespace distkv::coordinator {
@@ -17,30 +17,16 @@ using model::Reply;
 using model::Request;
 
 struct Coordinator::Split {
-    struct Place {
-        base::GroupId home;  // 0 if the directory knows none. The request then says why.
-        std::size_t op = 0;
-        model::SlotId slot;
-        bool writes = false;
-    };
+    using Place = OpPlace;
     struct Part {  // The operations of one request.
         std::span<const Place> places;
         bool writes = false;
         time::Hlc holds_until = {};  // Of its reply.
     };
 
-    // Whether it may use a partition besides that of its key. Nothing tells what a script will use.
-    static bool may_leave(const Op& op) {
-        if (!model::is_wide(op)) {
-            return false;
-        }
-        const commands::Command* const row =
-            commands::row_for(std::get<model::Call>(op.action).words);
-        const auto is_elsewhere = [slot = model::slot_of(op.key)](ByteView key) {
-            return model::slot_of(key) != slot;
-        };
-        return row == nullptr || (row->flags & commands::flag::kAnyKeys) != 0 ||
-               std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
+    // A command that needs room adds something, and answers with a number or an id.
+    static bool has_short_answer(const Op& op) {
+        return model::is_message(op) || (model::needs_room(op.action) && !model::is_wide(op));
     }
 
     static bool may_answer_a_value(const model::Action& action) {
@@ -53,29 +39,60 @@ struct Coordinator::Split {
                                     std::holds_alternative<model::GetAndExpire>(action);
     }
 
-    // An operation that may leave its partition must keep its order with all others. In an active
-    // keyspace none can.
-    [[nodiscard]] bool must_stay_together() const {
-        return ops.size() > 1 && std::ranges::any_of(ops, may_leave) &&
-               owner.route(context.keyspace, {}).value_or(Route()).rules().has_transactions;
+    [[nodiscard]] bool has_transactions() const {
+        return owner.route(context.keyspace, {}).value_or(Route()).rules().has_transactions;
+    }
+
+    [[nodiscard]] bool has_feature_level_2() const {
+        return owner.parts_.directory().cluster().feature_level >= model::kFeatureLevel2;
+    }
+
+    // Returns how many operations of a pipeline may go now: those of its first stage, or all as one
+    // transaction. A keyspace that is or becomes active keeps only the order of each partition.
+    std::size_t keep_order(const directory::Keyspace& keyspace) {
+        constexpr int kStagesMax = 3;
+        const std::size_t first = end_of_stage(ops, places, 0);
+        if (first == ops.size() || keyspace.partitions == 1 ||
+            !keyspace.strictest_rules().has_transactions) {
+            return ops.size();
+        }
+        std::size_t end = first;
+        for (int stages = 1; stages < kStagesMax; ++stages) {
+            end = end_of_stage(ops, places, end);
+        }
+        // The messages of a transaction leave through its first partition. Below feature level 2
+        // they name no previous one, and would overtake it.
+        const bool needs_stages =
+            context.goes_in_stages ||
+            (!has_feature_level_2() && std::ranges::any_of(ops, model::is_message));
+        stays_together = !needs_stages && (stays_together || end < ops.size());
+        is_transaction = stays_together;
+        return is_transaction ? ops.size() : first;
     }
 
     // Usually the replica ends the request of a pipeline when it has done enough. It cannot do so
     // in a transaction or a snapshot, nor for a node of release 1.0. The pipeline is cut here then.
-    void bound_pipeline() {
+    void bound_pipeline(const directory::Keyspace* keyspace) {
         constexpr std::size_t kValuesMax = 16;
-        const directory::State& directory = owner.parts_.directory();
-        const directory::Keyspace* const keyspace = directory.find(context.keyspace);
-        may_end_early = directory.cluster().feature_level >= model::kFeatureLevel2 &&
-                        keyspace != nullptr &&
-                        (keyspace->partitions == 1 || !must_stay_together()) &&
-                        (!consistency::need_of(context).is_snapshot ||
-                         std::ranges::any_of(ops, model::writes, &Op::action));
+        may_end_early = has_feature_level_2() && keyspace != nullptr &&
+                        (keyspace->partitions == 1 || !stays_together) &&
+                        (!consistency::need_of(context).is_snapshot || !only_reads());
+        const bool keeps_long_replies = has_feature_level_2();
         std::size_t taken = 0;
         for (std::size_t values = 0; !may_end_early && taken < ops.size() && values < kValuesMax;) {
-            values += may_answer_a_value(ops[taken++].action) ? 1 : 0;
+            const Op& op = ops[taken++];
+            const bool is_short = keeps_long_replies &&
+                                  std::holds_alternative<model::Call>(op.action) &&
+                                  has_short_answer(op);
+            values += may_answer_a_value(op.action) && !is_short ? 1 : 0;
         }
-        ops = may_end_early ? ops : ops.first(taken);
+        cut(may_end_early ? ops.size() : taken);
+    }
+
+    // Leaves all later operations for another round.
+    void cut(std::size_t kept) {
+        ops = ops.first(std::min(kept, ops.size()));
+        places.resize(ops.size());
     }
 
     void find_places(bool stay_together) {
@@ -99,7 +116,7 @@ struct Coordinator::Split {
     // A read that shares a request with a write or a transaction becomes strong, shares its fate,
     // and leaves its answer in the log. So the near reads of a pipeline have a round of their own
     // first, unless an earlier operation may concern their keys. Returns whether there are any.
-    bool keep_first_reads(bool stays_together) {
+    bool keep_first_reads() {
         if (std::ranges::all_of(places, &Place::writes) || (only_reads() && !stays_together)) {
             return false;
         }
@@ -124,11 +141,40 @@ struct Coordinator::Split {
         return true;
     }
 
+    // Every transaction with a message would lock the key that stands for its channel. So a message
+    // takes the key of the first other operation, as in MULTI.
+    void place_together() {
+        const auto keyed = std::ranges::find_if_not(ops, model::is_message);
+        if (is_transaction && std::ranges::any_of(ops, model::is_message)) {
+            rekeyed.assign(ops.begin(), ops.end());
+            for (Op& op : rekeyed) {
+                if (model::is_message(op)) {
+                    op.key = (keyed != ops.end() ? *keyed : ops.front()).key;
+                }
+            }
+            ops = rekeyed;
+        }
+        find_places(true);
+    }
+
     void split() {
-        const bool stays_together = must_stay_together();
         find_places(false);
-        if (!(context.is_pipeline && keep_first_reads(stays_together)) && stays_together) {
-            find_places(true);
+        // An operation that may leave its partition must keep its order with all others. In an
+        // active keyspace none can.
+        stays_together =
+            ops.size() > 1 && std::ranges::any_of(ops, may_leave) && has_transactions();
+        if (context.is_pipeline) {
+            const auto* const keyspace = owner.parts_.directory().find(context.keyspace);
+            const std::size_t may_go = keyspace != nullptr ? keep_order(*keyspace) : ops.size();
+            bound_pipeline(keyspace);
+            if (keep_first_reads()) {
+                stays_together = is_transaction = false;
+            } else {
+                cut(may_go);
+            }
+        }
+        if (stays_together) {
+            place_together();
         }
         std::ranges::sort(places, {}, [](const Place& one) { return std::pair(one.home, one.op); });
         make_parts();
@@ -220,7 +266,8 @@ struct Coordinator::Split {
         const auto is_too_old = [](const auto& one) {
             return !one && one.error().code == Errc::kInvalid;
         };
-        if (std::ranges::any_of(done, is_too_old)) {  // The homes find a moment together.
+        // Then the homes find a moment together.
+        if (std::ranges::any_of(done, is_too_old)) {
             context.moment = {};
             reply_bytes = 0;
             find_places(true);
@@ -287,6 +334,12 @@ struct Coordinator::Split {
                 reply = too_large();
             }
         }
+        if (!reply && is_transaction &&
+            (reply.error().code == Errc::kInvalid || reply.error().code == Errc::kFull)) {
+            // It may be too large, or one partition may be full. The others can still go on.
+            std::ranges::fill(done, Done{.is_left = true, .needs_stages = true});
+            return;
+        }
         part.holds_until = reply ? reply->holds_until : time::Hlc{};
         if (MUTANT(coordinator_answers_the_neighbour) && reply &&
             std::ranges::all_of(reply->answers, [](const model::OpReply& each) {
@@ -313,6 +366,9 @@ struct Coordinator::Split {
         std::vector<Result<Done>>(ops.size(), model::Done{.is_left = true});
     std::vector<Place> places{};  // Sorted by request, then by the order of the operations.
     std::vector<Part> parts{};
+    std::vector<Op> rekeyed{};
+    bool stays_together = false;  // All operations make one request.
+    bool is_transaction = false;  // They do so in place of the stages of a pipeline.
     bool may_end_early = false;
     std::size_t reply_bytes = 0;  // Of the parts that only read.
 };
@@ -320,13 +376,11 @@ struct Coordinator::Split {
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
                                                           std::span<const Op> ops) {
     Split split{*this, std::move(context), ops};
-    if (split.context.is_pipeline) {
-        split.bound_pipeline();
-    }
     split.split();
     split.prepare_if_active();
-    if (split.parts.size() > 1 && split.only_reads() &&
-        (split.context.is_causal || consistency::need_of(split.context).is_snapshot)) {
+    const consistency::Need need = consistency::need_of(split.context);
+    const bool reads_several = split.parts.size() > 1 && split.only_reads();
+    if (reads_several && (split.context.is_causal || need.is_snapshot)) {
         co_await split.read_together();
     } else {
         co_await split.run([](const Split::Part&) { return true; });

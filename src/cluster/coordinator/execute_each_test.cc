@@ -107,6 +107,44 @@ TEST(Rounds, NearReadsGoBeforeTheWritesOfOtherSlots) {
     EXPECT_EQ(cluster.say(kOutsider, lines, how), "- 1 7 1 8") << "one call is enough";
 }
 
+// A node gives SPUBLISH its channel as a key.
+model::Op as_from_a_node(model::Op message) {
+    auto& call = std::get<model::Call>(message.action);
+    call.is_wide = false;
+    message.key = call.words[1];
+    return message;
+}
+
+// Each row says how many operations go in the first round. The keys a and e are in one partition.
+// These nodes drive no transactions, so one fails as a whole.
+TEST(Stages, AreRunsOrWritesToOnePartition) {
+    const std::pair<ByteView, std::size_t> rows[] = {
+        {"SET a 1, SET b 1, SET c 1, SET d 1", 4},
+        {"SET a 1, EXPIRE a 9, SET b 1, EXPIRE b 9, GET c, SET d 1", 6},
+        {"SET a 1, SET b 1, EXPIRE a 9", 2},
+        {"HSET a f v, HSET b f v, LPUSH c v", 2},
+        {"HSET a f v, GET c, INCR e, LPUSH b v", 3},
+        {"SET a 1, SET b 1, INCR b", 2},
+        {"spublish a m, spublish b m", 1},
+        {"INCR a, DEL b, INCR c", 1},
+        {"INCR a, DEL b, INCR c, DEL d", 4},
+        {"INCR a, RENAME b c", 2}};
+    SmallCluster cluster({});
+    SmallCluster::Asking how = kPipelined;
+    how.timeout = 1s;
+    for (const auto& [lines, going] : rows) {
+        std::vector<model::Op> ops = ops_of(lines);
+        for (model::Op& op : ops) {
+            op = model::is_message(op) ? as_from_a_node(op) : op;
+        }
+        EXPECT_EQ(answers_to(cluster, ops, how), going) << lines;
+    }
+    how.context.goes_in_stages = true;
+    EXPECT_EQ(answers_to(cluster, ops_of("INCR a, DEL b, INCR c, DEL d"), how), 1U);
+    EXPECT_EQ(answers_to(cluster, ops_of("INCR a, RENAME a c, INCR a"), how), 1U);
+    EXPECT_EQ(answers_to(cluster, ops_of("RENAME a c, INCR a"), how), 1U);
+}
+
 // Together they would be a transaction, which needs the home.
 TEST(Rounds, AWeakReadThatMayUseAnyKeyGoesAlone) {
     SmallCluster cluster({});

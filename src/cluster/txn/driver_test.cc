@@ -66,6 +66,20 @@ TEST_F(Transactions, ACommitSurvivesAPowerCutOfAllItsNodes) {
     EXPECT_EQ(say("MGET d c b a"), "4 3 2 1");
 }
 
+// Its messages lock no key of their own, so it does not need the partition of the empty key.
+TEST_F(Transactions, APipelineOfManyStagesIsOne) {
+    cut(home_of("c"), home_of(""));
+    std::vector<model::Op> ops =
+        ops_of(for_each_number(85, "HSET {{c}}{} f v, LPUSH d v, publish news m, "));
+    for (model::Op& op : ops) {
+        std::get<model::Call>(op.action).is_wide = false;  // As a node plans PUBLISH.
+    }
+    const Sent sent = send(kOutsider, ops, {.context = {.is_pipeline = true}, .is_pipeline = true});
+    EXPECT_EQ(await(sent).value().answers.size(), ops.size());
+    EXPECT_EQ(driver_of("c").counts().commits, 1U);
+    EXPECT_EQ(say("LLEN d"), ":85\r\n");
+}
+
 TEST_F(Transactions, OneOwnerThatCannotPrepareAbortsAll) {
     say("MSET a 1 c 1 d 1");
     pass(2s);

@@ -98,6 +98,23 @@ Result<void> run_all(Workspace& keys, std::span<const model::Op> ops, std::uint6
     return {};
 }
 
+Result<void> run_request(Workspace& keys, const model::Request& request, std::uint64_t seed,
+                         model::Reply& reply) {
+    if (!request.replay) {
+        // Requests are numbered in a row. Their operations must not get each other's seeds.
+        constexpr std::uint64_t kOddAndLarge = 0xd1342543de82ef95;
+        const bool may_end_early = request.is_pipeline && request.watched.empty();
+        return run_all(keys, request.ops, seed * kOddAndLarge, reply,
+                       may_end_early ? std::optional(EarlyEnd(request.writes())) : std::nullopt);
+    }
+    // All its keys are watched, so no key or field has expired since that time.
+    const time::Hlc now = keys.now();
+    keys.set_now(request.replay->as_of);
+    Result<void> ran = run_all(keys, request.ops, request.replay->seed, reply, std::nullopt);
+    keys.set_now(now);
+    return ran;
+}
+
 }  // namespace
 
 Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint64_t seed,
@@ -113,18 +130,9 @@ Result<void> evaluate(Workspace& keys, const model::Request& request, std::uint6
             return {};
         }
     }
-    if (!request.replay) {
-        // Requests are numbered in a row. Their operations must not get each other's seeds.
-        constexpr std::uint64_t kOddAndLarge = 0xd1342543de82ef95;
-        const bool may_end_early = request.is_pipeline && request.watched.empty();
-        return run_all(keys, request.ops, seed * kOddAndLarge, reply,
-                       may_end_early ? std::optional(EarlyEnd(request.writes())) : std::nullopt);
-    }
-    // All its keys are watched, so no key or field has expired since that time.
-    const time::Hlc now = keys.now();
-    keys.set_now(request.replay->as_of);
-    Result<void> ran = evaluate(keys, request.ops, request.replay->seed, reply);
-    keys.set_now(now);
+    keys.previous_message() = request.previous_message;
+    Result<void> ran = run_request(keys, request, seed, reply);
+    reply.has_published = request.previous_message && !keys.previous_message();
     return ran;
 }
 

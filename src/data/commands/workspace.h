@@ -136,6 +136,10 @@ public:
 
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(ByteView kinds) { notified_ = kinds; }
+    // The next message that is published takes this, and names it as its previous one.
+    [[nodiscard]] std::optional<model::MessagePlace>& previous_message() {
+        return previous_message_;
+    }
     // For a keyspace with a journal. Call it before anything is written.
     void make_labels() { events_.emplace(); }
 
@@ -261,6 +265,7 @@ private:
     model::Dot dot_;
     model::VersionVector seen_;
     ByteView notified_;
+    std::optional<model::MessagePlace> previous_message_;
     std::optional<std::map<Bytes, Bytes>> events_;  // Label::event, by key.
     Written written_;
     Spare* spare_;

@@ -80,6 +80,7 @@ void Workspace::notify_if_new(ByteView name) {
 
 Result<void> Workspace::publish(model::Event message) {
     TRY(count_written(sizeof message + message.name.size() + message.text.size()));
+    message.previous = std::exchange(previous_message_, {}).value_or(model::MessagePlace());
     written_.messages.push_back(std::move(message));
     return {};
 }

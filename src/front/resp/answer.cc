@@ -230,7 +230,8 @@ Result<model::Context> context_of(const Turn& turn) {
         .reply_bytes_max = client.login.reply_bytes_max(),
         .budget = turn.service.budget(),
         .session = &client.at_stake,
-        .cleared = client.cleared()};
+        .cleared = client.cleared(),
+        .last_message = &client.last_message};
     if (client.outer != nullptr) {
         context.budget = client.outer->budget;
         context.certificate = client.outer->certificate;

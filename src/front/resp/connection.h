@@ -156,6 +156,8 @@ struct Connection {
     // No loss up to this one concerns the connection while it stays in this keyspace.
     std::pair<std::uint64_t, model::KeyspaceId> no_loss_up_to;
 
+    model::LastMessage last_message;
+
     std::optional<OpenSnapshot> open;
     std::optional<Transaction> transaction;
     std::map<Bytes, model::Version> watched;  // All in the keyspace above.

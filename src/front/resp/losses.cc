@@ -23,6 +23,7 @@ std::optional<base::Error> take_loss(RespService& service, Connection& client) {
     client.at_stake = session;
     client.seen = session.seen;
     client.written = {};
+    client.last_message = {};  // Listeners would wait for it in vain.
     return model::lost_in_failover(*lost);
 }
 

@@ -9,7 +9,7 @@
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/losses.h"
-#include "resp/words.h"
+
 namespace distkv::resp {
 
 using model::Done;
@@ -27,9 +27,11 @@ bool may_succeed_alone(const model::Op& op, const base::Error& why) {
     return why.code == Errc::kInvalid || (why.code == Errc::kFull && !model::needs_room(op.action));
 }
 
-bool publishes(const model::Op& op) {
-    const auto* const call = std::get_if<model::Call>(&op.action);
-    return call != nullptr && (says(call->words[0], "PUBLISH") || says(call->words[0], "SPUBLISH"));
+// Whether the client may repeat the write, or it may yet happen. Either way it would come after the
+// later writes of its pipeline.
+bool may_happen_later(const base::Error& why) {
+    const std::string told = error_text(why, true);
+    return told.starts_with("TRYAGAIN") || told.starts_with("UNKNOWN");
 }
 
 }  // namespace
@@ -54,10 +56,6 @@ bool Pipeline::keeps_order_with(const model::Op& op) const {
     return std::ranges::all_of(waiting_, is_beside) ||
            (!model::writes(op.action) &&
             std::ranges::none_of(ops_, model::writes, &model::Op::action));
-}
-
-bool Pipeline::would_divert_message(const model::Op& op) const {
-    return has_wide_ ? publishes(op) : model::is_wide(op) && std::ranges::any_of(ops_, publishes);
 }
 
 bool Pipeline::is_full() const {
@@ -110,6 +108,7 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
     std::vector<Result<Done>> results;
     if (context) {
         context->is_pipeline = true;
+        context->goes_in_stages = goes_in_stages_;
         if (has_written()) {
             consistency::make_strong(*context);  // A read must see the writes before it.
         }
@@ -118,7 +117,13 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
         results.assign(round.size(), std::unexpected(context.error()));
     }
     CHECK(results.size() == round.size());
-    CHECK(!std::ranges::all_of(results, model::is_left), "each round makes progress");
+    const bool begins_stages =
+        !goes_in_stages_ && std::ranges::any_of(results, [](const Result<Done>& done) {
+            return done && done->needs_stages;
+        });
+    goes_in_stages_ = goes_in_stages_ || begins_stages;
+    CHECK(begins_stages || !std::ranges::all_of(results, model::is_left),
+          "each round makes progress");
     for (std::size_t at = 0; at < round.size(); ++at) {
         const std::size_t i = round[at];
         Result<Done>& done = results[at];
@@ -138,6 +143,27 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
             note_failure(service, client, done_[i].error());
         }
     }
+    const auto stops_the_rest = [this](std::size_t i) {
+        return !done_[i] && (model::is_lost_in_failover(done_[i].error()) ||
+                             (model::writes(ops_[i].action) && may_happen_later(done_[i].error())));
+    };
+    if (const auto failed = std::ranges::find_if(round, stops_the_rest); failed != round.end()) {
+        give_up_after(*failed);
+    }
+}
+
+// Else a push could land without the job that it names. After a loss, no write of the pipeline may
+// go on, since the session has been told only now.
+void Pipeline::give_up_after(std::size_t failed) {
+    const bool is_lost = model::is_lost_in_failover(done_[failed].error());
+    const base::Error why =
+        is_lost ? done_[failed].error()
+                : base::Error{Errc::kRetry, "an earlier write of the pipeline has not succeeded"};
+    for (std::size_t i = is_lost ? said_ : failed; i < ops_.size(); ++i) {
+        if (model::is_left(done_[i]) && (is_lost || model::writes(ops_[i].action))) {
+            done_[i] = std::unexpected(why);
+        }
+    }
 }
 
 std::optional<Pipeline::Said> Pipeline::say_next(wire::RespWriter& out) {
@@ -150,7 +176,7 @@ std::optional<Pipeline::Said> Pipeline::say_next(wire::RespWriter& out) {
         }
         answered_.clear();
         said_ = bytes_ = 0;
-        has_wide_ = false;
+        has_wide_ = goes_in_stages_ = false;
         return std::nullopt;
     }
     if (model::is_left(done_[said_])) {

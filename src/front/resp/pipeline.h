@@ -3,15 +3,15 @@
 // while the others are collected; their replies are held here until all earlier replies are
 // written.
 //
-// What a client sees: operations on one key, or on keys with the same {hash tag}, take effect in
-// the order in which they were sent; others in any order. With a script or a command on several
-// keys among them, all are one request, and keep their order. Replies always do. So does everything
-// at the levels prefix and causal, where a write to another slot begins a new pipeline.
+// What a client sees: its writes and messages take effect in the order in which they were sent.
+// Reads, and a run of one write command, keep their order only within a {hash tag}. The coordinator
+// sees to that (coordinator/stages.h). Replies always keep their order. So does everything at the
+// levels prefix and causal, where a write to another slot begins a new pipeline.
 //
 // A pipeline may take several *rounds* (model::Done::is_left). Reads that need not wait for its
-// writes go first, and a partition ends a request when it has done enough. The replies so far are
-// written after each round. So a pipeline of large values holds about one of them for each
-// partition, and not all.
+// writes go first, each stage has a round, and a partition ends a request when it has done enough.
+// The replies so far are written after each round. So a pipeline of large values holds about one of
+// them for each partition, and not all.
 #pragma once
 
 #include <cstddef>
@@ -36,8 +36,6 @@ public:
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
     // For the levels with snapshots: whether all would be one request, or one snapshot.
     [[nodiscard]] bool keeps_order_with(const model::Op& op) const;
-    // Whether a message would share a request with a wide operation, if this one were added.
-    [[nodiscard]] bool would_divert_message(const model::Op& op) const;
     // The buffer for the replies to commands that were answered meanwhile.
     [[nodiscard]] Bytes& answered() { return answered_; }
 
@@ -73,12 +71,14 @@ private:
 
     [[nodiscard]] bool has_written() const;
     [[nodiscard]] std::vector<std::size_t> next_round() const;
+    void give_up_after(std::size_t failed);
 
     std::vector<model::Op> ops_;
     std::vector<Waiting> waiting_;
     std::vector<Result<model::Done>> done_;  // One per operation, from the first round on.
     Bytes answered_;
     bool has_wide_ = false;
+    bool goes_in_stages_ = false;  // It has been refused as one transaction.
     std::size_t said_ = 0;
     std::size_t bytes_ = 0;  // The size of the operations.
 };

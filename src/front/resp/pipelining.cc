@@ -29,11 +29,10 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     Turn turn{service_, client_, command, words, out};
     const bool is_ordered = consistency::is_snapshot(level_of(client_));
     const bool is_answered = !is_ordered && answers_get(turn);
-    if (!is_answered &&
-        (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
-         !Pipeline::takes(plan_) || moved(turn, plan_) || would_reorder_messages() ||
-         (is_ordered && !pipeline_.keeps_order_with(plan_.ops.front())) ||
-         (!awaited_.empty() && !may_precede_offer(command)))) {
+    if (!is_answered && (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
+                         !Pipeline::takes(plan_) || moved(turn, plan_) ||
+                         (is_ordered && !pipeline_.keeps_order_with(plan_.ops.front())) ||
+                         (!awaited_.empty() && !may_precede_offer(command)))) {
         return false;
     }
     ++service_.counters().commands;
@@ -48,13 +47,6 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
     }
     service_.count_errors(out, &command);
     return true;
-}
-
-// In one request with a script, a message would leave through the script's partition. It could then
-// overtake the client's earlier messages, or be overtaken by later ones.
-bool RespSession::would_reorder_messages() const {
-    return pipeline_.would_divert_message(plan_.ops.front()) &&
-           service_.cluster().partitions(client_.keyspace->id).size() > 1;
 }
 
 // Commands that only add take nothing from a waiter, so a pipeline of pushes stays one request.

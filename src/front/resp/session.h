@@ -69,7 +69,6 @@ private:
     // pipelining.cc
     [[nodiscard]] bool can_join_pipeline() const;
     bool join_pipeline(const Command& command, wire::RespArguments words);
-    [[nodiscard]] bool would_reorder_messages() const;
     [[nodiscard]] bool may_precede_offer(const Command& command) const;
     void add_to_pipeline(const Turn& turn);
     Task<bool> read_on();

@@ -89,22 +89,6 @@ TEST(RespSession, ReadsOfAPipelineDoNotWaitForWritesElsewhere) {
     });
 }
 
-TEST(RespSession, AMessageSharesNoRequestWithACommandOnSeveralKeys) {
-    const std::pair<std::string, std::uint64_t> requests_of[] = {
-        {"SET a 1\r\nPUBLISH news x\r\nSET b 1\r\n", 1},
-        {"SET a 1\r\nRENAME a b\r\nSET a 2\r\n", 1},
-        {"PUBLISH news x\r\nMSETNX a 1 b 1\r\nSPUBLISH news y\r\n", 3}};
-    for (const auto& row : requests_of) {
-        talk([&row](Stage& stage, Client& client) -> Task<void> {
-            co_await client.send(row.first);
-            for (int i = 0; i < 3; ++i) {
-                EXPECT_FALSE((co_await client.reply()).contains("error"));
-            }
-            EXPECT_EQ(stage.cluster.requests, row.second) << row.first;
-        });
-    }
-}
-
 TEST(RespSession, WhatIsTooMuchTogetherIsDoneOneByOne) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.together_max = 1;

@@ -148,7 +148,8 @@ public:
     // Runs operations on any partitions, and returns one result for each, in order. Those of one
     // partition take effect together and in order, those of different ones independently. The level
     // applies to reads that go with no write. `ops` must stay in place until the task ends.
-    // In a pipeline, some operations may be left for later, but never all (model::Done::is_left).
+    // In a pipeline, some operations may be left for later (model::Done::is_left). All are left
+    // only if it must go in stages from now on.
     virtual Task<std::vector<Result<model::Done>>> run_each(model::Context context,
                                                             std::span<const model::Op> ops) = 0;
 

@@ -65,18 +65,20 @@ void EventWatch::start(Source source, model::SlotRange slots) {
 bool EventWatch::follow_splits(Source source, Partition& partition, bool has_heard_all) {
     while (const auto split_at = cluster_.split_at(source.member, partition.slots)) {
         const bool has_begun = partition.heard != time::Hlc{};
-        if (has_begun && partition.heard < *split_at && !has_heard_all) {
+        if (has_begun && std::min(partition.heard, partition.passed_on) < *split_at &&
+            !has_heard_all) {
             return false;
         }
         const auto [from, until] = partition.slots;
         auto lower = partitions_.extract({source, until});
         lower.key().second = partition.slots.until = {(from.value + until.value) / 2};
         partitions_.insert(std::move(lower));
-        Partition& upper = partitions_[{source, until}] = {
-            .slots = {partition.slots.until, until},
-            .heard = has_begun ? std::max(*split_at, time::Hlc{1}) : time::Hlc{},
-            .asked_at = partition.asked_at,
-            .eager_until = partition.eager_until};
+        const time::Hlc common = has_begun ? std::max(*split_at, time::Hlc{1}) : time::Hlc{};
+        Partition& upper = partitions_[{source, until}] = {.slots = {partition.slots.until, until},
+                                                           .heard = common,
+                                                           .passed_on = common,
+                                                           .asked_at = partition.asked_at,
+                                                           .eager_until = partition.eager_until};
         loops_.spawn("listen", run(source, upper));
     }
     return true;
@@ -244,9 +246,7 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
         if (is_changes ? page->has_gap || has_moved : page->has_gap && !begins) {
             listener_.miss(keyspace, partition.slots);
         }
-        for (const model::Event& event : page->events) {
-            listener_.hear(keyspace, event);
-        }
+        co_await pass_on(source, partition, *page);
         if (follow_splits(source, partition, has_heard_all) && page->coverage) {
             partition.take(*page->coverage, sent_at);
         }
@@ -257,6 +257,45 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
     const std::size_t ended = partitions_.erase({source, partition.slots.until});
     CHECK(ended == 1, "each partition has one loop");
     begun_.wake_all();
+    passed_on_.wake_all();
+}
+
+// A message waits for the previous one of its connection. A failover may have lost that one, so
+// after a while the wait counts as a gap.
+Task<void> EventWatch::pass_on(Source source, Partition& partition, const model::EventPage& page) {
+    const time::MonoTime due = world_.mono_now() + kMessagesUnheardMax;
+    bool has_gap = false;
+    for (const model::Event& event : page.events) {
+        // The events before this one include all with a lower stamp. So of two partitions that wait
+        // for each other, one can always go on.
+        if (event.previous.at > partition.passed_on) {
+            partition.passed_on = event.previous.at;
+            follow_splits(source, partition);  // The previous message may be the upper half's.
+            passed_on_.wake_all();
+        }
+        if (!has_gap && is_owed(source, event.previous) &&
+            !co_await world::with_deadline(world_.scheduler(), due,
+                                           wait_while_owed(source, event.previous))) {
+            has_gap = true;
+            listener_.miss(source.keyspace, partition.slots);
+        }
+        listener_.hear(source.keyspace, event);
+    }
+    partition.passed_on = std::max(partition.passed_on, page.until);
+    passed_on_.wake_all();
+}
+
+// A loop that has not begun owes nothing: it will begin with what happens after its first answer.
+bool EventWatch::is_owed(Source source, model::MessagePlace message) const {
+    const Partition* const loop = loop_of(source, message.slot);
+    return loop != nullptr && loop->heard != time::Hlc{} && loop->passed_on < message.at;
+}
+
+Task<Result<void>> EventWatch::wait_while_owed(Source source, model::MessagePlace message) {
+    while (is_owed(source, message)) {
+        co_await passed_on_.wait();
+    }
+    co_return Result<void>();
 }
 
 }  // namespace distkv::service

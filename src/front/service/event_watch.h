@@ -23,7 +23,8 @@ public:
         Listener& operator=(const Listener&) = delete;
 
         [[nodiscard]] virtual bool wants(model::KeyspaceId keyspace) const = 0;
-        // Events come once, in the order of their partition's log.
+        // Events come once, in the order of their partition's log. A message also comes after the
+        // previous one of its connection.
         virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
         // Events of these slots may be missing, or the partition has not answered for long. For
         // changes it is also called when a loop begins, the home changes, or a loop leaves it.
@@ -55,11 +56,12 @@ private:
     struct Partition {
         model::SlotRange slots;
         time::Hlc heard;
+        time::Hlc passed_on;  // The listener has the events up to this. `heard` may be ahead.
         time::MonoTime asked_at;
         time::MonoTime eager_until{};
         std::optional<Heard> complete = {};
-        std::optional<Heard> unfinished =
-            {};  // It holds once the intents up to its stamp are gone.
+        // It holds once the intents up to its stamp are gone.
+        std::optional<Heard> unfinished = {};
 
         void take(const model::Coverage& coverage, time::MonoTime sent_at);
     };
@@ -79,6 +81,9 @@ private:
     bool follow_splits(Source source, Partition& partition, bool has_heard_all = false);
     void start_children(model::KeyspaceId keyspace, model::SlotRange slots);
     Task<void> run(Source source, Partition& partition);
+    Task<void> pass_on(Source source, Partition& partition, const model::EventPage& page);
+    [[nodiscard]] bool is_owed(Source source, model::MessagePlace message) const;
+    Task<Result<void>> wait_while_owed(Source source, model::MessagePlace message);
     Task<Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
 
     world::World& world_;
@@ -87,6 +92,7 @@ private:
     Listener& listener_;
     std::map<Place, Partition> partitions_;
     world::Signal begun_;
+    world::Signal passed_on_{world_.scheduler()};
     world::Scope loops_;
 };
 

@@ -65,5 +65,62 @@ TEST(EventWatch, GrowsOlderWhileATransactionStillOwesItsEvents) {
     });
 }
 
+// A subscriber, and two partitions whose answers a test writes.
+struct Subscribing : Listening {
+    static constexpr model::KeyspaceId kOfTwo{3};
+    static constexpr model::SlotId kUpper{8192};
+    using Listening::Listening;
+
+    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override {
+        return {{{0}, kUpper}, {kUpper, {model::kSlots}}};
+    }
+    Task<Result<model::EventPage>> listen(model::EventQuery query) override {
+        co_await world.sleep_for(100ms);
+        const model::EventPage idle{.until = std::max(query.after, time::Hlc{1})};
+        co_return query.keyspace == kOfTwo ? std::exchange(pages[query.slot], {}).value_or(idle)
+                                           : idle;
+    }
+    void miss(model::KeyspaceId keyspace, model::SlotRange /*slots*/) override {
+        heard += keyspace == kOfTwo ? "?" : "";
+    }
+    Task<std::string> publish(model::SlotId slot, time::Hlc until,
+                              std::vector<model::Event> events) {
+        messages.listen(kOfTwo);
+        co_await world.sleep_for(1s);
+        pages[slot] = {.until = until, .events = std::move(events)};
+        co_await world.sleep_for(1s);
+        co_return std::exchange(heard, "");
+    }
+
+    std::map<model::SlotId, std::optional<model::EventPage>> pages;
+    EventWatch messages{world, *this, model::Topic::kMessages, *this};
+};
+
+// A connection has published a to d in turn through both partitions, at the stamps 10 to 40.
+TEST(EventWatch, PassesOnAMessageAfterThePreviousOneOfItsConnection) {
+    tell<Subscribing>([](Subscribing& it) -> Task<void> {
+        const model::SlotId upper = Subscribing::kUpper;
+        EXPECT_EQ(co_await it.publish(upper, {40},
+                                      {{.name = "b", .previous = {{5}, {10}}},
+                                       {.name = "d", .previous = {{5}, {30}}}}),
+                  "");
+        EXPECT_EQ(co_await it.publish({0}, {30},
+                                      {{.name = "a"}, {.name = "c", .previous = {upper, {20}}}}),
+                  "abcd");
+    });
+}
+
+TEST(EventWatch, CountsAPreviousMessageThatNeverComesAsAGap) {
+    tell<Subscribing>([](Subscribing& it) -> Task<void> {
+        const model::MessagePlace lost{Subscribing::kUpper, {10}};
+        EXPECT_EQ(co_await it.publish({0}, {30}, {{.name = "b", .previous = lost}, {.name = "c"}}),
+                  "");
+        co_await it.world.sleep_for(13s);
+        EXPECT_EQ(it.heard, "");
+        co_await it.world.sleep_for(2s);
+        EXPECT_EQ(it.heard, "?bc");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::service::test

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "model/event.h"
 #include "model/explanation.h"
 #include "model/level.h"
 #include "model/origin.h"
@@ -44,6 +45,7 @@ struct Context {
     OnPartition on_partition = OnPartition::kConsistent;
     bool passes_closed = false;  // See Access::kClosed.
     bool is_pipeline = false;    // Each operation is a command of its own, unlike those of an MSET.
+    bool goes_in_stages = false;  // The pipeline must not become one transaction (decision 72).
 
     // If not 0, reads of several partitions fail once their answers together are larger than this.
     // Not encoded.
@@ -66,6 +68,8 @@ struct Context {
     // live until the request is answered.
     SessionToken* session = nullptr;
     std::uint64_t cleared = 0;
+    // The coordinator keeps this too, unless it or `session` is null. It must live as long.
+    LastMessage* last_message = nullptr;
 
     // Only active keyspaces use the rest, and only the first two are encoded.
     RegionStamps elsewhere = {};  // What other regions have shown the session.

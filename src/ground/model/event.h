@@ -13,6 +13,21 @@
 
 namespace distkv::model {
 
+// Where a published message is in the logs of its keyspace. Each message names the previous one of
+// its connection, and listeners hear that first (decision 72). It needs feature level 2.
+struct MessagePlace {
+    SlotId slot;
+    time::Hlc at;  // Zero: there is no such message.
+
+    bool operator==(const MessagePlace&) const = default;
+};
+
+// The last message that a connection has published in a keyspace of several partitions.
+struct LastMessage {
+    KeyspaceId keyspace;
+    MessagePlace place;
+};
+
 struct Event {
     enum class Kind : std::uint8_t {
         kChanged,         // The name is a key; the text is the name of the client that wrote it.
@@ -23,6 +38,7 @@ struct Event {
     Kind kind = Kind::kChanged;
     Bytes name;
     Bytes text;
+    MessagePlace previous = {};  // Its stamp is below that of this event.
 
     bool operator==(const Event&) const = default;
 };
@@ -64,7 +80,8 @@ struct EventPage {
     bool operator==(const EventPage&) const = default;
 };
 
-//     varint number of events, then of each: byte kind, bytes name, bytes text
+//     varint number of events, then of each: byte kind + 4 names a previous message,
+//     bytes name, bytes text; of the previous message: varint slot, 8 bytes stamp
 void encode(const std::vector<Event>& events, base::Encoder& out);
 Result<std::vector<Event>> decode_events(base::Decoder& in);
 

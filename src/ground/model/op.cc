@@ -21,6 +21,12 @@ bool is_wide(const Op& op) {
     return call != nullptr && call->is_wide;
 }
 
+bool is_message(const Op& op) {
+    const auto* const call = std::get_if<Call>(&op.action);
+    return call != nullptr && !call->words.empty() &&
+           (call->words[0] == "publish" || call->words[0] == "spublish");
+}
+
 bool writes(const Action& action) {
     if (const auto* const call = std::get_if<Call>(&action)) {
         return call->writes;

@@ -221,6 +221,7 @@ struct Op {
 [[nodiscard]] bool writes(const Action& action);
 [[nodiscard]] bool needs_room(const Action& action);  // Such an action is refused on a full disk.
 [[nodiscard]] bool is_wide(const Op& op);
+[[nodiscard]] bool is_message(const Op& op);  // PUBLISH or SPUBLISH, as a node plans them.
 [[nodiscard]] std::string_view name_of(const Action& action);  // "get", "get_length": for people.
 
 struct KeyInfo {

@@ -60,7 +60,8 @@ void fields(auto& f, Like<Reply> auto& reply) {
     bool is_transacted = reply.transacted != time::Hlc{};
     bool is_snapshot = reply.holds_until != time::Hlc{};
     bool has_vector = !reply.vector.empty();
-    f.bits(reply.watched_changed, has_age, has_regions, is_transacted, is_snapshot, has_vector);
+    f.bits(reply.watched_changed, has_age, has_regions, is_transacted, is_snapshot, has_vector,
+           reply.has_published);
     if (has_vector) {
         f(reply.vector);
         f.check(!reply.vector.empty(), "a vector is announced, and it is empty");

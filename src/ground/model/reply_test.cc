@@ -48,6 +48,9 @@ TEST(Reply, GoldenBytes) {
         EXPECT_EQ(encode(reply), front + Bytes(9, '\0'));
         EXPECT_EQ(decode_reply(encode(reply)).value(), reply);
     }
+    const Reply published{.has_published = true};
+    EXPECT_EQ(encode(published), "\1\x40" + Bytes(9, '\0'));
+    EXPECT_EQ(decode_reply(encode(published)).value(), published);
     const Reply transacted{.transacted = {7}};
     EXPECT_EQ(encode(transacted), "\1\10\7" + Bytes(16, '\0'));
     EXPECT_EQ(decode_reply(encode(transacted)).value(), transacted);
@@ -61,7 +64,7 @@ TEST(Reply, AnErrorNamesWhatIsWrong) {
     const Bytes at(8, '\0');
     const std::vector<std::pair<Bytes, std::string_view>> table{
         {text("\x00", 1), "a reply: version 0 of an encoding"},
-        {text("\x01\x40", 2), "a reply: flags: 64 is above 63"},
+        {text("\x01\x80", 2), "a reply: flags: 128 is above 127"},
         {text("\x01\x00", 2) + at + "\x81\x80\x02", "a reply: answer count: 32769 is above 32768"},
         {text("\x01\x01", 2) + at + text("\x01\x00", 2) + dot_bytes() + text("\x00", 1),
          "a reply: answers although a watched key changed"},

@@ -254,8 +254,9 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     bool has_snapshot = context.snapshot != time::Hlc{};
     bool has_moment = context.moment != time::Hlc{};
     bool has_elsewhere = !context.elsewhere.empty();
+    bool has_previous = request.previous_message.has_value();
     f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere, context.wants_vector,
-           request.is_pipeline);
+           request.is_pipeline, has_previous);
     if (has_elsewhere) {
         f(context.elsewhere);
         f.check(!context.elsewhere.empty(), "timestamps of regions are announced, and none follow");
@@ -272,6 +273,11 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     stamp_if(has_seen, context.seen, "seen");
     stamp_if(has_snapshot, context.snapshot, "snapshot");
     stamp_if(has_moment, context.moment, "moment");
+    if (has_previous) {
+        auto& previous = f.present(request.previous_message);
+        f.number(previous.slot, kSlots - 1, "slot of the previous message");
+        f.field(previous.at, "previous message");
+    }
     f.bytes(context.client.name, kClientNameBytesMax, "client");
     f.field(context.client.region, "region");
     constexpr int kWishesMax = 2 * static_cast<int>(WriteLevel::kStrong) + 1;

@@ -59,6 +59,9 @@ struct Request {
     // the reply then has the first answers only, and the other operations have not run. It needs
     // feature level 2.
     bool is_pipeline = false;
+    // If set, the first message that it publishes names this one, and the reply says whether it has
+    // published any. It needs feature level 2.
+    std::optional<MessagePlace> previous_message = {};
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
@@ -78,6 +81,8 @@ struct Done {
     time::Hlc transacted = {};            // See Reply::transacted.
     // Only in a pipeline: the operation has not run, and is left for the caller's next round.
     bool is_left = false;
+    // It is left because the pipeline was refused as one transaction. See Context::goes_in_stages.
+    bool needs_stages = false;
     bool operator==(const Done&) const = default;
 };
 inline bool is_left(const Result<Done>& done) {
@@ -99,6 +104,7 @@ struct Reply {
     time::Hlc holds_until = {};
     // Only if an active branch is asked for it: all writes that the reply may rest on.
     RegionStamps vector = {};
+    bool has_published = false;  // See Request::previous_message. Its messages have the stamp `at`.
     bool operator==(const Reply&) const = default;
 };
 
@@ -126,6 +132,7 @@ std::size_t bytes_max_of(const OpReply& answer);
 //     byte    level, of kBounded: varint greatest age in milliseconds
 //     byte    1 as of + 2 seen + 4 snapshot + 8 moment, then 8 bytes for each of these stamps
 //             + 16 elsewhere, then those stamps first; + 32 wants the vector + 64 is a pipeline
+//             + 128 names a previous message: after all those, varint slot and 8 bytes stamp
 //     bytes   name of the client, varint region
 //     byte    1 wants explanation + 2 write level + 8 is repeated + 16 has an epoch
 //     varint  the epoch, if it has one
@@ -166,7 +173,7 @@ Result<Request> decode_request(ByteView bytes, Explanation* explanation = nullpt
 //     byte    version, 1
 //     byte    1 a watched key changed + 2 has an age + 4 names regions + 8 is transacted
 //             + 16 is of a snapshot: 8 bytes stamp until which it holds
-//             + 32 has a vector, which comes first
+//             + 32 has a vector, which comes first; + 64 has published
 //     varint  age in microseconds, if it has one
 //     varint  replicated to, if it names regions
 //     8 bytes transacted, if it is

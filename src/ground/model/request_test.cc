@@ -72,6 +72,9 @@ TEST(Request, GoldenBytesOfItsHead) {
     past.is_pipeline = true;
     EXPECT_EQ(encode(past).at(4), '\x41');
     EXPECT_EQ(decode_request(encode(past)).value(), past);
+    past.previous_message = {{3}, {4}};
+    EXPECT_EQ(encode(past).substr(4, 18), text("\xc1\x10\0\0\0\0\0\0\0\3\4\0\0\0\0\0\0\0", 18));
+    EXPECT_EQ(decode_request(encode(past)).value(), past);
     Request request = request_of({});
     request.watched = {{"w", kDot}, {"", {}}};
     const Bytes golden = head() + "\x02\x01w" + dot_bytes() + Bytes(11, '\0') + Bytes(2, '\0');

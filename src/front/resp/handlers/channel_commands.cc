@@ -141,10 +141,10 @@ Result<void> publish(const Turn& turn, Plan& plan) {
     const bool is_sharded = says(turn.words[0], "SPUBLISH");
     const std::string receivers = std::to_string(
         turn.service.channels().receivers(*turn.client.keyspace, is_sharded, turn.words[1]));
-    plan.ops.push_back(
-        {.key = Bytes(is_sharded ? turn.words[1] : ""),
-         .action = model::Call{.words = {turn.words[0], turn.words[1], turn.words[2], receivers},
-                               .writes = true}});
+    plan.ops.push_back({.key = Bytes(is_sharded ? turn.words[1] : ""),
+                        .action = model::Call{
+                            .words = {turn.command.name, turn.words[1], turn.words[2], receivers},
+                            .writes = true}});
     plan.say = commands::say::encoded;
     return {};
 }
