@@ -103,6 +103,22 @@ def check_line(node):
         expect("an HTTP client that hangs up leaves the line", b'"result":null' in caller.recv(10000))
 
 
+def check_order(node):
+    writer, subscriber, reader = (Redis(node.resp) for _ in range(3))
+    say(subscriber, "SUBSCRIBE written")
+    early = 0
+    for key in (f"job:{n}" for n in range(200)):
+        writer.send(["SET", key, "1"], ["PUBLISH", "written", key])
+        early += say(reader, f"EXISTS {subscriber.read()[3]}") != ":1"
+        writer.send(["HSET", f"{key}:fields", "f", "1"], ["LPUSH", "jobs", f"{key}:fields"])
+        early += say(reader, f"EXISTS {say(reader, 'BRPOP jobs 0')[2]}") != ":1"
+        _ = [writer.read() for _ in range(4)]
+    expect(f"a pipeline keeps its order; {early} keys were missing", early == 0)
+    purge = "for _, key in ipairs(redis.call('keys', 'job:*')) do redis.call('del', key) end"
+    writer.ask(["EVAL", purge, "0"])
+    expect("a script lists the keys of all partitions", say(reader, "KEYS job:*") == ["*"])
+
+
 def check_shared_state(clients):
     def all_say(line):
         return [say(client, line) for client in clients]
@@ -171,6 +187,7 @@ def main():
         node.wait_until_ready()
         check_connections(node, [Redis(node.resp) for _ in range(REACTORS)])
         check_line(node)
+        check_order(node)
         check_shared_state([Redis(node.resp) for _ in range(REACTORS)])
         Redis(node.resp).ask(["MSET", *(word for key in KEYS for word in (key, key))])
         expect("metrics are those of the node", metric(node, "distkv_keys") == [len(KEYS) + 1])

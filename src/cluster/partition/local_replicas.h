@@ -128,9 +128,9 @@ public:
     // The driver runs a request as a transaction, with this group as its primary.
     struct Drive {
         bool is_large = false;
-        // A driver cannot list keys, because it could not lock those that do not exist yet. If the
-        // request lists those of its only partition, the driver may return it: nothing has
-        // happened, and the result is nullopt. Otherwise the listing gets an error.
+        // A driver's lists are not serializable, because it cannot lock keys that do not exist yet.
+        // If the request lists the keys of its only partition, the driver may return it: nothing
+        // has happened, and the result is nullopt.
         bool may_return = false;
     };
     using Driven = Result<std::optional<model::Reply>>;

@@ -61,10 +61,10 @@ Task<std::optional<Failure>> Attempt::decide() {
     } else {
         co_await (is_large_ ? evaluate_large() : evaluate());
     }
-    if (!failure_ && fetched_.has_listed() && options_.partitions.size() == 1 &&
+    if (!failure_ && fetched_.take_refused_listing() && options_.partitions.size() == 1 &&
         std::ranges::any_of(convoy(), &Member::may_return)) {
         convoy().front()->lists_keys = convoy().size() == 1;
-        fail({Failure::Kind::kRefusal, commands::needs_one_partition().error()});
+        fail({Failure::Kind::kRefusal, commands::cannot_list_keys().error()});
     } else if (!failure_ && has_stalled_ && !replies_.front()) {
         fail({Failure::Kind::kRefusal, replies_.front().error()});
     } else if (!failure_ && !needs_entry()) {

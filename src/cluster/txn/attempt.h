@@ -80,6 +80,7 @@ private:
 
     // evaluate.cc
     void prepare_start();
+    [[nodiscard]] bool lists_by_pages(const Member& member) const;
     Result<model::Reply> run_member(Member& member);
     Task<void> evaluate();
     Result<void> follow_true_time();
@@ -87,6 +88,9 @@ private:
     [[nodiscard]] std::optional<base::Error> silence_among_missing() const;
     void cut_convoy(std::size_t size);
     Task<void> fetch(WantedKeys wanted);
+    [[nodiscard]] time::Hlc latest_here() const;
+    Result<void> raise_floor(time::Hlc floor, time::Hlc now,
+                             std::optional<model::SlotId> partition);
     Result<void> take(Owner& owner);
 
     // attempt.cc

@@ -70,6 +70,12 @@ void Attempt::prepare_start() {
     start_.has_journal = here && here->machine.now().state.journal_ms > 0;
 }
 
+// An only partition lists its keys itself, and serializably. A COMMIT must give the answers that
+// its snapshot gave, and that has listed nothing.
+bool Attempt::lists_by_pages(const Member& member) const {
+    return options_.partitions.size() > 1 && !member.request.replay;
+}
+
 // Also finds out whether the request is large.
 Result<model::Reply> Attempt::run_member(Member& member) {
     if (member.refusal) {
@@ -82,8 +88,9 @@ Result<model::Reply> Attempt::run_member(Member& member) {
     const std::size_t missed = fetched_.missing().size();
     fetched_.work() = {.most = parts_.partitions.replicas.options().work_at_once};
     Result<model::Reply> reply = run_->add(member.request);
+    const bool needs_pages = lists_by_pages(member) && fetched_.take_refused_listing();
     member.is_large = std::exchange(fetched_.work(), {}).is_exceeded() || rounds_ > kRoundsMax ||
-                      fetched_.missing().size() - missed >= kLargeFromKeys;
+                      needs_pages || fetched_.missing().size() - missed >= kLargeFromKeys;
     return reply;
 }
 
@@ -163,20 +170,31 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
     }
 }
 
-// Stamps stay ahead for longer than a client would wait, so these refusals are final for the
-// coordinator. The client may still try again later.
+// If this node's own stamps are ahead of its wall, so is everything that it writes anyway.
+time::Hlc Attempt::latest_here() const {
+    return std::max(time::Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
+}
+
+// Stamps stay ahead for longer than a client would wait, so the refusals here and in take() are
+// final for the coordinator. The client may still try again later.
+Result<void> Attempt::raise_floor(time::Hlc floor, time::Hlc now, std::optional<SlotId> partition) {
+    if (floor > now.ahead_by(time::SkewLimits{}.refusal)) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format(
+                "TRYAGAIN {} has timestamps up to {}, but the clock of node {} shows {}; "
+                "wait until then",
+                partition ? fmt::format("the partition of slot {}", *partition) : "a partition",
+                to_string(floor.physical()), parts_.world.node(), to_string(now.physical())));
+    }
+    floor_ = std::max(floor_, floor);
+    return {};
+}
+
 Result<void> Attempt::take(Owner& owner) {
     partition::Fetched& fetched = owner.reply.fetched;
-    // If this node's own stamps are ahead of its wall, so is everything that it writes anyway.
-    const time::Hlc now =
-        std::max(time::Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
-    if (fetched.floor > now.ahead_by(time::SkewLimits{}.refusal)) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("TRYAGAIN the partition of slot {} has timestamps up to {}, "
-                                      "but the clock of node {} shows {}; wait until then",
-                                      owner.call.slot, to_string(fetched.floor.physical()),
-                                      parts_.world.node(), to_string(now.physical())));
-    }
+    const time::Hlc now = latest_here();
+    TRY(raise_floor(fetched.floor, now, owner.call.slot));
     // The commit stamp would carry this node's lead into a partition that does not have it.
     if (parts_.clock.is_ahead() && fetched.floor.ahead_by(clock::kAheadFrom) < now) {
         return base::fail(
@@ -188,7 +206,6 @@ Result<void> Attempt::take(Owner& owner) {
     if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.
         start_.seen.join(fetched.seen);
     }
-    floor_ = std::max(floor_, fetched.floor);
     // The clocks of the owners differ. A key that has expired at its owner must not come back.
     // And its last change may have reaped it, or a field: the run must not see that too early.
     start_.now = std::max(start_.now, std::min(owner.reply.at, fetched.now));

@@ -35,12 +35,18 @@ public:
                                                    const partition::ElementName& element) = 0;
         // May fetch that at once. Else it counts as missing.
         virtual Result<void> miss(const model::KeyName& name, partition::Wanted wanted) = 0;
+        virtual Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) = 0;
+        virtual Result<commands::CountedKeys> count_keys() = 0;
         virtual lua::Interpreter& interpreter() = 0;
 
     protected:
         ~Waits() = default;
     };
-    void set_waits(Waits* waits) { waits_ = waits; }
+    // With `lists`, they may list and count keys.
+    void set_waits(Waits* waits, bool lists = false) {
+        waits_ = waits;
+        lists_ = lists;
+    }
     // Counts the work of runs that cannot wait.
     [[nodiscard]] commands::Allowance& work() { return work_; }
     // Forgets all keys, and returns them for the caller to free.
@@ -63,6 +69,7 @@ public:
     // Returns what a new attempt must ask for to have all this in one round.
     [[nodiscard]] WantedKeys known() const;
     [[nodiscard]] std::vector<Bytes> names() const;
+    [[nodiscard]] std::size_t size() const { return keys_.size(); }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
     Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
@@ -70,12 +77,14 @@ public:
                          crdt::KeyState& into) override;
     [[nodiscard]] bool is_complete() const override { return missing_.empty(); }
     [[nodiscard]] time::Hlc last_gone(ByteView key) const override { return at(key).last_gone; }
-    Result<commands::ListedKeys> list_keys(model::SlotId, std::uint64_t) override {
-        return refuse_listing();
+    Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override {
+        return lists_ ? waits_->list_keys(from, count) : refuse_listing();
     }
-    Result<commands::CountedKeys> count_keys() override { return refuse_listing(); }
-    // Whether a run has tried to. A script may have caught the error.
-    [[nodiscard]] bool has_listed() const { return has_listed_; }
+    Result<commands::CountedKeys> count_keys() override {
+        return lists_ ? waits_->count_keys() : refuse_listing();
+    }
+    // Whether a run has been refused that since the last call. A script may have caught the error.
+    bool take_refused_listing() { return std::exchange(has_refused_listing_, false); }
     void note_spoiled(wire::RespArguments words) override;
     std::optional<Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
                                     ByteView element) override;
@@ -96,19 +105,20 @@ private:
     // Whether the next fetch has room for that many more bytes. If so, they are counted.
     bool has_room(std::size_t bytes);
     std::unexpected<base::Error> refuse_listing() {
-        has_listed_ = true;
-        return commands::needs_one_partition();
+        has_refused_listing_ = true;
+        return commands::cannot_list_keys();
     }
 
     lua::Interpreter& interpreter_;
     std::size_t bytes_max_;
     Waits* waits_ = nullptr;
+    bool lists_ = false;
     commands::Allowance work_;
     std::map<Bytes, Key, std::less<>> keys_;
     std::size_t bytes_ = 0;  // Of keys_.
     WantedKeys missing_;
     std::size_t missing_bytes_ = 0;
-    bool has_listed_ = false;
+    bool has_refused_listing_ = false;
     std::set<Bytes> untried_;  // Keys with missing elements that no trial covers yet.
 };
 

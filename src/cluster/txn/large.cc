@@ -11,6 +11,7 @@
 #include "base/mutant.h"
 #include "partition/write/ticks.h"
 #include "txn/attempt.h"
+#include "txn/key_pages.h"
 #include "world/fiber.h"
 
 namespace distkv::txn {
@@ -32,6 +33,9 @@ constexpr std::size_t kPageBytesOfName = kPageBytes / 512;  // At least.
 constexpr std::uint64_t kGuessingRunsMax = 12;
 
 constexpr time::Duration kScoutsAhead = std::chrono::hours(1);
+
+// The attempt holds its locks while it waits for a list of keys. Its coordinator tries again.
+constexpr time::Duration kListingTimeout = std::chrono::seconds(4);
 
 WantedKeys take_page(WantedKeys& all) {
     WantedKeys page;
@@ -78,7 +82,7 @@ Task<void> free_in_steps(world::World& world, Keys keys, ElementsOf elements_of)
 class Attempt::Steps final : public FetchedKeys::Waits {
 public:
     Steps(Attempt& attempt, world::Fiber& fiber) : attempt_(attempt), fiber_(fiber) {
-        attempt_.fetched_.set_waits(this);
+        attempt_.fetched_.set_waits(this, attempt_.lists_by_pages(*attempt_.convoy().front()));
     }
     ~Steps() { attempt_.fetched_.set_waits(nullptr); }
     Steps(const Steps&) = delete;
@@ -89,6 +93,7 @@ public:
         while (!TRY(run())) {
             TRY(fetch_missing());
         }
+        TRY(await(free_in_steps(world_, pages_.release(), std::identity())));
         Result<model::Reply>& reply = attempt_.replies_.front();
         work_ = 0;
         attempt_.shares_ = TRY(attempt_.take_shares(reply && request_.writes()));
@@ -117,11 +122,13 @@ private:
         }
         ++runs_;
         work_ = peeked_bytes_ = 0;
+        is_below_pages_ = false;
         attempt_.run_ = std::make_unique<Run>(attempt_.fetched_, start);
         attempt_.replies_.clear();
         attempt_.replies_.push_back(attempt_.run_->add(request_));
         TRY(check_unfailed());
-        return !needs_scout_ && !(is_scout_ && request_.writes()) &&
+        return pages_.end_run() && !needs_scout_ &&
+               !((is_scout_ || is_below_pages_) && request_.writes()) &&
                attempt_.fetched_.missing().empty() && start.now == attempt_.start_.now;
     }
 
@@ -174,6 +181,39 @@ private:
         return spend(kWorkOfFetch);
     }
 
+    Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override {
+        return pages_.list(attempt_.run_->workspace(), from, count);
+    }
+    Result<commands::CountedKeys> count_keys() override {
+        return pages_.count(attempt_.run_->workspace());
+    }
+
+    [[nodiscard]] model::Context for_pages() const {
+        return {.keyspace = attempt_.keyspace_,
+                .budget = time::Budget::starting(world_.mono_now(), kListingTimeout)};
+    }
+
+    // Waits for a page or a count. The request is stamped above the writes that it shows. An error
+    // fails the attempt, so no script can catch it and go on.
+    template <class Page>
+    Result<Page> await_page(Task<Result<Page>> asking) {
+        Page page;
+        const auto take = [&]() -> Task<Result<void>> {
+            page = CO_TRY(co_await std::move(asking));
+            co_return attempt_.raise_floor(page.at, attempt_.latest_here(), std::nullopt);
+        };
+        const auto take_or_fail = [&]() -> Task<void> {
+            if (Result<void> taken = co_await take(); !taken) {
+                attempt_.fail_here(std::move(taken).error());
+            }
+        };
+        ++attempt_.counts_.fetches;
+        TRY(await(take_or_fail()));
+        attempt_.shown_ = std::max(attempt_.shown_, page.at);
+        is_below_pages_ = is_below_pages_ || page.at >= attempt_.start_.first.hlc;
+        return page;
+    }
+
     // Other scripts run during the pauses of this one.
     lua::Interpreter& interpreter() override { return interpreter_; }
 
@@ -211,12 +251,20 @@ private:
     lua::Interpreter interpreter_{[this] { return world_.mono_now(); }};
     Bytes notified_;  // The setting may change during a pause.
     std::uint64_t runs_ = 0;
+    coordinator::Coordinator& coordinator_ = attempt_.parts_.coordinator;
+    KeyPages pages_{attempt_.fetched_,
+                    {.page =
+                         [this](model::ScanPlace from, std::uint64_t keys_min) {
+                             return await_page(coordinator_.scan(for_pages(), from, keys_min));
+                         },
+                     .count = [this] { return await_page(coordinator_.count_keys(for_pages())); }}};
 
     // Of the present run:
     std::uint64_t work_ = 0;
     std::size_t peeked_bytes_ = 0;
     bool is_scout_ = false;
-    bool needs_scout_ = false;  // It has ended at a key that is not locked.
+    bool is_below_pages_ = false;  // A page has shown a write that is later than its stamps.
+    bool needs_scout_ = false;     // It has ended at a key that is not locked.
 };
 
 Task<void> Attempt::evaluate_large() {

@@ -44,6 +44,7 @@ public:
     // Ends the run, and returns its keys for the caller to free.
     auto release() { return std::exchange(keys_.keys(), {}); }
 
+    [[nodiscard]] commands::Workspace& workspace() { return keys_; }
     [[nodiscard]] std::vector<Bytes> opened();
     [[nodiscard]] bool has_changes() const { return keys_.has_changes(); }
     [[nodiscard]] std::size_t written_bytes() const { return keys_.written_bytes(); }

@@ -27,7 +27,7 @@ constexpr ByteView kOnlyForNodes[] = {
     "eval_ro", "evalsha", "evalsha_ro", "exec", "explain", "fcall", "fcall_ro", "feed", "fence",
     "flushall", "flushdb", "function", "hello", "id", "idempotency|list", "idempotent", "index",
     "lastsave", "latency", "locks|list", "memory|stats", "monitor", "multi", "psubscribe", "pubsub",
-    "punsubscribe", "quit", "randomkey", "readonly", "readwrite", "region", "reservation|list",
+    "punsubscribe", "quit", "readonly", "readwrite", "region", "reservation|list",
     "reset", "role", "rollback", "saga", "save", "script", "select", "sequence", "sequences|list",
     "session", "shutdown", "slowlog", "ssubscribe", "subscribe", "sunsubscribe", "trace",
     "unsubscribe", "unwatch", "view", "wait", "waitaof", "watch", "with",

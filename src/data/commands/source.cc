@@ -50,11 +50,11 @@ Result<void> WholeKeys::element(const model::KeyName& name, crdt::Tag tag, ByteV
     return {};
 }
 
-std::unexpected<base::Error> needs_one_partition() {
+std::unexpected<base::Error> cannot_list_keys() {
     return base::fail(Errc::kInvalid,
-                      "ERR scripts and MULTI can list or count keys only in a keyspace of one "
-                      "partition, and not after BEGIN or ASOF; send the command alone, or SELECT "
-                      "one of the databases 1 to 15");
+                      "ERR scripts and MULTI cannot list or count keys after BEGIN or ASOF, in a "
+                      "snapshot, or in an active keyspace of several partitions, and MULTI cannot "
+                      "in a keyspace with children; send the command alone");
 }
 
 }  // namespace distkv::commands

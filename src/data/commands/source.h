@@ -22,7 +22,7 @@ struct CountedKeys {
     std::int64_t expiring = 0;
 };
 // The kInvalid of a source that cannot list or count all keys of its keyspace.
-std::unexpected<base::Error> needs_one_partition();
+std::unexpected<base::Error> cannot_list_keys();
 
 // The work that a request may do without a pause. One that needs more is *large* (txn/large.cc).
 inline constexpr std::uint64_t kWorkAtOnce = 16'000;
@@ -65,9 +65,9 @@ public:
     // These two include what the workspace has written. A list has whole slots from `from` on, with
     // about `count` keys.
     virtual Result<ListedKeys> list_keys(model::SlotId /*from*/, std::uint64_t /*count*/) {
-        return needs_one_partition();
+        return cannot_list_keys();
     }
-    virtual Result<CountedKeys> count_keys() { return needs_one_partition(); }
+    virtual Result<CountedKeys> count_keys() { return cannot_list_keys(); }
     // Returns the slots of the partition, if that is active or has been, and so has a conflict log.
     [[nodiscard]] virtual std::optional<model::SlotRange> slots_of_conflicts() const {
         return std::nullopt;

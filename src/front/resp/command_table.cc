@@ -279,7 +279,7 @@ constexpr Row kCommands[] = {
      "Unsubscribes from patterns.", answer::unsubscribe},
     {"quit", -1, kFast | kNotQueued, kNoKeys, "connection", "1.0.0",
      "Closes the connection.", answer::quit},
-    {"randomkey", 1, kReadonly | kNoMulti, kNoKeys, "generic", "1.0.0",
+    {"randomkey", 1, kReadonly, kNoKeys, "generic", "1.0.0",
      "Returns a random key.", or_error<answer::randomkey>},
     {"readonly", 1, kFast, kNoKeys, "connection", "3.0.0",
      "Lets any replica serve the connection's reads, which may be stale.", answer::readonly},
@@ -392,9 +392,9 @@ constexpr Row kCommands[] = {
 // clang-format on
 
 static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
-// Queued commands are executed together, without waiting in between. These four then run at the
+// Queued commands are executed together, without waiting in between. These five then run at the
 // partition (commands/keys/all_keys.cc).
-constexpr ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "scan"};
+constexpr ByteView kOnAllKeys[] = {"dbsize", "info", "keys", "randomkey", "scan"};
 static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
     return !std::holds_alternative<AnswerLater>(each.how) || only_asks_reactors(each) ||
            (each.flags & (kNoMulti | kNotQueued)) != 0 ||

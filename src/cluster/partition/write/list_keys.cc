@@ -33,8 +33,13 @@ void ask_ahead(model::SpaceId space, model::SlotRange passed, std::uint64_t keys
 }  // namespace
 
 Result<void> Evaluation::begin_listing() {
-    if (stored_counts_ == nullptr || !state_.holds({0}) || !state_.holds({model::kSlots - 1})) {
-        return commands::needs_one_partition();
+    const bool has_all = state_.holds({0}) && state_.holds({model::kSlots - 1});
+    if (stored_counts_ == nullptr || (!has_all && !state_.rules().has_transactions)) {
+        return commands::cannot_list_keys();
+    }
+    if (!has_all) {  // A driver asks all partitions (txn/key_pages.h).
+        meets_others_ = true;
+        return base::fail(Errc::kRetry, "in another partition");
     }
     if (!work_.is_exceeded()) {
         work_.most = UINT64_MAX;  // No driver could run it.

@@ -1,5 +1,5 @@
-// KEYS, SCAN, DBSIZE and INFO in scripts and in MULTI. Only a source with all keys of the keyspace
-// can answer them. A node answers them itself when they come alone.
+// KEYS, SCAN, RANDOMKEY, DBSIZE and INFO in scripts and in MULTI. Only a source that can reach all
+// keys of the keyspace can answer them. A node answers them itself when they come alone.
 #include "access/rights.h"
 #include "base/format.h"
 #include "commands/families.h"
@@ -17,8 +17,9 @@ using namespace flag;
 
 namespace {
 
-// Writes the names that fit the options, and that the user may read.
-Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOptions& options) {
+// Returns the names that fit the options, and that the user may read.
+Result<std::vector<Bytes>> names_to_show(Invocation& call, const ListedKeys& listed,
+                                         const ScanOptions& options) {
     const access::Rights rights = access::parse_rights(call.rights).value_or(access::Rights());
     std::vector<Bytes> names;
     for (const auto& [name, type] : listed.keys) {
@@ -30,6 +31,11 @@ Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOp
             names.push_back(name);
         }
     }
+    return names;
+}
+
+Result<void> say_listed(Invocation& call, const ListedKeys& listed, const ScanOptions& options) {
+    const std::vector<Bytes> names = TRY(names_to_show(call, listed, options));
     call.out.array(names.size());
     return say_bulks(call.out, names);
 }
@@ -50,6 +56,23 @@ Result<void> scan_in_request(Invocation& call) {
     call.out.array(2);
     call.out.bulk(std::to_string(model::cursor_of(next)));
     return say_listed(call, page, options);
+}
+
+// It begins at a random slot, and goes on at the first one after the last.
+Result<void> randomkey_in_request(Invocation& call) {
+    constexpr std::uint64_t kCandidates = 16;
+    const std::uint64_t first = call.keys.rng().below(model::kSlots);
+    for (std::uint64_t passed = 0; passed < model::kSlots;) {
+        const model::SlotId from{(first + passed) % model::kSlots};
+        const ListedKeys page = TRY(call.keys.source().list_keys(from, kCandidates));
+        if (const std::vector<Bytes> names = TRY(names_to_show(call, page, {})); !names.empty()) {
+            call.out.bulk(names[call.keys.rng().below(names.size())]);
+            return {};
+        }
+        passed += page.until.value - from.value;
+    }
+    call.out.null();
+    return {};
 }
 
 Result<void> dbsize_in_request(Invocation& call) {
@@ -100,6 +123,8 @@ constexpr Command kAllKeysCommands[] = {
      "Returns the version, and counts the keys.", info_in_request},
     {"keys", 2, kReadonly, kNoKeys, "generic", "1.0.0",
      "Returns the keys that match a pattern.", keys_in_request},
+    {"randomkey", 1, kReadonly, kNoKeys, "generic", "1.0.0",
+     "Returns a random key.", randomkey_in_request},
     {"scan", -2, kReadonly, kNoKeys, "generic", "2.8.0",
      "Iterates over the keys of the keyspace.", scan_in_request},
 };

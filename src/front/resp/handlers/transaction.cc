@@ -133,14 +133,20 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
     }
 }
 
-// Plans KEYS, SCAN, DBSIZE or INFO, which run at the partition as they do for a script.
+// No transaction reaches the keys of children, or the other partitions of an active keyspace.
+bool reaches_all_keys(service::Cluster& cluster, model::KeyspaceId keyspace) {
+    const Result<service::Journal> facts = cluster.journal_of(keyspace);
+    return cluster.children(keyspace).empty() &&
+           (!facts || rules_of(facts->mode).has_transactions ||
+            cluster.partitions(keyspace).size() == 1);
+}
+
+// Plans KEYS, SCAN, RANDOMKEY, DBSIZE or INFO, which run at the partition as they do for a script.
 Result<void> plan_on_all_keys(const Turn& turn, Queued& queued) {
     const bool is_info = turn.command.name == "info";
     const auto keyspace = keyspace_of(turn);
-    service::Cluster& cluster = turn.service.cluster();
-    if (!is_info && keyspace &&
-        (cluster.partitions(*keyspace).size() > 1 || !cluster.children(*keyspace).empty())) {
-        return commands::needs_one_partition();
+    if (!is_info && keyspace && !reaches_all_keys(turn.service.cluster(), *keyspace)) {
+        return commands::cannot_list_keys();
     }
     model::Op& op = queued.plan.ops.emplace_back(
         commands::call_of(turn.words, turn.command.flags, turn.command.keys, turn.client.version));

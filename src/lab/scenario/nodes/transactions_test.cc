@@ -11,26 +11,35 @@
 namespace distkv::scenario::test {
 namespace {
 
-TEST(AllKeys, AreListedWithinARequestInOnePartition) {
+TEST(AllKeys, AreListedWithinARequestInOnePartitionOrMany) {
     talk([](Talk& talk) -> Task<void> {
         const std::string count =
             "local cursor, n = 0, 0 repeat local page = redis.call('scan', cursor, 'count', 1) "
             "cursor, n = tonumber(page[1]), n + #page[2] until cursor == 0 return n";
-        EXPECT_SAYS(co_await talk.script(0, count, "a"), "SELECT one of the databases");
-        EXPECT_SAYS(co_await talk.say(0, "MULTI, DBSIZE"), "SELECT one of the databases");
-        EXPECT_SAYS(co_await talk.say(0, "EXEC"), "EXECABORT");
-        EXPECT_SAYS(co_await talk.say(0, "MULTI, INFO, GET a, EXEC"), "connected_clients");
         EXPECT_SAYS(co_await talk.script(0, "return redis.call('info')", "a"), "redis_version:7");
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER ann on >secret ~a ~b +@all"), "OK");
+        admin::HttpQuestion create{.method = "POST",
+                                   .target = "/v1/keyspaces",
+                                   .body = R"({"name":"many","partitions":8,"database":16})",
+                                   .is_json = true};
+        EXPECT_EQ((co_await ask_http(talk.world, 1, create, 20s)).status / 100, 2);
+        for (const std::size_t client : {0U, 1U}) {
+            const std::string database = client == 0 ? "1" : "16";
+            EXPECT_EQ(co_await talk.say(client, "SELECT " + database +
+                                                    ", MULTI, KEYS *, DBSIZE, RANDOMKEY, EXEC"),
+                      "[[], 0, (nil)]");
+            EXPECT_EQ(co_await talk.say(client, "MULTI, MSET a 1 b 2 c 3, DBSIZE, EXEC"),
+                      "[OK, 3]");
+            EXPECT_SAYS(co_await talk.say(client, "MULTI, INFO, EXEC"), ":keys=3,expires=0");
+            EXPECT_EQ(co_await talk.script(client, count, "a"), "3");
+            EXPECT_SAYS(co_await talk.say(client, "BEGIN, EVAL return(redis.call('dbsize')) 1 a"),
+                        "cannot list or count keys");
 
-        EXPECT_EQ(co_await talk.say(0, "SELECT 1, MULTI, KEYS *, DBSIZE, EXEC"), "[[], 0]");
-        EXPECT_EQ(co_await talk.say(0, "MULTI, MSET a 1 b 2 c 3, DBSIZE, EXEC"), "[OK, 3]");
-        EXPECT_SAYS(co_await talk.say(0, "MULTI, INFO, EXEC"), "db1:keys=3,expires=0");
-        EXPECT_EQ(co_await talk.script(0, count, "a"), "3");
-
-        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER ann on >secret ~a ~b +@all, AUTH ann secret"),
-                  "OK");
-        EXPECT_EQ(co_await talk.say(0, "MULTI, KEYS *, EXEC"), R"([["a", "b"]])");
-        EXPECT_EQ(co_await talk.script(0, count, "a"), "2");
+            EXPECT_EQ(co_await talk.say(client, "ROLLBACK, AUTH ann secret"), "OK");
+            EXPECT_EQ(co_await talk.say(client, "MULTI, KEYS *, EXEC"), R"([["a", "b"]])");
+            EXPECT_EQ(co_await talk.script(client, count, "a"), "2");
+            EXPECT_EQ(co_await talk.say(client, "MULTI, DEL a b, RANDOMKEY, EXEC"), "[2, (nil)]");
+        }
         EXPECT_SAYS(co_await talk.say(0, "RESERVATION STOCK c 1"), "NOPERM");
         EXPECT_SAYS(co_await talk.say(0, "SEQUENCE c"), "NOPERM");
         EXPECT_EQ(co_await talk.say(0, "SEQUENCE a"), "1");
