@@ -267,7 +267,7 @@ struct Coordinator::Split {
             return !one && one.error().code == Errc::kInvalid;
         };
         // Then the homes find a moment together.
-        if (std::ranges::any_of(done, is_too_old)) {
+        if (std::ranges::any_of(done, is_too_old) && !context.prefers_snapshot) {
             context.moment = {};
             reply_bytes = 0;
             find_places(true);
@@ -277,6 +277,29 @@ struct Coordinator::Split {
             context.session->snapshot = std::min(context.session->snapshot, moment);
         }
         fail_together();
+    }
+
+    // For reads below quorum that should show each transaction whole. The home may be cut off. So
+    // if the nearest branches have no snapshot that is recent enough, each answers by itself.
+    Task<void> read_snapshot_if_near(consistency::Need need) {
+        const model::Context asked = context;
+        const model::Certificate certified =
+            asked.certificate != nullptr ? *asked.certificate : model::Certificate();
+        context.level = need.takes_anything() ? model::Level::kPrefix : model::Level::kCausal;
+        context.on_lag = model::OnLag::kFail;
+        co_await read_at_one_moment();
+        if (done.front() && oldest <= need.age_max) {
+            co_return;
+        }
+        context = asked;  // The client never sees those answers.
+        if (asked.session != nullptr) {
+            asked.session->snapshot = asked.snapshot;
+        }
+        if (asked.certificate != nullptr) {
+            *asked.certificate = certified;
+        }
+        reply_bytes = 0;
+        co_await run([](const Part&) { return true; });
     }
 
     [[nodiscard]] std::uint64_t mode_changes() const {
@@ -341,6 +364,11 @@ struct Coordinator::Split {
             return;
         }
         part.holds_until = reply ? reply->holds_until : time::Hlc{};
+        if (context.prefers_snapshot && reply && context.moment == time::Hlc{}) {
+            oldest = std::max<time::Duration>(
+                oldest, reply->age_us ? time::Duration(std::chrono::microseconds(*reply->age_us))
+                                      : consistency::kAnyAge);
+        }
         if (MUTANT(coordinator_answers_the_neighbour) && reply &&
             std::ranges::all_of(reply->answers, [](const model::OpReply& each) {
                 return std::holds_alternative<std::int64_t>(each.answer);
@@ -370,6 +398,7 @@ struct Coordinator::Split {
     bool stays_together = false;  // All operations make one request.
     bool is_transaction = false;  // They do so in place of the stages of a pipeline.
     bool may_end_early = false;
+    time::Duration oldest{};      // The age of a snapshot.
     std::size_t reply_bytes = 0;  // Of the parts that only read.
 };
 
@@ -382,6 +411,8 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     const bool reads_several = split.parts.size() > 1 && split.only_reads();
     if (reads_several && (split.context.is_causal || need.is_snapshot)) {
         co_await split.read_together();
+    } else if (reads_several && split.context.prefers_snapshot && !need.counts_versions()) {
+        co_await split.read_snapshot_if_near(need);  // No snapshot tells how many writes it lacks.
     } else {
         co_await split.run([](const Split::Part&) { return true; });
     }
