@@ -45,6 +45,7 @@ bool heals(const ClusterRun& run) {
     X(owners, run.applications)                      \
     X(queues, run.applications)                      \
     X(listeners, run.applications)                   \
+    X(pipelines, run.applications)                   \
     X(revocations, run.applications)                 \
     X(merges, run.active)                            \
     X(causes, run.active)                            \

@@ -19,10 +19,19 @@ ClusterRun applications_run(std::uint64_t seed) {
 
 // Runs seeds until every checker has checked something.
 void expect_all_to_be_checked(const std::function<ClusterRun(std::uint64_t seed)>& run_of_seed) {
-    std::set<std::string> idle{"writes modelled",    "scripts modelled",  "MULTIs modelled",
-                               "reads modelled",     "final states read", "jobs checked",
-                               "queues checked",     "messages checked",  "cached keys checked",
-                               "revocations checked"};
+    std::set<std::string> idle{"writes modelled",
+                               "scripts modelled",
+                               "MULTIs modelled",
+                               "reads modelled",
+                               "final states read",
+                               "jobs checked",
+                               "queues checked",
+                               "messages checked",
+                               "cached keys checked",
+                               "revocations checked",
+                               "pipelines checked",
+                               "lists of scripts checked",
+                               "messages of pipelines checked"};
     for (std::uint64_t seed = 1; !idle.empty(); ++seed) {
         ASSERT_LE(seed, 20U) << testing::PrintToString(idle);
         ClusterReport report = run_cluster(run_of_seed(seed));
