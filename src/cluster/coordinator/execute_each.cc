@@ -50,14 +50,16 @@ struct Coordinator::Split {
     // Returns how many operations of a pipeline may go now: those of its first stage, or all as one
     // transaction. A keyspace that is or becomes active keeps only the order of each partition.
     std::size_t keep_order(const directory::Keyspace& keyspace) {
-        constexpr int kStagesMax = 3;
+        // Transactions that share a key wait for each other, and stages do not. A keyspace that has
+        // not asked for transactions is spared them for the short pipelines of many clients.
+        const int stages_max = keyspace.is_atomic ? 3 : 8;
         const std::size_t first = end_of_stage(ops, places, 0);
         if (first == ops.size() || keyspace.partitions == 1 ||
             !keyspace.strictest_rules().has_transactions) {
             return ops.size();
         }
         std::size_t end = first;
-        for (int stages = 1; stages < kStagesMax; ++stages) {
+        for (int stages = 1; stages < stages_max; ++stages) {
             end = end_of_stage(ops, places, end);
         }
         // The messages of a transaction leave through its first partition. Below feature level 2

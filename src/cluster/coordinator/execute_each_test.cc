@@ -126,8 +126,8 @@ TEST(Stages, AreRunsOrWritesToOnePartition) {
         {"HSET a f v, GET c, INCR e, LPUSH b v", 3},
         {"SET a 1, SET b 1, INCR b", 2},
         {"spublish a m, spublish b m", 1},
-        {"INCR a, DEL b, INCR c", 1},
-        {"INCR a, DEL b, INCR c, DEL d", 4},
+        {"INCR a, DEL b, INCR c, DEL d, INCR a, DEL b, INCR c, DEL d", 1},
+        {"INCR a, DEL b, INCR c, DEL d, INCR a, DEL b, INCR c, DEL d, INCR a", 9},
         {"INCR a, RENAME b c", 2}};
     SmallCluster cluster({});
     SmallCluster::Asking how = kPipelined;
@@ -139,6 +139,10 @@ TEST(Stages, AreRunsOrWritesToOnePartition) {
         }
         EXPECT_EQ(answers_to(cluster, ops, how), going) << lines;
     }
+    const directory::Keyspace& keyspace = *cluster.at(kOutsider).directory().find(kKeyspace);
+    cluster.change(directory::set_policy(kKeyspace, keyspace, &directory::Policy::is_atomic, true));
+    EXPECT_EQ(answers_to(cluster, ops_of("INCR a, DEL b, INCR c"), how), 1U);
+    EXPECT_EQ(answers_to(cluster, ops_of("INCR a, DEL b, INCR c, DEL d"), how), 4U);
     how.context.goes_in_stages = true;
     EXPECT_EQ(answers_to(cluster, ops_of("INCR a, DEL b, INCR c, DEL d"), how), 1U);
     EXPECT_EQ(answers_to(cluster, ops_of("INCR a, RENAME a c, INCR a"), how), 1U);

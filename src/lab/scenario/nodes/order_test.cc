@@ -73,6 +73,11 @@ TEST(PipelineOrder, NoLaterStageIsSentAfterOneThatMayYetHappen) {
 
 TEST(PipelineOrder, ATransactionThatIsRefusedGoesOnInStages) {
     talk([](Talk& talk) -> Task<void> {
+        node::Running& first = *talk.planet.running(1);
+        co_await ThreeNodes::submit(
+            first, directory::set_policy({1}, *first.directory.state().find(model::KeyspaceId{1}),
+                                         &directory::Policy::is_atomic, true));
+        co_await talk.world.sleep_for(3s);
         EXPECT_EQ(
             co_await pipelined(talk.world, 2, "INCR a,SADD b m,LPUSH c v,SETRANGE d 9000000 x"),
             "1 1 1 9000001");

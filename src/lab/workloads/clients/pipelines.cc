@@ -19,7 +19,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kPipelinePause = 4s;
-constexpr std::uint64_t kCommandsOfPipelineMax = 6;
+constexpr std::uint64_t kCommandsOfPipelineMax = 14;  // The longest ones become transactions.
+constexpr std::uint64_t kKindsOfCommand = 6;          // The last one is a script.
 
 class Pipelines final : public Application {
 public:
@@ -46,7 +47,7 @@ private:
     static Words command_of_kind(std::uint64_t kind, std::size_t number) {
         const std::string key = key_of(number);
         const std::string text = std::to_string(number);
-        const Words all[] = {
+        const Words all[kKindsOfCommand] = {
             {"PUBLISH", "piped", text},
             {"SET", key, "v"},
             {"HSET", key, "f", "v"},
@@ -55,7 +56,7 @@ private:
             {"EVAL",
              "redis.call('sadd', KEYS[1], 1) return redis.call('publish', 'piped', ARGV[1])", "1",
              key, text}};
-        return all[kind % std::size(all)];
+        return all[kind];
     }
 
     Task<void> write(World& world) {
@@ -80,9 +81,11 @@ private:
                              std::size_t connection) {
         const std::size_t first = sent_.size();
         std::vector<Words> commands(2 + world.rng().below(kCommandsOfPipelineMax - 1));
-        std::uint64_t kind = world.rng().below(6);
+        const std::uint64_t kinds = kKindsOfCommand - (world.rng().below(3) == 0 ? 0 : 1);
+        std::uint64_t kind = world.rng().below(kinds);
         for (Words& command : commands) {
-            command = command_of_kind(kind += 1 + world.rng().below(5), sent_.size());
+            kind = (kind + 1 + world.rng().below(kinds - 1)) % kinds;
+            command = command_of_kind(kind, sent_.size());
             sent_.push_back({.connection = connection, .has_key = command[0] != "PUBLISH"});
         }
         const std::size_t awaited = first + 1 + world.rng().below(commands.size() - 1);
