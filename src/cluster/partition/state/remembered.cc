@@ -1,6 +1,7 @@
 #include "partition/state/remembered.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -126,10 +127,20 @@ void Remembered::forget_the_silent(time::Hlc now) {
         const time::Hlc last = std::max(life->second.last, time::Hlc{highest_of(life->second)});
         life = last.ahead_by(limits_.forgotten_after) < now ? forget(life) : std::next(life);
     }
-    while (lives_.size() > limits_.coordinators_max) {
+    while (lives_.size() > limits_.coordinators_max && lives_.size() > room_for_coordinators()) {
         forget(std::ranges::min_element(
             lives_, {}, [](const auto& life) { return std::pair(life.second.last, life.first); }));
     }
+}
+
+// Release 1.0 has fewer than 32 nodes, so its replicas forget the same coordinators.
+std::size_t Remembered::room_for_coordinators() const {
+    constexpr std::size_t kNodesAtOnce = 32;
+    std::set<base::NodeId> nodes;
+    for (const auto& [name, life] : lives_) {
+        nodes.insert(model::ProposalId{.coordinator = name.coordinator}.node());
+    }
+    return limits_.coordinators_max * ((nodes.size() + kNodesAtOnce - 1) / kNodesAtOnce);
 }
 
 std::size_t Remembered::answers() const {

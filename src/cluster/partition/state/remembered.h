@@ -29,7 +29,7 @@ namespace distkv::partition {
 struct RememberedLimits {
     std::size_t answers_max = 4096;                  // Per coordinator.
     std::size_t bytes_max = std::size_t{256} << 10;  // Per coordinator.
-    std::size_t coordinators_max = 4096;             // A cluster's nodes, and their earlier lives.
+    std::size_t coordinators_max = 4096;  // For each 32 nodes: their reactors, and earlier lives.
     // Bounds the answers of all coordinators together. They are all in one record, which is written
     // with every flush, and must fit into a piece of a saved state.
     std::size_t all_bytes_max = std::size_t{4} << 20;
@@ -83,6 +83,7 @@ private:
     void drop_first(Life& life);
     void keep_within_bounds();
     void forget_the_silent(time::Hlc now);
+    [[nodiscard]] std::size_t room_for_coordinators() const;
 
     RememberedLimits limits_;
     std::map<Name, Life> lives_;

@@ -154,6 +154,23 @@ TEST(Remembered, ForgetsWhoSpokeFirstWhenThereAreTooMany) {
     EXPECT_EQ(told(all, {2, 1, 30}), "c");
 }
 
+// Each reactor writes once. Returns what becomes of a retry of the first write.
+std::string first_of(std::uint64_t nodes, std::uint64_t reactors) {
+    Remembered all;
+    std::uint64_t sequence = at(1s).word;
+    for (base::NodeId node{1}; node.value <= nodes; ++node.value) {
+        for (base::ReactorId reactor; reactor.value < reactors; ++reactor.value) {
+            all.add({ProposalId::coordinator_at(node, reactor), 1, ++sequence}, 0, at(1s), "kept");
+        }
+    }
+    return told(all, {1, 1, at(1s).word + 1});
+}
+
+TEST(Remembered, HasRoomForAllReactorsOfALargeClusterAndNoMoreThanBeforeInASmallOne) {
+    EXPECT_EQ(first_of(300, 16), "kept");
+    EXPECT_EQ(first_of(28, 147), "unknown");
+}
+
 Remembered one_that_came_back() {
     Remembered all({.coordinators_max = 1});
     all.add({1, 1, 5}, 0, at(1s), "five");
