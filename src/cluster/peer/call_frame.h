@@ -43,8 +43,9 @@ enum class Service : std::uint8_t {
     kKept = 17,
     kChains = 18,
     kRequests = 19,
+    kHearsay = 20,  // Only in a large cluster, and so from feature level 2 on.
 };
-inline constexpr std::size_t kServices = 20;
+inline constexpr std::size_t kServices = 21;
 
 struct Question {
     std::uint64_t number = 0;

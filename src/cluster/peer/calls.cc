@@ -37,6 +37,7 @@ struct Calls::Waiting {
     Calls& calls;
     Address to;
     std::uint64_t number;
+    time::MonoTime since = calls.world_.mono_now();
     std::optional<Result<Bytes>> outcome;
     world::Signal answered;
 };
@@ -120,6 +121,34 @@ Task<Result<Bytes>> Calls::serve_another(Bytes body, time::Budget budget) {
 
 Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
                                         time::Duration timeout) {
+    if (shares_connections_ && to.node != world_.node()) {
+        const base::ReactorId exit{to.reactor.value % world_.reactor_count()};
+        if (exit != world_.reactor()) {
+            return ask_through(exit, {.other = to, .service = service, .body = std::move(body)},
+                               timeout);
+        }
+    }
+    return ask_from_here(to, service, std::move(body), timeout);
+}
+
+// That reactor may be stuck. It must not send the question after the asker has given up.
+Task<Result<Bytes>> Calls::ask_through(base::ReactorId exit, RelayedCall call,
+                                       time::Duration timeout) {
+    const time::MonoTime due = world_.mono_now() + timeout;
+    auto work = [due, call = std::move(call)](Calls& there) mutable -> Task<Result<Bytes>> {
+        const time::Duration left = due - there.world_.mono_now();
+        if (left <= time::Duration::zero()) {
+            co_return base::fail(Errc::kRetry, "an event loop thread of this node is overloaded");
+        }
+        co_return co_await there.ask_from_here(call.other, call.service, std::move(call.body),
+                                               left);
+    };
+    co_return co_await world::with_deadline(world_.scheduler(), due,
+                                            reactors_.ask(exit, std::move(work)));
+}
+
+Task<Result<Bytes>> Calls::ask_from_here(Address to, Service service, Bytes body,
+                                         time::Duration timeout) {
     Waiting waiting(*this, to, ++last_number_);
     const Question question{
         .number = waiting.number, .service = service, .timeout = timeout, .body = std::move(body)};
@@ -130,7 +159,7 @@ Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
     }
     ++counts_.asked;
     Result<Bytes> outcome = co_await world::with_deadline(
-        world_.scheduler(), world_.mono_now() + timeout, waiting.outcome_of());
+        world_.scheduler(), waiting.since + timeout, waiting.outcome_of());
     counts_.unanswered += waiting.outcome || outcome ? 0 : 1;
     co_return outcome;
 }
@@ -185,6 +214,17 @@ void Calls::give_up(Address silent) {
             waiting->answered.wake_all();
         }
     }
+}
+
+std::set<base::NodeId> Calls::overdue(time::Duration after) const {
+    const time::MonoTime now = world_.mono_now();
+    std::set<base::NodeId> nodes;
+    for (const auto& [number, waiting] : waiting_) {
+        if (now - waiting->since > after && waiting->to.node != world_.node()) {
+            nodes.insert(waiting->to.node);
+        }
+    }
+    return nodes;
 }
 
 Task<Result<void>> Calls::finish() {

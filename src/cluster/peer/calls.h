@@ -15,12 +15,14 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
 #include "peer/call_frame.h"
 #include "peer/once.h"
 #include "time/budget.h"
+#include "world/counterparts.h"
 #include "world/network.h"
 #include "world/scope.h"
 #include "world/switchboard.h"
@@ -71,6 +73,13 @@ public:
 
     void set_guard(Guard guard) { guard_ = std::move(guard); }
 
+    // For a large cluster: a call to another node leaves through the reactor with its target's
+    // number. Otherwise each reactor would connect to each reactor of every node.
+    void set_shares_connections(bool shares) { shares_connections_ = shares; }
+
+    // Returns the nodes whose answers this reactor has awaited for longer than that.
+    [[nodiscard]] std::set<base::NodeId> overdue(time::Duration after) const;
+
     // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);
 
@@ -110,6 +119,9 @@ private:
 
     Task<Result<Bytes>> ask_by(std::optional<world::Address> third, RelayedCall call,
                                time::Duration timeout);
+    Task<Result<Bytes>> ask_from_here(world::Address to, Service service, Bytes body,
+                                      time::Duration timeout);
+    Task<Result<Bytes>> ask_through(base::ReactorId exit, RelayedCall call, time::Duration timeout);
     Task<Result<Bytes>> ask_guarded(RelayedCall call, time::Duration timeout,
                                     std::vector<base::GroupId> about);
     Task<Result<Bytes>> pass_on(world::Address from, Bytes body, time::Budget budget);
@@ -131,7 +143,9 @@ private:
     std::map<world::Address, Once> askers_;
     std::uint64_t last_number_;
     bool finishes_ = false;
+    bool shares_connections_ = false;
     CallCounts counts_;
+    world::Counterparts<Calls> reactors_{world_, *this};
     std::optional<world::Scope> serving_;
 };
 

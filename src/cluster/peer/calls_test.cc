@@ -70,6 +70,45 @@ TEST(Calls, AnAnswerComesBack) {
     });
 }
 
+// Each of four reactors calls each of four on another node. Returns the pairs that have talked.
+std::size_t connections_used(bool shares) {
+    constexpr std::uint64_t kReactors = 4;
+    std::set<std::pair<Address, Address>> pairs;
+    std::size_t answers = 0;
+    const auto main = [&](World& world) -> Task<void> {
+        world::Switchboard switchboard(world);
+        Calls calls(world, switchboard);
+        calls.set_shares_connections(shares);
+        calls.serve(Service::kPartitions, [&](Address from, Bytes question, time::Budget budget) {
+            pairs.insert({from, world.address()});
+            return echo(from, std::move(question), budget);
+        });
+        world::Scope scope(world.scheduler());
+        scope.spawn("frames", switchboard.run());
+        co_await world.sleep_for(1s);
+        for (std::uint64_t to = 0; world.node() == kAsker.node && to < kReactors; ++to) {
+            const Bytes question = to_string(world.address());
+            const auto answer =
+                co_await calls.ask({kAsked.node, {to}}, Service::kPartitions, question, 1s);
+            answers += answer && *answer == "heard " + question ? 1 : 0;
+        }
+        co_await world.sleep_for(1h);
+    };
+    sim::Planet({.sites = {{"here", {}}, {"there", {}}},
+                 .length = 10s,
+                 .weather = sim::Weather::calm(),
+                 .reactors_per_node = kReactors},
+                main)
+        .run();
+    EXPECT_EQ(answers, kReactors * kReactors);
+    return pairs.size();
+}
+
+TEST(Calls, InALargeClusterOneLeavesThroughTheReactorWithItsTargetsNumber) {
+    EXPECT_EQ(connections_used(false), 16U);
+    EXPECT_EQ(connections_used(true), 4U);
+}
+
 TEST(Calls, AnErrorIsAnAnswer) {
     Pair pair{.handler = [](Address, Bytes, time::Budget) -> Task<Result<Bytes>> {
         co_return base::fail(Errc::kRedirect, "replica 3 leads");
