@@ -371,8 +371,7 @@ Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users
     actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
     if (keeps_users && world.is_first_reactor()) {
         actors.spawn("save_users", save_users(world, running.directory.copy(), users));
-        actors.spawn("ask_for_users",
-                     ask_for_users(world, running.probes, running.directory.addresses(), users));
+        actors.spawn("ask_for_users", ask_for_users(world, running.probes, users));
         actors.spawn("audit_file", write_audit_file(world, running.service.audit()));
     }
 }

@@ -96,7 +96,9 @@ private:
             require(!member.directory_voter || member.state != MemberState::kJoining,
                     name + " is a voter of the directory before it is active");
         }
-        require(contents_.members.size() - tombstones <= kNodesMax, "there are too many nodes");
+        require(
+            contents_.members.size() - tombstones <= nodes_max_at(contents_.cluster.feature_level),
+            "there are too many nodes");
         require(tombstones <= kTombstonesMax, "there are too many removed nodes");
         require(voters >= 1 && voters <= kDirectoryVotersMax,
                 "the directory has " + std::to_string(voters) + " voters");

@@ -238,7 +238,7 @@ void fields(auto& f, Like<PreferLeader> auto& command) {
 
 void fields(auto& f, Like<ReportMembers> auto& command) {
     f(command.group, command.index, command.change);
-    f.table(command.roles, raft::kMembersMax, "replica",
+    f.table(command.roles, raft::kVotersMax, "replica",
             [](auto& f, auto& role) { f.choice(role, Role::kLearner, Role::kOutgoing); });
 }
 

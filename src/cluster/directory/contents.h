@@ -47,9 +47,18 @@ inline constexpr NodeId kNoNode{};
 
 // ---- Bounds -------------------------------------------------------------------------------------
 
-// Every node is a member of the directory's own group. The four spare places in that group are for
+// Every node is a member of the directory's own group. The spare places in that group are for
 // leaving replicas whose successors have already joined.
-inline constexpr std::size_t kNodesMax = raft::kMembersMax - 4;
+inline constexpr std::size_t kNodesMax = 500;
+static_assert(kNodesMax + 4 <= raft::kMembersMax && 2 * kNodesMax <= base::limits::kPeersMax);
+
+// A cluster with more nodes is *large*: they no longer all watch each other (decision 74). That
+// needs feature level 2.
+inline constexpr std::size_t kSmallClusterMax = raft::kSmallGroupMax;
+
+constexpr std::size_t nodes_max_at(std::uint64_t feature_level) {
+    return feature_level >= model::kFeatureLevel2 ? kNodesMax : kSmallClusterMax;
+}
 
 // The most removed members that are remembered, so that a returning node learns of its removal.
 inline constexpr std::size_t kTombstonesMax = 256;
@@ -62,7 +71,7 @@ inline constexpr std::size_t kReplicationFactorMax = 7;
 // Per partition, including the replicas that are joining or leaving.
 inline constexpr std::size_t kReplicasMax = 16;
 static_assert(kReplicasMax >= 2 * kReplicationFactorMax, "all of them may be on the move");
-static_assert(kReplicasMax <= raft::kMembersMax, "a group can have them all");
+static_assert(kReplicasMax <= raft::kSmallGroupMax, "a group can have them all");
 
 // Five, plus new voters that join before the old ones have left.
 inline constexpr std::size_t kDirectoryVotersMax = 7;

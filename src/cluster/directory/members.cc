@@ -115,11 +115,16 @@ Result<void> State::check_joiner(const Join& command) const {
     }
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
-    if (static_cast<std::size_t>(nodes) >= kNodesMax) {
-        return fail(Errc::kInvalid, "a cluster has at most " + std::to_string(kNodesMax) +
-                                        " nodes: remove one first");
+    const std::size_t most = nodes_max_at(cluster().feature_level);
+    if (static_cast<std::size_t>(nodes) < most) {
+        return {};
     }
-    return {};
+    return fail(Errc::kInvalid,
+                most == kNodesMax
+                    ? fmt::format("a cluster has at most {} nodes: remove one first", most)
+                    : fmt::format("a cluster has at most {} nodes while some run release 1.0: "
+                                  "upgrade them all, or remove one first",
+                                  most));
 }
 
 Result<Answer> State::run(const Join& command) {

@@ -187,10 +187,22 @@ TEST(DirectoryState, TheSameDataDirectoryIsTheSameNode) {
 }
 
 TEST(DirectoryState, AClusterHasOnlySoManyNodes) {
-    State state = cluster_of(kNodesMax);
-    refused(state, join_of(99), Errc::kInvalid, "at most 28 nodes");
+    State state = cluster_of(28);
+    refused(state, join_of(999), Errc::kInvalid, "at most 28 nodes while some run release 1.0");
+    for (std::uint64_t node = 1; node <= 28; ++node) {
+        done(state, UpdateMember{{node}, incarnation_of(node), info_of(node, 2), at(1000)});
+    }
+    done(state, SetFeatureLevel{2});
+    const auto upgraded = [](std::uint64_t number) {
+        return Join{incarnation_of(number), "home", info_of(number, 2), at(number)};
+    };
+    for (std::uint64_t node = 29; node <= kNodesMax; ++node) {
+        ASSERT_TRUE(state.apply(upgraded(node)));
+    }
+    refused(state, upgraded(999), Errc::kInvalid, "at most 500 nodes: remove one first");
+    EXPECT_EQ(Contents::decode(state.contents().encode()).value(), state.contents());
     done(state, Remove{NodeId{5}});
-    EXPECT_EQ(done(state, join_of(99)).node, NodeId{kNodesMax + 1});
+    EXPECT_EQ(done(state, upgraded(999)).node, NodeId{kNodesMax + 1});
 }
 
 TEST(DirectoryState, TombstonesAreForgottenOldestFirst) {

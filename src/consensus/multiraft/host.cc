@@ -338,6 +338,10 @@ world::Signal& Host::leads_more() {
     return parts_->loop.leads_more();
 }
 
+void Host::spare_pulses(std::optional<std::vector<Address>> watched) {
+    parts_->sleep.spare_pulses(std::move(watched));
+}
+
 Link Host::link_to(Address there) const {
     return parts_->sleep.link_to(there, true);
 }

@@ -99,6 +99,11 @@ struct HostServices {
         return std::nullopt;
     };
 
+    // Returns a host that gets pulses, and is about as far away as this one, which gets none.
+    std::function<std::optional<world::Address>(world::Address)> as_far_as = [](world::Address) {
+        return std::nullopt;
+    };
+
     // Called when a host stops answering pulses.
     std::function<void(world::Address)> fell_silent = [](world::Address) {};
 
@@ -131,6 +136,7 @@ struct Link {
     bool needs_detour = false;  // It is silent, and has had its time to answer.
     time::Duration round_trip{};
     std::optional<time::Duration> measured = {};
+    bool is_assumed = false;  // No pulses say whether it answers. See Host::spare_pulses().
 };
 
 struct HostCounts {
@@ -235,7 +241,10 @@ public:
     [[nodiscard]] std::size_t sleeping() const;
 
     [[nodiscard]] Link link_to(world::Address there) const;
-    // Only a node's first reactor pulses all other nodes. The rest take over its links.
+    // For a large cluster. From now on pulses go only to these hosts, and to those with which a
+    // group is shared. They slow to two a second unless such a group is awake. nullopt ends that.
+    void spare_pulses(std::optional<std::vector<world::Address>> watched);
+    // Only a node's first reactor pulses the nodes that share no group. The rest take its links.
     void borrow_links(std::map<world::Address, Link> links);
     // Whether that host answers no pulses: it is dead, or the link is cut. Others may hear it.
     [[nodiscard]] bool is_silent(world::Address there) const;

@@ -57,6 +57,10 @@ void RoundTrips::add(time::Duration rtt) {
     }
 }
 
+bool RoundTrips::is_full() const {
+    return last_.size() == kRoundTripsKept;
+}
+
 std::optional<time::MeasuredRtt> RoundTrips::measured() const {
     if (last_.size() < kRoundTripsMin) {
         return std::nullopt;

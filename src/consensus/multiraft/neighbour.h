@@ -40,6 +40,7 @@ public:
     // Drops the samples. shortest() keeps its value until there are a few new ones.
     void forget() { last_.clear(); }
     [[nodiscard]] bool empty() const { return last_.empty(); }
+    [[nodiscard]] bool is_full() const;
     // Returns nullopt until there are a few samples.
     [[nodiscard]] std::optional<time::MeasuredRtt> measured() const;
     // Returns 0 until there are a few samples.
@@ -54,6 +55,9 @@ private:
 // link many times slower than its length is faulty; waiting for it would slow every failover.
 time::Timeouts timeouts_for(time::Span distance, const RoundTrips& round_trips);
 
+// How often a neighbour gets pulses. In a small cluster all get fast ones.
+enum class Pulses : std::uint8_t { kNone, kSlow, kFast };
+
 struct Neighbour {
     time::Span distance;
     time::Duration pulse_every{};  // Derived from the distance alone.
@@ -61,7 +65,10 @@ struct Neighbour {
     RoundTrips round_trips;
     bool silent = true;        // It answers no pulses, so it cannot be asked for votes.
     std::uint64_t pulses = 0;  // The number of pulses sent.
-    time::MonoTime pulse_due{};
+    time::MonoTime pulsed{};   // When the last one was sent.
+    Pulses wanted = Pulses::kFast;
+    std::uint64_t pulses_before = 0;  // `pulses` when none were wanted last.
+    time::MonoTime awaited_since{};   // Where pulses pause: when the first unanswered one was sent.
 
     // The sleeping groups that are led here and have a member there. The newest pulse whose digest
     // matched vouches for all groups that slept when it was sent.

@@ -17,6 +17,9 @@ namespace {
 // The most pieces being read at once, over all groups of the host.
 constexpr std::size_t kChunksMax = 16;
 
+// The most learners of a large group that are sent a snapshot at once.
+constexpr std::size_t kLearnersAtOnceMax = 4;
+
 // The sender gives up after this many maximal election timeouts without a request for a piece.
 constexpr int kRequestTimeouts = 5;
 
@@ -36,12 +39,32 @@ bool is_of_this_term(const Group& group, const Mark& mark) {
 
 }  // namespace
 
+// After a restart of many nodes, their requests for pieces would crowd out those of a voter.
+Task<Guard> Snapshots::await_turn(Group& group, raft::ReplicaId to) {
+    PerGroup& state = group.snapshots;
+    const auto is_voter = [&] { return group.core.membership().is_voter(to); };
+    while (group.core.membership().is_large() && !is_voter() &&
+           (state.to_voters > 0 || state.to_learners >= kLearnersAtOnceMax)) {
+        co_await state.turn.wait();
+    }
+    std::size_t& count = is_voter() ? state.to_voters : state.to_learners;
+    ++count;
+    co_return on_exit([&state, &count] {
+        --count;
+        state.turn.wake_all();
+    });
+}
+
 Task<void> Snapshots::send(Group& group, raft::ReplicaId to) {
     raft::SnapshotSent sent{.to = to, .at = {}, .delivered = false};
+    Guard turn = co_await await_turn(group, to);
     const auto where = host_.services.address_of(group.id, to);
     const bool is_too_early =
         !is_of_this_term(group, group.applied) && !group.core.membership().is_voter(to);
-    if (is_too_early || (where && !host_.services.has_room(group.id, *where))) {
+    const bool wastes_turn = group.core.membership().is_large() &&
+                             (!group.is_leader() || (where && sleep_.link_to(*where).is_silent));
+    if (is_too_early || wastes_turn || (where && !host_.services.has_room(group.id, *where))) {
+        turn.reset();
         co_await host_.world.sleep_for(group.timeouts.election_max);
         loop_.step(group, sent);
         co_return;
@@ -66,6 +89,7 @@ Task<void> Snapshots::send(Group& group, raft::ReplicaId to) {
                                {{"group", group.id}, {"error", saved.error()}});
         co_await host_.world.sleep_for(group.timeouts.election_max);  // Then the core asks again.
     }
+    turn.reset();
     host_.counts.snapshots_sent += sent.delivered ? 1 : 0;
     loop_.step(group, sent);
     co_await drop_unwanted(group);

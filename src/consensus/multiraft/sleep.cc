@@ -13,12 +13,8 @@ using world::Address;
 
 namespace {
 
-// This many pulses fit into the shortest election timeout.
-constexpr int kPulsesPerElection = 4;
-
 constexpr std::uint64_t kRenewEvery = 8;  // Timeouts are recomputed every so many pulses.
-constexpr int kSilentAfter = 2 * kPulsesPerElection;
-constexpr int kChangeDivisor = 10;  // Groups hear only of changes of a tenth of election_min.
+constexpr int kChangeDivisor = 10;        // Groups hear only of changes of a tenth of election_min.
 
 // Longer round trips are ignored: the answer may be to a pulse of an earlier boot.
 constexpr time::Duration kRoundTripMax = 60s;
@@ -28,23 +24,7 @@ constexpr time::Duration kRoundTripMax = 60s;
 Sleep::Sleep(Context& host, Loop& loop)
     : host_(host), loop_(loop), first_pulse_(host.world.rng().next() >> 1U) {}
 
-// ---- neighbours and timeouts
-
-const Neighbour* Sleep::find(Address address) const {
-    const auto found = neighbours_.find(address);
-    return found == neighbours_.end() ? nullptr : &found->second;
-}
-
-Neighbour& Sleep::neighbour(Address address) {
-    const auto [found, is_new] = neighbours_.try_emplace(address);
-    Neighbour& there = found->second;
-    if (is_new) {
-        there.distance = host_.services.distance_to(address);
-        there.timeouts = time::suggest_timeouts(there.distance);
-        there.pulse_every = there.timeouts.election_min / kPulsesPerElection;
-    }
-    return there;
-}
+// ---- timeouts
 
 // A follower's timeouts grow with its distance from the leader, so the nearest one succeeds a dead
 // leader. They also cover the round trip to the nearest answering voters that are enough to commit.
@@ -63,7 +43,8 @@ time::Timeouts Sleep::timeouts_of(const Group& group) {
         }
     }
     std::vector<std::pair<time::Timeouts, raft::ReplicaId>> answering;
-    for (const raft::ReplicaId id : members.everyone()) {
+    for (const raft::ReplicaId id :
+         members.is_large() ? members.all_voters() : members.everyone()) {
         const auto where = host_.services.address_of(group.id, id);
         if (id == group.replica || !where) {
             continue;
@@ -96,37 +77,6 @@ void Sleep::renew_timeouts(Group& group) {
 }
 
 // ---- pulses
-
-time::Duration Sleep::pulse_interval() const {
-    time::Duration shortest = time::suggest_timeouts({}).election_min / kPulsesPerElection;
-    for (const auto& [address, there] : neighbours_) {
-        shortest = std::min(shortest, there.pulse_every);
-    }
-    return shortest;
-}
-
-void Sleep::pulse() {
-    for (auto& [address, there] : neighbours_) {
-        const time::MonoTime now = host_.world.mono_now();
-        if (now >= there.pulse_due) {
-            there.pulse_due = now + there.pulse_every;
-            send_pulse(address, there);
-        }
-        // Allow for a lost frame, which the network resends after a little over a round trip.
-        const bool silent =
-            now - there.answered > kSilentAfter * there.pulse_every + there.timeouts.rtt_p99;
-        if (silent != std::exchange(there.silent, silent)) {
-            there.round_trips.forget();  // Samples from before a silence may no longer hold.
-            there.timeouts = timeouts_for(there.distance, there.round_trips);
-            renew_all_timeouts();
-            if (silent) {
-                host_.services.fell_silent(address);
-            }
-        }
-        wake_if_silent(there);
-    }
-    host_.outboxes.flush();
-}
 
 void Sleep::send_pulse(Address to, Neighbour& there) {
     ++there.pulses;
@@ -256,51 +206,10 @@ void Sleep::take(Address from, Rouse& item) {
     }
 }
 
-Link Sleep::link_to(Address address, bool measures) const {
-    if (const auto borrowed = borrowed_.find(address); borrowed != borrowed_.end()) {
-        return borrowed->second;
-    }
-    const Neighbour* const there = find(address);
-    if (there == nullptr) {
-        return {};
-    }
-    const auto measured = measures ? there->round_trips.measured() : std::nullopt;
-    return {.is_silent = there->silent,
-            .needs_detour = there->silent && there->pulses > std::uint64_t{kSilentAfter},
-            .round_trip = there->timeouts.rtt_p99,
-            .measured = measured ? std::optional(measured->p50) : std::nullopt};
-}
-
-void Sleep::borrow_links(std::map<Address, Link> links) {
-    for (const auto& [address, before] : std::exchange(borrowed_, std::move(links))) {
-        if (!before.is_silent && link_to(address).is_silent) {
-            host_.services.fell_silent(address);
-        }
-    }
-}
-
-// Links are cut between machines, so their first reactors stand for them.
-std::optional<Address> Sleep::detour_to(Address silent, const Host::MayRelay& may_relay) {
-    if (!link_to(world::control_address(silent.node)).needs_detour) {
-        return std::nullopt;
-    }
-    std::vector<Address> heard;
-    const auto consider = [&](const auto& all) {
-        for (const auto& [address, there] : all) {
-            if (address.reactor == world::kFirstReactor && !link_to(address).is_silent &&
-                may_relay(address)) {
-                heard.push_back(address);
-            }
-        }
-    };
-    borrowed_.empty() ? consider(neighbours_) : consider(borrowed_);
-    return heard.empty() ? std::nullopt
-                         : std::optional(heard[host_.world.rng().below(heard.size())]);
-}
-
-// Wakes the groups that rely on a host that has been silent for an election timeout.
+// Wakes the groups that rely on a host that has been silent for an election timeout, beside the
+// pause between slow pulses.
 void Sleep::wake_if_silent(Neighbour& there) {
-    const time::MonoTime now = host_.world.mono_now();
+    const time::MonoTime now = host_.world.mono_now() - (watched_ ? kSlowPulse : 0ms);
     const auto silent_since = [&](const std::set<Sleeper>& sleepers, time::MonoTime heard) {
         std::vector<Group*> alone;
         if (now - heard <= there.timeouts.election_min) {
@@ -343,6 +252,7 @@ time::Hlc Sleep::closed(const Group& group) const {
 
 void Sleep::add(Group& group) {
     keep_awake(group);
+    choose_again_ = {};
     group.timeouts = timeouts_of(group);
     group.core.set_timeouts(group.timeouts);
 }
@@ -441,6 +351,7 @@ void Sleep::list(Group& group) {
         group.sleep.peers.push_back({*where, id});
         Neighbour& there = neighbour(*where);
         (group.sleep.leads ? there.led : there.followed).enter({group.id, group.sleep.term});
+        there.wanted = std::max(there.wanted, Pulses::kSlow);
     }
     if (!group.sleep.leads && group.sleep.peers.empty()) {
         wake(group);  // The leader's address is unknown, so its silence would go unnoticed.

@@ -9,6 +9,9 @@
 // sleep (a message was lost, a replica woke), the followers' end lists its own. The leaders' end
 // takes listed groups as vouched for, wakes those missing twice, and rouses the extra ones.
 //
+// In a large cluster pulses are *spared*: most hosts get none, and others slow ones. A slow pulse
+// asks for the same short lease as a fast one, so a sleeping leader mostly has none.
+//
 // The host makes promises in a group's name only while its core sleeps, and the core learns of
 // them before any other input. For that, the loop calls update_core() and after_step().
 #pragma once
@@ -26,6 +29,8 @@ namespace distkv::multiraft {
 
 class Sleep {
 public:
+    static constexpr time::Duration kSlowPulse = 500ms;
+
     struct Peer {
         world::Address at;
         raft::ReplicaId replica;
@@ -74,12 +79,13 @@ public:
     [[nodiscard]] time::Timeouts timeouts_of(const Group& group);
     [[nodiscard]] time::Timeouts timeouts_to(world::Address to) { return neighbour(to).timeouts; }
 
-    // Returns null if that host is no neighbour.
+    // Returns null if that host gets no pulses.
     [[nodiscard]] const Neighbour* find(world::Address address) const;
     // Link::measured takes a sort, so it is set only on request.
     [[nodiscard]] Link link_to(world::Address address, bool measures = false) const;
     void borrow_links(std::map<world::Address, Link> links);
     // See the functions of Host with the same names.
+    void spare_pulses(std::optional<std::vector<world::Address>> watched);
     [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent,
                                                           const Host::MayRelay& may_relay);
     [[nodiscard]] time::Hlc closed(const Group& group) const;
@@ -90,6 +96,8 @@ private:
     void renew_timeouts(Neighbour& there);
     void renew_timeouts(Group& group);
     void renew_all_timeouts();
+    [[nodiscard]] bool is_due(const Neighbour& there) const;
+    void choose_neighbours();
     void send_pulse(world::Address to, Neighbour& there);
     void compare_lists(world::Address from, Neighbour& there, const PulseAnswer& answer);
     void wake_if_silent(Neighbour& there);
@@ -101,6 +109,8 @@ private:
     Loop& loop_;
     std::map<world::Address, Neighbour> neighbours_;
     std::map<world::Address, Link> borrowed_;
+    std::optional<std::vector<world::Address>> watched_;  // Set while pulses are spared.
+    time::MonoTime choose_again_{};
     std::uint64_t first_pulse_;  // Random, so that an answer from before a restart fits no pulse.
     std::size_t listed_ = 0;     // The groups with `is_listed`.
 };

@@ -43,7 +43,7 @@ struct Outgoing {
 class Snapshots {
 public:
     struct PerGroup {
-        explicit PerGroup(world::Scheduler& scheduler) : progress(scheduler) {}
+        explicit PerGroup(world::Scheduler& scheduler) : progress(scheduler), turn(scheduler) {}
 
         // The index of the snapshot that is being offered; UINT64_MAX if there is none.
         [[nodiscard]] std::uint64_t offered_index() const {
@@ -55,6 +55,10 @@ public:
         std::optional<Outgoing> outgoing;
         bool saving = false;
         world::Signal progress;  // A piece or an answer has arrived, or `outgoing` has changed.
+        // The members that are being sent a snapshot. The learners of a large group take turns.
+        std::size_t to_voters = 0;
+        std::size_t to_learners = 0;
+        world::Signal turn;
     };
 
     Snapshots(Context& host, Loop& loop, Sleep& sleep, Retention& retention)
@@ -80,6 +84,7 @@ public:
 
 private:
     // send_snapshot.cc
+    Task<Guard> await_turn(Group& group, raft::ReplicaId to);
     Task<Result<void>> have_outgoing(Group& group);
     Task<Result<void>> save(Group& group);
     Task<bool> offer(Group& group, raft::ReplicaId to, SnapshotOffer what);

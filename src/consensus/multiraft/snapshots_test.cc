@@ -113,5 +113,41 @@ TEST(Snapshots, AStateFromBeforeTheLeadersFirstCommitGoesOnlyToVotersAndOnlyUnti
     });
 }
 
+TEST(Snapshots, TheLearnersOfALargeGroupGetThemAFewAtATimeAndAfterVoters) {
+    Rig rig;
+    Mark mark = mark_at(100);
+    for (std::uint64_t id = 3; id <= 40; ++id) {
+        rig.addresses[{id}] = {{1}, {}};  // Any host will do that is not silent.
+        if (id > kThree.value) {
+            mark.membership.learners.push_back({.id = {id}});
+        }
+    }
+    rig.run([&](Rig& its, World& world, Host& host) -> Task<void> {
+        co_await send_state(its, world, false, mark);
+        co_await elect(its, world, host, 2);
+        co_await answer_append(its, world, kTwo, 101);
+        const auto offers = [&] { return inside(host).snapshots.outgoing->offers; };
+        const auto take = [&](raft::ReplicaId member) -> Task<void> {
+            its.say(SnapshotTaken{.group = kGroup,
+                                  .replica = member,
+                                  .transfer = inside(host).snapshots.outgoing->transfer,
+                                  .taken = true});
+            co_await answer_append(its, world, kTwo, 101);
+        };
+        for (std::uint64_t id = 4; id <= 13; ++id) {
+            co_await answer_append(its, world, {id}, 0);
+            co_await answer_append(its, world, kTwo, 101);
+        }
+        EXPECT_EQ(offers(), 4);
+        co_await answer_append(its, world, kThree, 0);
+        EXPECT_EQ(offers(), 5) << "a voter does not wait";
+        co_await take({4});
+        co_await take({5});
+        EXPECT_EQ(offers(), 3) << "no learner begins while a voter needs one";
+        co_await take(kThree);
+        EXPECT_EQ(offers(), 4);
+    });
+}
+
 }  // namespace
 }  // namespace distkv::multiraft::rig

@@ -382,6 +382,7 @@ private:
     std::map<ReplicaId, Progress> progress_;
     std::uint64_t term_start_ = 0;  // The first entry of the term.
     time::MonoTime heartbeat_due_{};
+    time::MonoTime learners_due_{};  // In a large group: the next heartbeat for its learners.
     time::MonoTime check_due_{};
     std::deque<std::pair<std::uint64_t, std::size_t>> uncommitted_;
     std::size_t uncommitted_bytes_ = 0;

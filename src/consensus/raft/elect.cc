@@ -126,8 +126,8 @@ void Core::begin_vote(Role role, bool forced) {
     if (role_ != role) {
         return;  // A sole voter needs no other votes.
     }
-    for (const ReplicaId id : membership_.everyone()) {
-        if (id == options_.id || !membership_.is_voter(id)) {
+    for (const ReplicaId id : membership_.all_voters()) {
+        if (id == options_.id) {
             continue;
         }
         Message request = message(pre ? MessageKind::kPreVote : MessageKind::kVote, id);

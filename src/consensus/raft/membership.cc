@@ -18,6 +18,19 @@ const Member* find_in(const Members& members, ReplicaId id) {
     return found != members.end() && found->id == id ? &*found : nullptr;
 }
 
+std::vector<ReplicaId> ids_of(std::initializer_list<const Members*> lists) {
+    std::vector<ReplicaId> ids;
+    for (const Members* members : lists) {
+        for (const Member& member : *members) {
+            ids.push_back(member.id);
+        }
+    }
+    std::ranges::sort(ids);
+    const auto doubled = std::ranges::unique(ids);
+    ids.erase(doubled.begin(), doubled.end());
+    return ids;
+}
+
 bool is_majority(const Members& voters, const std::function<bool(ReplicaId)>& has) {
     const auto count = std::ranges::count_if(voters, [&](const Member& m) { return has(m.id); });
     return static_cast<std::size_t>(count) > voters.size() / 2;
@@ -29,7 +42,7 @@ std::uint64_t majority_reached(const Members& voters,
     if (voters.empty()) {
         return UINT64_MAX;
     }
-    std::array<std::uint64_t, kMembersMax> reached{};
+    std::array<std::uint64_t, kVotersMax> reached{};
     CHECK(voters.size() <= reached.size());
     std::ranges::transform(voters, reached.begin(), [&](const Member& m) { return of(m.id); });
     const std::span numbers(reached.data(), voters.size());
@@ -61,9 +74,9 @@ std::uint64_t regions_reached(const Membership& membership,
     return best[wanted - 1].second;
 }
 
-void member_fields(auto& f, auto& members) {
+void member_fields(auto& f, auto& members, std::size_t count_max) {
     ReplicaId before = kNobody;
-    f.list(members, kMembersMax, "member", [&before](auto& f, auto& member) {
+    f.list(members, count_max, "member", [&before](auto& f, auto& member) {
         std::uint8_t flags = 0;  // None are defined.
         f(member.id, flags, member.region, member.priority);
         f.check(before < member.id && flags == 0,
@@ -104,16 +117,11 @@ const Member* Membership::find(ReplicaId id) const {
 }
 
 std::vector<ReplicaId> Membership::everyone() const {
-    std::vector<ReplicaId> ids;
-    for (const Members* members : {&voters, &outgoing, &learners}) {
-        for (const Member& member : *members) {
-            ids.push_back(member.id);
-        }
-    }
-    std::ranges::sort(ids);
-    const auto doubled = std::ranges::unique(ids);
-    ids.erase(doubled.begin(), doubled.end());
-    return ids;
+    return ids_of({&voters, &outgoing, &learners});
+}
+
+std::vector<ReplicaId> Membership::all_voters() const {
+    return ids_of({&voters, &outgoing});
 }
 
 bool Membership::is_quorum(const std::function<bool(ReplicaId)>& has) const {
@@ -131,9 +139,9 @@ std::uint64_t Membership::committed(const std::function<std::uint64_t(ReplicaId)
 
 void fields(auto& f, base::Like<Membership> auto& membership) {
     f.version(1);
-    member_fields(f, membership.voters);
-    member_fields(f, membership.outgoing);
-    member_fields(f, membership.learners);
+    member_fields(f, membership.voters, kVotersMax);
+    member_fields(f, membership.outgoing, kVotersMax);
+    member_fields(f, membership.learners, kMembersMax);
     f(membership.regions_min);
     f.flag(membership.auto_leave, "auto_leave");
     f.check(!membership.voters.empty(), "a membership has at least one voter");

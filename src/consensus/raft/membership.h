@@ -24,8 +24,12 @@
 
 namespace distkv::raft {
 
-// Per group. Larger groups only make each commit wait for more members.
-inline constexpr std::size_t kMembersMax = 32;
+// Per group. More voters only make each commit wait for more of them.
+inline constexpr std::size_t kVotersMax = 32;
+// Voters and learners together. Release 1.0 reads no list of more than kVotersMax.
+inline constexpr std::size_t kMembersMax = 512;
+// A group with more members is *large*. Its learners get few heartbeats, and it never sleeps.
+inline constexpr std::size_t kSmallGroupMax = 28;
 
 using RegionLabel = base::Id<struct RegionLabelTag>;
 
@@ -51,10 +55,12 @@ struct Membership {
     bool auto_leave = true;
 
     [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }
+    [[nodiscard]] bool is_large() const { return voters.size() + learners.size() > kSmallGroupMax; }
     [[nodiscard]] bool is_voter(ReplicaId id) const;    // Incoming or outgoing.
     [[nodiscard]] bool is_learner(ReplicaId id) const;  // False if it is also a voter.
     [[nodiscard]] const Member* find(ReplicaId id) const;
-    [[nodiscard]] std::vector<ReplicaId> everyone() const;  // Ascending, each once.
+    [[nodiscard]] std::vector<ReplicaId> everyone() const;    // Ascending, each once.
+    [[nodiscard]] std::vector<ReplicaId> all_voters() const;  // Likewise, without the learners.
 
     // Whether the members for which `has` is true are a majority of both voters and outgoing ones.
     [[nodiscard]] bool is_quorum(const std::function<bool(ReplicaId)>& has) const;

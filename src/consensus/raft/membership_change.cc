@@ -72,9 +72,10 @@ Result<void> check_result(const Membership& next, const Membership& now) {
     if (next.voters.empty()) {
         return base::fail(Errc::kInvalid, "a group needs a voter: none would be left");
     }
-    if (next.everyone().size() > kMembersMax) {
-        return base::fail(Errc::kInvalid,
-                          "a group has at most " + std::to_string(kMembersMax) + " members");
+    if (next.voters.size() > kVotersMax || next.everyone().size() > kMembersMax) {
+        return base::fail(Errc::kInvalid, "a group has at most " + std::to_string(kMembersMax) +
+                                              " members, and " + std::to_string(kVotersMax) +
+                                              " voters");
     }
     if (next == now) {
         return base::fail(Errc::kInvalid, "the change alters nothing");

@@ -82,7 +82,8 @@ TEST(MembershipChange, WhatIsRefused) {
         {of({1}), {.remove = {{1}}}, "a voter: none would be left"},
         {of({1}), {.add_learners = members({1})}, "none would be left"},
         {of({1}, {2}), {.remove = {{1}}}, "none would be left"},
-        {of({1}), {.add_learners = up_to(2, 33)}, "a group has at most 32 members"},
+        {of({1}), {.add_learners = up_to(2, 513)}, "a group has at most 512 members"},
+        {of({1}), {.add_voters = up_to(2, 33)}, "and 32 voters"},
         {of({1, 2}, {}, {1}),
          {.add_voters = members({3})},
          "the membership is joint: leave that first, then change again"},
@@ -122,7 +123,7 @@ TEST(MembershipChange, SettingsComeAlong) {
         apply({.add_voters = {{.id = {2}, .region = {7}, .priority = 3}}}, now).value();
     EXPECT_EQ(moved.find({2})->region, RegionLabel{7});
     EXPECT_EQ(moved.find({2})->priority, 3U);
-    EXPECT_EQ(apply({.add_learners = up_to(4, 32)}, now).value().everyone().size(), kMembersMax);
+    EXPECT_EQ(apply({.add_learners = up_to(4, 512)}, now).value().everyone().size(), kMembersMax);
 }
 
 // ---- Neighbours ---------------------------------------------------------------------------------

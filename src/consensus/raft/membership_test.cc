@@ -234,7 +234,7 @@ TEST(Membership, RandomOnesComeBack) {
                                 .region = RegionLabel{rng.next() >> rng.below(64)},
                                 .priority = rng.next() >> rng.below(64)};
             for (auto* list : {&membership.voters, &membership.outgoing, &membership.learners}) {
-                if (rng.below(3) == 0 && list->size() < kMembersMax &&
+                if (rng.below(3) == 0 && list->size() < kVotersMax &&
                     (list != &membership.learners || !membership.is_voter(member.id))) {
                     list->push_back(member);
                 }

@@ -11,6 +11,9 @@ namespace {
 // The most appends that one follower is sent in one pass.
 constexpr std::size_t kAppendsPerPass = 64;
 
+// For the learners of a large group. They hold no election, so a heartbeat only finds lost appends.
+constexpr time::Duration kLearnerHeartbeat = std::chrono::milliseconds(500);
+
 }  // namespace
 
 // Keeps exactly one Progress for each other member.
@@ -142,6 +145,16 @@ void Core::send_heartbeat(ReplicaId to, Progress& progress, bool wants_answer) {
 void Core::send_heartbeats() {
     const time::Duration every = options_.timeouts.heartbeat;
     heartbeat_due_ = now_ + (every - now_.time_since_epoch() % every);
+    // Each read begins a round too. If all learners read, rounds to all would cost their square.
+    if (membership_.is_large() && now_ < learners_due_) {
+        for (const ReplicaId id : membership_.all_voters()) {
+            if (const auto found = progress_.find(id); found != progress_.end()) {
+                send_heartbeat(id, found->second, true);
+            }
+        }
+        return;
+    }
+    learners_due_ = now_ + kLearnerHeartbeat;
     held_by_all_ = std::min(durable_last_, held_for_others_);
     for (const auto& [id, progress] : progress_) {
         held_by_all_ = std::min(held_by_all_, progress.match);
@@ -276,7 +289,9 @@ bool Core::has_caught_up(ReplicaId id) const {
         return false;
     }
     const Progress& progress = found->second;
-    const bool answers = asleep_ || now_ - progress.heard < options_.timeouts.election_max;
+    const bool is_seldom_asked = membership_.is_large() && !membership_.is_voter(id);
+    const time::Duration pause = is_seldom_asked ? kLearnerHeartbeat : time::Duration{};
+    const bool answers = asleep_ || now_ - progress.heard < options_.timeouts.election_max + pause;
     return answers && progress.match + kEntriesBehindMax >= hard_state_.commit;
 }
 

@@ -1,7 +1,8 @@
 // An idle group sleeps, and needs no timers and no messages. Whole nodes vouch for each other
 // instead, and the core's owner wakes it when the leader's node falls silent.
 //
-// Any message but kSleep wakes a sleeping follower.
+// Any message but kSleep wakes a sleeping follower. A large group stays awake: each entry would
+// wake hundreds of members, and one dead learner would keep them from sleeping.
 #include <algorithm>
 
 #include "raft/core.h"
@@ -13,7 +14,7 @@ bool Core::can_sleep() const {
     const bool done = role_ == Role::kLeader && !asleep_ && hard_state_.commit == last &&
                       handed_ == last && !is_dirty() && flights_.empty() && reads_.empty() &&
                       !transfer_ && !membership_.is_joint() && has_committed_in_term() &&
-                      better_leader() == kNobody;
+                      !membership_.is_large() && better_leader() == kNobody;
     return done && std::ranges::all_of(progress_, [&](const auto& other) {
                const Progress& progress = other.second;
                return progress.pace == Pace::kReplicate && progress.match == last &&

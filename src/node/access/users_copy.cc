@@ -129,7 +129,7 @@ void serve_users(world::World& world, world::Switchboard& switchboard, service::
 }
 
 Task<void> ask_for_users(world::World& world, const control::Probes& probes,
-                         const control::AddressBook& addresses, const service::Users& users) {
+                         const service::Users& users) {
     for (;; co_await world.sleep_for(kAskForUsersEvery)) {
         const control::Conditions own = probes.conditions_of(world.node());
         if (!own.has(control::Condition::kDiskLow) && !own.has(control::Condition::kDiskHangs)) {
@@ -138,7 +138,7 @@ Task<void> ask_for_users(world::World& world, const control::Probes& probes,
         const KnownUsers& ours = users.known();
         const UsersFrame question{.is_question = true,
                                   .known = {ours.cluster, {.version = ours.settings.version}}};
-        for (const base::NodeId node : addresses.others()) {
+        for (const base::NodeId node : probes.watched()) {
             send_users(world, world::control_address(node), question);
         }
     }

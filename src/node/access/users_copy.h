@@ -25,6 +25,6 @@ Task<void> save_users(world::World& world, control::DirectoryCopy& copy, service
 // newer users twice a second. Call serve_users() before the switchboard runs.
 void serve_users(world::World& world, world::Switchboard& switchboard, service::Users& users);
 Task<void> ask_for_users(world::World& world, const control::Probes& probes,
-                         const control::AddressBook& addresses, const service::Users& users);
+                         const service::Users& users);
 
 }  // namespace distkv::node

@@ -44,7 +44,7 @@ bool confirms_only_voter(const Knowledge& knowledge, const multiraft::GroupView&
     const auto is_heard = [&probes = *knowledge.probes](base::NodeId node) {
         return probes.is_up(node) || probes.clocks().offset_of(node);
     };
-    if (std::ranges::none_of(knowledge.addresses.others(), is_heard)) {
+    if (std::ranges::none_of(knowledge.probes->watched(), is_heard)) {
         return true;
     }
     const control::DirectoryCopy& copy = knowledge.copy;
@@ -85,6 +85,10 @@ multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t lev
                 return needs_guard(reactor, group) ? std::optional(reactor.clock.stamping_wall())
                                                    : std::nullopt;
             },
+        .as_far_as = [&](world::Address there) -> std::optional<world::Address> {
+            const auto node = knowledge.probes->as_far_as(there.node);
+            return node ? std::optional(world::control_address(*node)) : std::nullopt;
+        },
         .fell_silent =
             [&](world::Address there) {
                 reactor.calls.give_up(there);

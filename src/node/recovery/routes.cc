@@ -75,13 +75,12 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
         co_return base::fail(Errc::kRetry, "this node has no replica of the metadata group");
     }
     directory::State state = running.directory.state();
-    const std::vector<base::NodeId> hears = running.probes.hears();
     SurvivorState survivor{
         .node = running.world.node(),
         .end = {.term = group->applied.at.term, .index = group->applied.at.index},
         .members = group->core.membership(),
         .taken = std::move(taken),
-        .hears = {hears.begin(), hears.end()},
+        .hears = running.probes.hears_of(),
         .whole = {}};
     for (std::set<base::GroupId>& some : whole) {
         survivor.whole.merge(some);

@@ -144,7 +144,7 @@ TEST(Settings, TheErrorForAWrongValueSaysWhatToUse) {
         {"weight.is = 1", "node.weight cannot be that kind of value; use a whole"},
         {"[cluster]\nname = 'My Shop'", "f:4: cluster.name cannot be \"My Shop\"; "},
         {"[cluster]\njoin = 'a:1'",
-         "cluster.join cannot be \"a:1\"; use a list of up to 28 like ["},
+         "cluster.join cannot be \"a:1\"; use a list of up to 500 like ["},
         {"[cluster]\njoin = ['10.0.0.1']", "cluster.join cannot be [\"10.0.0.1\"]; use a list"},
         {"[cluster]\njoin = ['10.0.0.1:0']", "cluster.join cannot be"},
         {"[cluster]\njoin = [8009]", "cluster.join cannot be that kind of value"},

@@ -12,8 +12,15 @@ using world::Address;
 std::optional<Address> AddressBook::address_of(base::GroupId group, raft::ReplicaId replica) const {
     const directory::State& state = copy_.state();
     if (group.value == directory::kDirectoryGroup.value) {
+        if (const auto hint = found_.find(replica); hint != found_.end()) {
+            const directory::Member* const member = state.find(hint->second);
+            if (member != nullptr && member->directory_replica == replica) {
+                return world::control_address(hint->second);
+            }
+        }
         for (const auto& [node, member] : state.contents().members) {
             if (member.directory_replica == replica) {
+                found_[replica] = node;
                 return world::control_address(node);
             }
         }
@@ -43,6 +50,19 @@ std::vector<Seat> AddressBook::seats() const {
     std::vector<Seat> seats;
     for (const auto& [node, known] : known_) {
         if (!is_removed(node)) {
+            seats.push_back({node, known.replica, known.endpoint, known.said});
+        }
+    }
+    return seats;
+}
+
+std::vector<Seat> AddressBook::urgent_seats(const std::vector<base::NodeId>& voters) const {
+    std::vector<Seat> seats;
+    for (const auto& [node, known] : known_) {
+        const directory::Member* const member = copy_.state().find(node);
+        const bool is_news =
+            member == nullptr || (!member->is_removed() && known.said > member->said);
+        if (is_news || node == world_.node() || std::ranges::binary_search(voters, node)) {
             seats.push_back({node, known.replica, known.endpoint, known.said});
         }
     }
@@ -90,6 +110,18 @@ void AddressBook::learn(const Seat& seat) {
 }
 
 void AddressBook::learn_from_copy() {
+    const auto now = [this] {
+        return std::array{copy_.life(), copy_.state().revision(), revision_};
+    };
+    if (learnt_at_ != now()) {
+        learn_members();
+        learnt_at_ = now();
+    }
+    try_otherwise();
+}
+
+void AddressBook::learn_members() {
+    found_.clear();
     for (const auto& [node, member] : copy_.state().contents().members) {
         if (member.is_removed()) {
             known_.erase(node);
@@ -106,7 +138,6 @@ void AddressBook::learn_from_copy() {
         }
         learn({node, member.directory_replica, member.info.endpoints.peer, member.said});
     }
-    try_otherwise();
 }
 
 void AddressBook::try_otherwise() {

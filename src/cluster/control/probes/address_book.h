@@ -6,6 +6,7 @@
 // A node's latest statement about itself wins, whichever node passes it on.
 #pragma once
 
+#include <array>
 #include <map>
 #include <optional>
 #include <vector>
@@ -27,6 +28,10 @@ public:
     // Returns the seats of all known nodes that are not removed, including this one.
     [[nodiscard]] std::vector<Seat> seats() const;
 
+    // Returns only the seats that a node with an old copy needs to catch up, those of the
+    // directory's voters, and those that the directory does not have.
+    [[nodiscard]] std::vector<Seat> urgent_seats(const std::vector<base::NodeId>& voters) const;
+
     // Returns all other known nodes that are not removed, ascending.
     [[nodiscard]] std::vector<base::NodeId> others() const;
 
@@ -38,6 +43,7 @@ public:
 
     // Changes whenever there is news.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
+    [[nodiscard]] const directory::State& state() const { return copy_.state(); }
 
 private:
     struct Known {
@@ -48,6 +54,7 @@ private:
     };
 
     void learn(const Seat& seat);
+    void learn_members();
     void try_otherwise();
     [[nodiscard]] bool is_removed(base::NodeId node) const;
     void introduce(base::NodeId node, const std::string& endpoint);
@@ -57,6 +64,8 @@ private:
     std::map<base::NodeId, Known> known_;
     std::uint64_t revision_ = 1;
     std::uint64_t looks_ = 0;
+    std::array<std::uint64_t, 3> learnt_at_{};  // The copy's life and revision, and revision_.
+    mutable std::map<raft::ReplicaId, base::NodeId> found_;  // Hints for the directory's group.
 };
 
 }  // namespace distkv::control

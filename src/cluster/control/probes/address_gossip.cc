@@ -1,5 +1,7 @@
 #include "control/probes/address_gossip.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -18,10 +20,12 @@ constexpr time::Duration kGossipTimeout = 1s;
 }  // namespace
 
 AddressGossip::AddressGossip(world::World& world, peer::Calls& calls, AddressBook& addresses,
+                             const std::optional<Panel>& panel,
                              std::function<std::vector<NodeId>()> hears)
     : world_(world),
       calls_(calls),
       addresses_(addresses),
+      panel_(panel),
       hears_(std::move(hears)),
       under_way_(world.scheduler()) {
     calls_.serve(peer::Service::kNews, [this](world::Address from, Bytes question, time::Budget) {
@@ -31,9 +35,10 @@ AddressGossip::AddressGossip(world::World& world, peer::Calls& calls, AddressBoo
 
 Task<void> AddressGossip::run() {
     for (;;) {
-        take(world_.node(), own());
-        for (const NodeId node : addresses_.others()) {
-            if (is_due(node) && asked_.insert(node).second) {
+        const std::vector<NodeId> hears = hears_();
+        take(world_.node(), own_without_seats());
+        for (const NodeId node : nodes_to_watch(panel_, addresses_)) {
+            if (is_due(node, hears) && asked_.insert(node).second) {
                 under_way_.spawn("news", exchange(node));
             }
         }
@@ -41,18 +46,32 @@ Task<void> AddressGossip::run() {
     }
 }
 
-bool AddressGossip::is_due(NodeId node) const {
+bool AddressGossip::is_due(NodeId node, const std::vector<NodeId>& hears) const {
     const auto sent = sent_.find(node);
     return sent == sent_.end() || sent->second.revision != addresses_.revision() ||
-           sent->second.lacks_clock_bound != lacks_clock_bound_ || sent->second.hears != hears_() ||
+           sent->second.lacks_clock_bound != lacks_clock_bound_ || sent->second.hears != hears ||
            world_.mono_now() - sent->second.at >= kTellEvery;
 }
 
+News AddressGossip::own_without_seats() const {
+    News news{
+        .disk = disk_, .hears = hears_(), .seats = {}, .lacks_clock_bound = lacks_clock_bound_};
+    if (panel_) {
+        std::ranges::set_difference(panel_->members, news.hears,
+                                    std::inserter(news.misses, news.misses.end()));
+    }
+    return news;
+}
+
 News AddressGossip::own() const {
-    return {.disk = disk_,
-            .hears = hears_(),
-            .seats = addresses_.seats(),
-            .lacks_clock_bound = lacks_clock_bound_};
+    News news = own_without_seats();
+    news.seats = panel_ ? addresses_.urgent_seats(panel_->voters) : addresses_.seats();
+    return news;
+}
+
+void AddressGossip::take_hearsay(NodeId node, DiskUse disk, bool lacks_clock_bound) {
+    sent_.erase(node);
+    take(node, {.disk = disk, .hears = {}, .seats = {}, .lacks_clock_bound = lacks_clock_bound});
 }
 
 const AddressGossip::Last* AddressGossip::last_of(NodeId node) const {
@@ -86,7 +105,7 @@ Task<Result<Bytes>> AddressGossip::serve(NodeId from, Bytes question) {
 void AddressGossip::take(NodeId from, News news) {
     addresses_.learn(news.seats);
     Last& last = last_[from];
-    if (last.news.hears != news.hears) {
+    if (last.news.hears != news.hears || last.news.misses != news.misses) {
         last.hears_since = world_.mono_now();
     }
     last.news = std::move(news);

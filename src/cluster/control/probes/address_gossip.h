@@ -1,7 +1,7 @@
 // Nodes gossip their news (news.h): at once when an address has changed, otherwise periodically. So
 // nodes that have moved find each other again even without a quorum of the directory, as long as
 // each reaches a node that another one reaches too. Operators also learn which nodes each node
-// hears, which tells a dead node from a cut link.
+// hears, which tells a dead node from a cut link. In a large cluster they gossip with their panels.
 #pragma once
 
 #include <functional>
@@ -10,6 +10,7 @@
 
 #include "control/probes/address_book.h"
 #include "control/probes/news.h"
+#include "control/probes/panel.h"
 #include "peer/calls.h"
 #include "world/scope.h"
 
@@ -19,6 +20,7 @@ class AddressGossip {
 public:
     // Serves Service::kNews from now on. `hears` returns the nodes that this node hears.
     AddressGossip(world::World& world, peer::Calls& calls, AddressBook& addresses,
+                  const std::optional<Panel>& panel,
                   std::function<std::vector<base::NodeId>()> hears);
 
     // Runs until it is cancelled.
@@ -30,9 +32,11 @@ public:
     // The latest news from a node, or from this one. last_of() is null if none came since startup.
     struct Last {
         News news;
-        time::MonoTime hears_since{};  // Since when news.hears has been unchanged.
+        time::MonoTime hears_since{};  // Since when it has heard and missed the same nodes.
     };
     [[nodiscard]] const Last* last_of(base::NodeId node) const;
+    // Replaces the news of a node that is not on the panel by what the voters say.
+    void take_hearsay(base::NodeId node, DiskUse disk, bool lacks_clock_bound);
 
 private:
     struct Sent {
@@ -44,13 +48,15 @@ private:
 
     Task<Result<Bytes>> serve(base::NodeId from, Bytes question);
     Task<void> exchange(base::NodeId node);
-    [[nodiscard]] bool is_due(base::NodeId node) const;
+    [[nodiscard]] bool is_due(base::NodeId node, const std::vector<base::NodeId>& hears) const;
     void take(base::NodeId from, News news);
+    [[nodiscard]] News own_without_seats() const;
     [[nodiscard]] News own() const;
 
     world::World& world_;
     peer::Calls& calls_;
     AddressBook& addresses_;
+    const std::optional<Panel>& panel_;
     std::function<std::vector<base::NodeId>()> hears_;
     DiskUse disk_;
     bool lacks_clock_bound_ = true;

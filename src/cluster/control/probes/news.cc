@@ -8,7 +8,7 @@
 namespace distkv::control {
 
 void fields(auto& f, base::Like<News> auto& news) {
-    f.version(1);
+    const std::uint8_t version = f.version(news.misses.empty() ? 1 : 2, 2);
     f(news.disk.used_bytes, news.disk.free_bytes);
     f.bits(news.disk.is_short, news.lacks_clock_bound);
     f.list(news.hears, kSeatsMax, "node");
@@ -18,6 +18,9 @@ void fields(auto& f, base::Like<News> auto& news) {
         f(seat.node, seat.replica, seat.said);
         f.bytes(seat.endpoint, directory::kEndpointBytesMax);
     });
+    if (version == 2) {
+        f.set(news.misses, kSeatsMax, "node");
+    }
 }
 
 Bytes encode(const News& news) {

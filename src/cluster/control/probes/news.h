@@ -1,14 +1,16 @@
 // The gossip between nodes, over peer::Calls (Service::kNews): the addresses of all nodes, the
 // nodes that the sender hears, its disk and its clock. The answer is the receiver's news:
 //
-//     byte    version, 1
+//     byte    version: 2 if it misses nodes (only in a large cluster), else 1
 //     varint  bytes that the node's data take, bytes that its disk has left
 //     byte    1 it has too little room for writes + 2 its clock has no error bound
 //     varint  count, then of each node that it has heard lately, ascending: varint
 //     varint  count, then of each seat: varint node, varint replica in the directory's group,
 //             8 bytes when the node said so, bytes endpoint
+//     in version 2: varint count, then of each node that it misses, ascending: varint
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "control/question.h"
@@ -28,6 +30,7 @@ struct News {
     std::vector<base::NodeId> hears;
     std::vector<Seat> seats;
     bool lacks_clock_bound = false;
+    std::set<base::NodeId> misses = {};  // In a large cluster: on its panel, and not heard.
 
     bool operator==(const News&) const = default;
 };

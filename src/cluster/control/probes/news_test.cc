@@ -17,6 +17,10 @@ TEST(News, GoldenBytes) {
                                    20) +
                                  "a:1");
     EXPECT_EQ(decode_news(encode(kNews)).value(), kNews);
+    News large = kNews;
+    large.misses = {{9}};
+    EXPECT_EQ(encode(large), "\x02" + encode(kNews).substr(1) + "\x01\x09");
+    EXPECT_EQ(decode_news(encode(large)).value(), large);
 }
 
 TEST(News, WhatIsWrongIsNamed) {
@@ -27,8 +31,8 @@ TEST(News, WhatIsWrongIsNamed) {
     EXPECT_FALSE(decode_news(whole + "x"));
     EXPECT_EQ(decode_news(Bytes("\x01\0\0\0\x02\x07\x07\0", 8)).error().detail,
               "nodes are out of order");
-    EXPECT_EQ(decode_news(Bytes("\x01\0\0\0\x7f", 5)).error().detail,
-              "node count: 127 is above 64");
+    EXPECT_EQ(decode_news(Bytes("\x01\0\0\0\xff\x7f", 6)).error().detail,
+              "node count: 16383 is above 1024");
 }
 
 }  // namespace

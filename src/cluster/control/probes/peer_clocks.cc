@@ -96,7 +96,7 @@ void PeerClocks::judge(const ClockRound& round) {
                                 .decides = round.decides};
     if (const auto agreed = time::agree_on_time(told, hearing)) {
         go_by(*agreed, told.front());
-        name(*agreed, told);
+        name(*agreed, told, round.off_by_hearsay);
     } else if (hearing.all_heard && (round.decides || round.serves_alone)) {
         go_without_majority(told);
     }
@@ -149,8 +149,8 @@ void PeerClocks::go_by(const time::AgreedTime& agreed, const time::ToldClock& ow
     clock_.use_cluster_time(agreed.standing, -(agrees ? own.goes_by : agreed.middle()));
 }
 
-void PeerClocks::name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told) {
-    std::set<NodeId> off;
+void PeerClocks::name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told,
+                      std::set<NodeId> off) {
     for (const time::ToldClock& clock : told) {
         if (agreed.where.meets(clock.wall.widened(kGood))) {
             continue;

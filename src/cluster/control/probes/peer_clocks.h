@@ -28,6 +28,7 @@ struct ClockRound {
     bool patient = false;       // Nodes that were not heard may still answer.
     bool decides = false;       // The nodes that were heard may go on without the rest.
     bool serves_alone = false;  // This node must take writes even if it hears no other.
+    std::set<base::NodeId> off_by_hearsay = {};  // Not among `others`.
 };
 
 class PeerClocks {
@@ -57,6 +58,8 @@ public:
     // Takes the answer to a probe that was sent at `sent`.
     void take(base::NodeId node, time::MonoTime sent, const ClockFacts& facts);
 
+    void forget(base::NodeId node) { known_.erase(node); }
+
     // Compares our clock with those of these nodes, and makes it go by the result.
     void judge(const ClockRound& round);
 
@@ -80,7 +83,8 @@ public:
 private:
     void go_without_majority(const std::vector<time::ToldClock>& told);
     void go_by(const time::AgreedTime& agreed, const time::ToldClock& own);
-    void name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told);
+    void name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told,
+              std::set<base::NodeId> off);
 
     world::World& world_;
     clock::DurableClock& clock_;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "directory/branch.h"
 #include "model/feature_level.h"
 #include "world/deadline.h"
 
@@ -19,9 +18,6 @@ namespace {
 constexpr time::Duration kProbeEvery = 500ms;
 constexpr std::uint64_t kTimesASecond = 2;
 static_assert(kProbeEvery * kTimesASecond == 1s);
-constexpr time::Duration kUpFor = 4s;  // Several probes may be lost in a row.
-// The others learn by gossip whom this node hears. They must know before their own kUpFor is over.
-constexpr time::Duration kHeardFor = kUpFor / 2;
 constexpr time::Duration kTimeToStart = 10s;  // The machines of a cluster do not start all at once.
 
 // When a node dies, others come to lead many groups within a moment.
@@ -63,6 +59,7 @@ Task<void> Probes::run(DirectoryClient& client) {
         const bool is_due = now >= due;
         due = is_due ? now + kProbeEvery : due;
         count(is_due);
+        follow_panel();
         judge_clocks(client);
         for (const NodeId node : std::set(light_.refused())) {
             if (!is_up(node)) {
@@ -72,7 +69,10 @@ Task<void> Probes::run(DirectoryClient& client) {
         conditions_here_.set(Condition::kRefusesWrites, !light_.refused().empty());
         join_conditions();
         publish();
-        for (const NodeId node : client.addresses().others()) {
+        if (panel_ && is_due) {
+            pass_on_or_ask();
+        }
+        for (const NodeId node : panel_ ? std::vector(probed_.begin(), probed_.end()) : watched()) {
             if (asked_.insert(node).second || has_news) {
                 under_way_.spawn("probe", probe(client, node));
             }
@@ -120,27 +120,6 @@ void Probes::join_conditions() {
     note_room(world_.node(), conditions_);
 }
 
-void Probes::note_room(NodeId node, Conditions conditions) {
-    if (conditions.has(Condition::kDiskLow)) {
-        full_.insert(node);
-    } else {
-        full_.erase(node);
-    }
-}
-
-bool Probes::has_room(GroupId id, const AddressBook& addresses) const {
-    const multiraft::GroupView* const group = host_.find(id);
-    if (full_.empty() || group == nullptr) {
-        return true;  // As always.
-    }
-    const auto& voters = group->core.membership().voters;
-    const auto full = std::ranges::count_if(voters, [&](const raft::Member& voter) {
-        const auto at = addresses.address_of(id, voter.id);
-        return at && full_.contains(at->node);
-    });
-    return 2 * static_cast<std::size_t>(full) < voters.size();
-}
-
 raft::Membership Probes::directory_group() const {
     const multiraft::GroupView* const group = host_.find(kDirectoryGroup);
     return group == nullptr ? raft::Membership{} : group->core.membership();
@@ -156,13 +135,14 @@ Conditions Probes::conditions_of(NodeId node) const {
 
 // The directory's group has all nodes, so its members say how many clocks there are, even before
 // this node knows their ids. The founder of a cluster is alone in it, whatever its contacts say.
+// In a large cluster the clocks of the panel count.
 void Probes::judge_clocks(DirectoryClient& client) {
-    const AddressBook& addresses = client.addresses();
-    ClockRound round{.others = addresses.others(),
+    ClockRound round{.others = watched(),
                      .clocks = 1,
                      .patient = world_.mono_now() - began_ < kAsksFor,
-                     .decides = false};
-    if (const multiraft::GroupView* const group = host_.find(kDirectoryGroup)) {
+                     .decides = false,
+                     .off_by_hearsay = off_by_hearsay_};
+    if (const auto* const group = panel_ ? nullptr : host_.find(kDirectoryGroup)) {
         const raft::Membership& members = group->core.membership();
         const std::vector<raft::ReplicaId> everyone = members.everyone();
         if (everyone == std::vector{group->replica}) {
@@ -204,7 +184,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
     const time::MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));
     const auto answered = co_await client.probe(node, std::move(probe));
-    if (answered) {
+    if (answered && !is_hearsay(node)) {
         answered_[node] = world_.mono_now();
         if (is_direct) {
             round_trips_[node].add(world_.mono_now(), world_.mono_now() - sent);
@@ -219,7 +199,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
             judge_clocks(client);
             publish();
         }
-    } else if (answered.error().code == Errc::kInvalid) {
+    } else if (!answered && answered.error().code == Errc::kInvalid) {
         world_.log().debug("probe_refused", {{"by", node}, {"why", answered.error().detail}});
         if (answered.error().detail.contains(removal_of(world_.node())) &&
             !std::exchange(is_removed_, true)) {
@@ -230,6 +210,9 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
 }
 
 void Probes::take(NodeId from, const Probe& probe) {
+    if (!admit(from, probe)) {
+        return;
+    }
     const bool was_up = is_up(from);
     Heard& heard = heard_[from];
     const Heard before = std::exchange(heard, {.at = world_.mono_now(),
@@ -250,39 +233,21 @@ bool Probes::is_up(NodeId node) const {
     if (node == world_.node()) {
         return true;
     }
-    const auto found = heard_.find(node);
-    return found != heard_.end() && world_.mono_now() - found->second.at < kUpFor &&
-           !found->second.conditions.has(Condition::kDiskHangs);
+    return heard_ago(node).value_or(kUpFor) < kUpFor &&
+           !heard_.at(node).conditions.has(Condition::kDiskHangs);
 }
 
 bool Probes::reports(NodeId node, Condition why) const {
     return conditions_of(node).has(why) && heard_ago(node).value_or(0ns) < kUpFor;
 }
 
-bool Probes::can_write(const directory::Branch& branch) const {
-    int able_lead = 0;
-    bool has_trouble = false;
-    for (const auto& [id, replica] : branch.replicas) {
-        if (replica.votes()) {
-            const bool is_troubled = reports(replica.node, Condition::kDiskLow) ||
-                                     reports(replica.node, Condition::kDiskHangs);
-            has_trouble = has_trouble || is_troubled;
-            able_lead += !is_troubled && is_up(replica.node) ? 1 : -1;
-        }
-    }
-    return !directory::has_lost_majority(branch) && (!has_trouble || able_lead > 0);
-}
-
-bool Probes::is_left_behind(const directory::State& copy) const {
-    return conditions_.has(Condition::kDiskFull) &&
-           std::ranges::any_of(
-               heard_, [&](const auto& at) { return at.second.revision > copy.revision(); });
-}
-
 std::optional<time::Duration> Probes::heard_ago(NodeId node) const {
     const auto found = heard_.find(node);
-    return found == heard_.end() ? std::nullopt
-                                 : std::optional(world_.mono_now() - found->second.at);
+    if (found == heard_.end()) {
+        return std::nullopt;
+    }
+    const Heard& heard = found->second;
+    return heard.is_vouched ? 0ns : world_.mono_now() - heard.at + (heard.is_hearsay ? kUpFor : 0s);
 }
 
 std::optional<Percentiles> Probes::round_trips_to(NodeId node) const {
@@ -301,7 +266,7 @@ time::Duration Probes::silence_of(NodeId node) const {
 std::vector<NodeId> Probes::hears() const {
     std::vector<NodeId> up;
     for (const auto& [node, heard] : heard_) {
-        if (is_up(node) && world_.mono_now() - heard.at < kHeardFor &&
+        if (!heard.is_hearsay && is_up(node) && world_.mono_now() - heard.at < kHeardFor &&
             !host_.is_silent(world::control_address(node))) {
             up.push_back(node);
         }
@@ -337,7 +302,9 @@ std::optional<std::uint64_t> Probes::requests_per_s(GroupId group) const {
         return here->second;
     }
     const auto leader = last_leader(group);
-    return leader == heard_.end() ? std::nullopt : std::optional(leader->second.leads.at(group));
+    return leader == heard_.end() || leader->second.is_hearsay
+               ? std::nullopt
+               : std::optional(leader->second.leads.at(group));
 }
 
 void Probes::look_at_guards() {
@@ -404,6 +371,7 @@ struct Probes::Bulletin {
     std::vector<Seat> seats;
     bool is_removed;
     StampsAhead ahead;
+    std::optional<Panel> panel;
     std::map<world::Address, multiraft::Link> links = {};
 };
 
@@ -420,7 +388,8 @@ void Probes::publish() {
                   clocks_.verdict(),
                   addresses_.seats(),
                   is_removed_,
-                  ahead_};
+                  ahead_,
+                  panel_};
     for (const NodeId node : addresses_.others()) {
         next.links[world::control_address(node)] = host_.link_to(world::control_address(node));
     }
@@ -440,6 +409,8 @@ void Probes::take(const Bulletin& bulletin) {
     clocks_.follow(bulletin.clocks);
     addresses_.learn(bulletin.seats);
     host_.borrow_links(bulletin.links);
+    panel_ = bulletin.panel;
+    choose_pulses();
 }
 
 Task<void> Probes::report_to_first(DirectoryClient& client) {
@@ -451,7 +422,8 @@ Task<void> Probes::report_to_first(DirectoryClient& client) {
         Report report{.conditions = conditions_here_,
                       .ahead = find_ahead(),
                       .settles_the_time = has_group_that_settles_the_time(),
-                      .is_an_active_region = is_an_active_region(host_, client.state())};
+                      .is_an_active_region = is_an_active_region(host_, client.state()),
+                      .overdue = panel_ ? calls_.overdue(kOverdueAfter) : std::set<NodeId>{}};
         for (const auto& [group, rate] : led_here_) {
             report.leads.emplace(group, rate.per_s);
         }

@@ -1,5 +1,7 @@
 // A probe is a node's periodic status message to all others. Every node tracks the probes, so a new
-// leader of the directory already knows which nodes are up, and which groups they lead.
+// leader of the directory already knows which nodes are up, and which groups they lead. In a large
+// cluster that holds for the directory's voters. Other nodes probe only their panel (panel.h), and
+// know the rest by hearsay.
 //
 // Only the first reactor probes. The others send it *reports* of what they lead, and it sends them
 // *bulletins* of what it has heard. So all can answer who is up, who leads, and what time it is.
@@ -13,6 +15,7 @@
 
 #include "control/directory_client.h"
 #include "control/probes/address_gossip.h"
+#include "control/probes/hearsay.h"
 #include "control/probes/light_watch.h"
 #include "control/probes/peer_clocks.h"
 #include "control/probes/recent_durations.h"
@@ -28,15 +31,19 @@ public:
         : world_(world),
           host_(host),
           partitions_(partitions),
+          calls_(calls),
           addresses_(addresses),
           clocks_(world, clock),
           light_(world),
-          gossip_(world, calls, addresses, [this] { return hears(); }),
+          gossip_(world, calls, addresses, panel_, [this] { return hears(); }),
+          sightings_(clock.incarnation()),
           began_(world.mono_now()),
           news_(world.scheduler()),
-          under_way_(world.scheduler()) {}
+          under_way_(world.scheduler()) {
+        serve_hearsay();
+    }
 
-    // Probes all other nodes, until it is cancelled.
+    // Probes the other nodes, until it is cancelled.
     Task<void> run(DirectoryClient& client);
 
     void take(base::NodeId from, const Probe& probe);
@@ -91,6 +98,18 @@ public:
     // Returns all other nodes that are up and heard without a detour, ascending.
     [[nodiscard]] std::vector<base::NodeId> hears() const;
 
+    [[nodiscard]] bool is_large() const { return panel_.has_value(); }
+    // Returns the other nodes that this one must probe, ascending: its panel, or all.
+    [[nodiscard]] std::vector<base::NodeId> watched() const {
+        return nodes_to_watch(panel_, addresses_);
+    }
+    // Whether all that this node knows of that one is what the voters say.
+    [[nodiscard]] bool is_hearsay(base::NodeId node) const;
+    // Like hears(), with the nodes that a voter has lately said it hears.
+    [[nodiscard]] std::set<base::NodeId> hears_of() const;
+    // Returns a node of the same region whose round trips are measured.
+    [[nodiscard]] std::optional<base::NodeId> as_far_as(base::NodeId node) const;
+
     // Returns the node that claims to lead the group; kNoNode if no node that is up does.
     [[nodiscard]] base::NodeId leader_of(base::GroupId group) const;
 
@@ -110,12 +129,21 @@ public:
     [[nodiscard]] AddressGossip& gossip() { return gossip_; }
 
 private:
+    // Several probes may be lost in a row.
+    static constexpr time::Duration kUpFor = std::chrono::seconds(4);
+    // The others learn by gossip whom this node hears. They must know before their kUpFor is over.
+    static constexpr time::Duration kHeardFor = kUpFor / 2;
+    // A node is sent pulses once a call has waited that long for it.
+    static constexpr time::Duration kOverdueAfter = std::chrono::milliseconds(250);
+
     struct Heard {
-        time::MonoTime at{};
+        time::MonoTime at{};  // For hearsay: when its leads or is_vouched last changed.
         std::map<base::GroupId, std::uint64_t> leads;  // Each with its requests per second.
         Conditions conditions;
         StampsAhead ahead;
         std::uint64_t revision = 0;  // Of its copy of the directory.
+        bool is_hearsay = false;
+        bool is_vouched = false;  // A voter hears it, or none has said otherwise.
     };
     // The request rate of a group that is led here.
     struct Rate {
@@ -129,6 +157,7 @@ private:
         StampsAhead ahead;
         bool settles_the_time = false;
         bool is_an_active_region = false;
+        std::set<base::NodeId> overdue = {};
         std::uint64_t rounds_old = 0;
     };
     struct Bulletin;
@@ -150,13 +179,38 @@ private:
     [[nodiscard]] std::map<base::NodeId, Heard>::const_iterator last_leader(
         base::GroupId group) const;
 
+    // large.cc
+    void follow_panel();
+    void set_probed(std::set<base::NodeId> probed);
+    void take_first_hand(base::NodeId node);
+    void take_second_hand(base::NodeId node);
+    [[nodiscard]] bool admit(base::NodeId from, const Probe& probe);
+    void choose_pulses();
+    void pass_on_or_ask();
+    void serve_hearsay();
+    Task<void> ask_voter(base::NodeId voter);
+
     world::World& world_;
     multiraft::Host& host_;
     const partition::Partitions& partitions_;
+    peer::Calls& calls_;
     AddressBook& addresses_;
+    std::optional<Panel> panel_;
     PeerClocks clocks_;
     LightWatch light_;
     AddressGossip gossip_;
+
+    // Only in a large cluster.
+    SightingLog sightings_;
+    Hearsay hearsay_;
+    std::pair<std::uint64_t, std::vector<raft::ReplicaId>> panel_for_;  // A revision, and voters.
+    std::set<base::NodeId> probed_;                                     // The panel and the guests.
+    std::map<base::NodeId, time::MonoTime> guests_;   // See admit(). Each with its last probe.
+    std::map<base::NodeId, time::MonoTime> overdue_;  // Each with when a call last waited for it.
+    std::map<directory::RegionId, base::NodeId> measured_in_;
+    std::set<base::NodeId> off_by_hearsay_;
+    std::set<base::NodeId> voters_asked_;  // They have not answered yet.
+
     time::MonoTime began_;
     std::map<base::GroupId, Rate> led_here_;        // On this reactor.
     std::map<base::GroupId, std::uint64_t> leads_;  // On any, as in Heard.
@@ -165,7 +219,7 @@ private:
     bool is_removed_ = false;
     Conditions conditions_here_;  // Of this reactor.
     std::map<base::NodeId, Heard> heard_;
-    std::map<base::NodeId, time::MonoTime> answered_;
+    std::map<base::NodeId, time::MonoTime> answered_;  // max(): it answers, by hearsay.
     std::map<base::NodeId, RecentDurations> round_trips_;
     std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
     Conditions conditions_;         // This node's own.

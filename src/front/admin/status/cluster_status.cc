@@ -155,11 +155,14 @@ std::string replaced_nodes(const ClusterStatus& status) {
 constexpr time::Duration kSettled = std::chrono::seconds(5);
 
 std::string cut_links(const ClusterStatus& status) {
+    const auto misses = [&status](const NodeStatus& seen, NodeId other) {
+        return status.is_large ? seen.misses.contains(other) : !seen.hears.contains(other);
+    };
     for (const auto& [one, seen] : status.nodes) {
         for (const auto& [other, seen_too] : status.nodes) {
-            if (one < other && status.is_up(one) && status.is_up(other) &&
-                std::min(seen.hears_for, seen_too.hears_for) >= kSettled &&
-                (!seen.hears.contains(other) || !seen_too.hears.contains(one))) {
+            if (one < other && std::min(seen.hears_for, seen_too.hears_for) >= kSettled &&
+                (misses(seen, other) || misses(seen_too, one)) && status.is_up(one) &&
+                status.is_up(other)) {
                 return capital(names_of({one, other})) +
                        " do not hear each other, though both are up: check the network between "
                        "them.";
@@ -331,7 +334,7 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
 
 bool ClusterStatus::is_up(NodeId node) const {
     return node == here || std::ranges::any_of(nodes, [node](const auto& at) {
-               return at.second.hears.contains(node);
+               return at.second.hears.contains(node) || (at.first == node && at.second.is_vouched);
            });
 }
 
@@ -339,6 +342,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     const NodeId here = probes.here();
     ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
     status.directory_group = probes.directory_group();
+    status.is_large = probes.is_large();
     status.now = time::Hlc::at(probes.wall_now());
     const control::Sight sight = control::sight_of(directory, probes);
     for (const auto& [node, member] : directory.contents().members) {
@@ -352,11 +356,13 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         }
         seen.disk = sight.disk_of(node);
         // If a node is silent, it is unknown which nodes it hears now.
-        if (last != nullptr && probes.is_up(node)) {
+        seen.is_vouched = probes.is_hearsay(node) && probes.is_up(node);
+        if (last != nullptr && probes.is_up(node) && !seen.is_vouched) {
+            seen.misses = last->news.misses;
             seen.hears = {last->news.hears.begin(), last->news.hears.end()};
             seen.hears_for = probes.now() - last->hears_since;
         }
-        seen.heard_ago = probes.heard_ago(node);
+        seen.heard_ago = seen.is_vouched ? std::nullopt : probes.heard_ago(node);
         seen.disk_hangs = probes.reports(node, control::Condition::kDiskHangs);
         seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
         seen.home_waits = probes.reports(node, control::Condition::kHomeWaits);

@@ -24,6 +24,8 @@ struct NodeStatus {
     bool home_waits = false;  // A home that it leads has had no permission for seconds.
     control::Conditions alarms = {};
     control::StampsAhead ahead = {};
+    std::set<base::NodeId> misses = {};  // In a large cluster: it probes them, and hears nothing.
+    bool is_vouched = false;             // It is not probed from here, and the voters hear it.
 };
 
 struct ClusterStatus {
@@ -34,6 +36,7 @@ struct ClusterStatus {
     std::size_t leaderless_branches = 0;       // Branches that follow a home and have none.
     raft::Membership directory_group = {};     // Says who really votes.
     time::Hlc now = {};
+    bool is_large = false;  // Not all nodes probe each other.
 
     // Whether any node hears it.
     [[nodiscard]] bool is_up(base::NodeId node) const;
