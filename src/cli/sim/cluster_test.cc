@@ -30,7 +30,7 @@ TEST(SimCluster, TheSeedDecidesHowManyNodesUnlessSomebodySays) {
     planet.regions = 5;
     planet.nodes_per_region = 3;
     EXPECT_EQ(cluster_scenario(planet).options, "--regions 5 --nodes-per-region 3");
-    const Ran ran = run_line("sim cluster --nodes 10");
+    const Ran ran = run_line("sim cluster --nodes 301");
     EXPECT_EQ(ran.code, Exit::kBadUsage);
     EXPECT_TRUE(ran.err.contains("--nodes")) << ran.err;
 }

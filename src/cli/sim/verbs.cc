@@ -63,7 +63,7 @@ void add_sim_cluster(Verb sim) {
                         help::kClusterSim, help::kClusterSimExamples);
     verb.runs(run_sim_cluster, into)
         .option({"--nodes", "N"}, into.nodes,
-                "Nodes of a cluster in one region, 1 to 9 (default: 1, 3, 5 or 9, by the seed)",
+                "Nodes of a cluster in one region, 1 to 300 (default: 1, 3, 5 or 9, by the seed)",
                 {1, scenario::kClusterNodesMax})
         .option({"--regions", "N"}, into.regions,
                 "Regions, 1 to 5 (default 1): Virginia, where keys have their home, and Ireland, "
@@ -71,7 +71,8 @@ void add_sim_cluster(Verb sim) {
                 "Sao Paulo and Singapore, which follow",
                 {1, scenario::kRegionsMax})
         .option({"--nodes-per-region", "N"}, into.nodes_per_region,
-                "Nodes in each of several regions, 1 to 3 (default: 1 or 3, by the seed)", {1, 3})
+                "Nodes in each of several regions, 1 to 60 (default: 1 or 3, by the seed)",
+                {1, scenario::kClusterNodesMax / scenario::kRegionsMax})
         .flag("--disasters", into.disasters,
               "Whole regions die, are cut off and return; others take over (needs --regions 3 or "
               "more)")

@@ -13,7 +13,8 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
                                      directory::Bootstrap cluster) {
     node::AssemblyOptions options;
     options.resp.endpoint = fmt::format("node-{}:6379", node);
-    options.enrolment = {.incarnation = {.bytes = {static_cast<std::uint8_t>(node.value)}},
+    options.enrolment = {.incarnation = {.bytes = {static_cast<std::uint8_t>(node.value),
+                                                   static_cast<std::uint8_t>(node.value >> 8U)}},
                          .region = std::move(region),
                          .info = {.endpoints = {.peer = fmt::format("node-{}:7400", node),
                                                 .resp = options.resp.endpoint},

@@ -65,6 +65,10 @@ inline bool plays(const ClusterRun& run, std::string_view example) {
     return run.example == example || run.example == "all";
 }
 
+inline bool is_large(const ClusterRun& run) {
+    return run.nodes > directory::kSmallClusterMax;
+}
+
 inline bool has_commits(const ClusterRun& run) {
     return run.transactions || plays(run, "ledger");
 }

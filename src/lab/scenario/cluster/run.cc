@@ -1,6 +1,8 @@
 #include "scenario/cluster/run.h"
 
 #include <algorithm>
+#include <bit>
+#include <ranges>
 
 #include "base/check.h"
 #include "node/settings/settings.h"
@@ -70,7 +72,7 @@ sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout
             .clock_error_max = 50ms,
             .good_clocks = layout.good_clocks,
             // A cluster that is still forming has no keyspace for their clients.
-            .calm_for = run.disasters ? run.length / 6
+            .calm_for = run.disasters || is_large(run) ? run.length / 6
                         : run.transactions || run.active || run.feeds || run.event_streams ||
                                 run.lifetimes || !run.example.empty()
                             ? run.length / 12
@@ -196,7 +198,7 @@ private:
     Task<void> run_server(World& world) {
         const NodeId id = world.node();
         while (!may_join(id)) {
-            co_await world.sleep_for(kJoinPoll);
+            co_await world.sleep_for(is_large(run_) ? kJoinPoll / 4 : kJoinPoll);
         }
         while (!world.stopping() && !bed_.dead().contains(id)) {
             const Result<void> ended =
@@ -237,13 +239,31 @@ private:
     }
 
     // Nodes join in the order of their ids, so that the directory gives each its simulated id.
+    // Hundreds have no time to wait until each has its copy of the directory.
     [[nodiscard]] bool may_join(NodeId node) const {
+        const auto has_previous = [node](const auto& at) {
+            return at.second->directory.state().cluster().next_node >= node;
+        };
+        if (is_large(run_) && node.value <= run_.nodes && !bed_.joined.contains(node)) {
+            return node.value == 1 ||
+                   std::ranges::any_of(bed_.up | std::views::take(3), has_previous);
+        }
         for (std::uint64_t before = 1; before < node.value; ++before) {
             if (!bed_.joined.contains(NodeId{before})) {
                 return false;
             }
         }
         return node.value <= run_.nodes || bed_.may_spares_join();
+    }
+
+    // A large cluster has enough replicas that each node gets one.
+    [[nodiscard]] std::uint64_t partitions() const {
+        if (run_.splits && !is_large(run_)) {
+            return 1 + (run_.seed / 2 % 2);
+        }
+        const std::size_t per_region = run_.nodes / (run_.branches ? run_.regions.size() : 1);
+        return is_large(run_) ? std::bit_ceil(per_region / bed_.layout.replicas + 1)
+                              : kPartitions / (run_.disasters || run_.active ? 4 : 1);
     }
 
     Task<void> accompany(node::Running& running) {
@@ -276,13 +296,12 @@ private:
     }
 
     node::AssemblyOptions options_for(NodeId node, std::size_t reactors) {
-        node::AssemblyOptions options = simulated_node(
-            node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
-            {.cluster = {run_.seed + 1},
-             .name = "simulated",
-             .partitions = run_.splits ? 1 + (run_.seed / 2 % 2)
-                                       : kPartitions / (run_.disasters || run_.active ? 4 : 1),
-             .replication_factor = bed_.layout.replicas});
+        node::AssemblyOptions options =
+            simulated_node(node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
+                           {.cluster = {run_.seed + 1},
+                            .name = "simulated",
+                            .partitions = partitions(),
+                            .replication_factor = bed_.layout.replicas});
         // Only in the first region does each node have a rack of its own. So a planner that looked
         // at racks alone would put all replicas there.
         if (run_.branches && options.enrolment.region == run_.regions.front()) {
@@ -351,8 +370,7 @@ ClusterRun mixed_run(std::uint64_t seed) {
 }
 
 ClusterReport run_cluster(const ClusterRun& run) {
-    CHECK(run.nodes >= 1 &&
-          run.nodes <= kClusterNodesMax * std::max<std::size_t>(run.regions.size(), 1));
+    CHECK(run.nodes >= 1 && run.nodes <= kClusterNodesMax);
     return ClusterPlanet(run, base::Rng(run.seed).fork("cluster")).run();
 }
 

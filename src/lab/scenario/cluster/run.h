@@ -17,7 +17,7 @@ namespace distkv::scenario {
 using workloads::ClusterRun;
 using workloads::kExamples;
 
-inline constexpr std::size_t kClusterNodesMax = 9;  // Per region.
+inline constexpr std::size_t kClusterNodesMax = 300;
 
 // Returns a cluster size for a swarm. Sizes vary from seed to seed.
 constexpr std::size_t cluster_nodes(std::uint64_t seed) {

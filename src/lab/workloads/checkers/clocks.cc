@@ -5,7 +5,8 @@
 //   - No group is stamped far ahead of the true time, so a wrong clock does not spread.
 //   - Nor does a node stamp ahead while no other has confirmed its time.
 // At the end, for each pair of nodes that the healing has repaired:
-//   - Each has measured the other's clock, and the bounds contain the true offset.
+//   - Each has measured the other's clock, and the bounds contain the true offset. In a large
+//     cluster that holds for the nodes on each other's panel.
 //   - Neither calls a clock wrong that is right.
 //   - No answer seemed faster than light if both clocks were always right.
 //
@@ -59,10 +60,14 @@ public:
             for (const auto& [peer, light] : running->probes.light().counts()) {
                 faster_than_light_ += light.proven;
             }
+            const directory::State& state = *bed_.newest_directory();
+            const auto panel = control::panel_of(state, {}, node);
             for (const NodeId peer : bed_.joined) {
-                if (peer != node && bed_.up.contains(peer) && is_healed_member(node) &&
-                    is_healed_member(peer)) {
-                    check_offset(*running, peer);
+                if (peer != node && bed_.up.contains(peer) && is_healed_member(state, node) &&
+                    is_healed_member(state, peer)) {
+                    if (!panel || std::ranges::binary_search(panel->members, peer)) {
+                        check_offset(*running, peer);
+                    }
                     check_blame(*running, peer);
                 }
             }
@@ -203,8 +208,8 @@ private:
         }
     }
 
-    [[nodiscard]] bool is_healed_member(NodeId node) const {
-        const directory::Member* const member = bed_.newest_directory()->find(node);
+    [[nodiscard]] bool is_healed_member(const directory::State& state, NodeId node) const {
+        const directory::Member* const member = state.find(node);
         return member != nullptr && member->state == directory::MemberState::kActive &&
                !bed_.dead().contains(node);
     }
