@@ -9,12 +9,14 @@ namespace {
 Task<std::string> pipelined(world::World& world, std::uint64_t node, std::string lines) {
     RespClient client(world);
     EXPECT_TRUE(co_await client.connect(fmt::format("node-{}:6379", node), 1s));
-    std::vector<TxnWords> requests;
+    // The network cuts a stream anywhere. While the first command blocks, all the others arrive.
+    std::vector<TxnWords> requests{workloads::split("BLPOP nothing 0.2")};
     for (const std::string& line : workloads::split(lines, ',')) {
         requests.push_back(workloads::split(line));
     }
     std::string said;
-    for (const auto& reply : co_await client.ask_all(std::move(requests), 70s)) {
+    const auto replies = co_await client.ask_all(std::move(requests), 70s);
+    for (const auto& reply : std::span(replies).subspan(1)) {
         said += said.empty() ? "" : " ";
         said += workloads::split(reply ? to_string(*reply) : reply.error().detail).at(0);
     }
