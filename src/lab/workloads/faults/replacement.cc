@@ -26,6 +26,15 @@ bool is_at_rest(const directory::State& state) {
     });
 }
 
+// With fewer replicas than nodes, the share of a new node may be none.
+bool has_its_share(const directory::State& state, NodeId node) {
+    std::size_t replicas = 0;
+    for (const auto& [group, branch] : state.contents().branches) {
+        replicas += branch.replicas.size();
+    }
+    return !state.branches_on(node).empty() || replicas < node.value;
+}
+
 // Whether the node still votes in a group of a keyspace that stays.
 bool is_needed(const directory::State& state, NodeId node) {
     return std::ranges::any_of(state.branches_on(node), [&](base::GroupId group) {
@@ -107,7 +116,7 @@ private:
                 ++(is_dead ? removed_dead_ : drained_);
             }
         } else if (all_have_joined && is_at_rest(state) && is_directory_at_rest(running) &&
-                   !state.branches_on(NodeId{bed_.layout.servers}).empty()) {
+                   has_its_share(state, NodeId{bed_.layout.servers})) {
             if (std::exchange(rots_, false)) {
                 // By now other replicas have whatever this one loses.
                 bed_.after({}, [this] { damage_log(bed_.facts.corrupted); });
