@@ -371,7 +371,8 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
-        if (probes.leader_of(group) == NodeId{} && !branch.is_twin()) {
+        if (probes.leader_of(group) == NodeId{} && !branch.is_twin() &&
+            directory.find(branch.keyspace)->state == directory::KeyspaceState::kActive) {
             ++(branch.is_sole_home() ? status.leaderless : status.leaderless_branches);
         }
     }
