@@ -261,6 +261,11 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
                                                 : word.substr(word.find('=') + 1),
                                   done.changed ? "now" : "already"),
                       output));
+        if (request.setting == "partitions" && done.changed && !options.wait.is_wanted &&
+            !output.json) {
+            output.out
+                << "Its partitions split in the background; keyspace describe shows how far.\n";
+        }
         has_new_outlook =
             has_new_outlook ||
             (done.changed && std::ranges::count(kChangeTheOutlook, request.setting) > 0);

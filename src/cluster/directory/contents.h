@@ -254,6 +254,7 @@ struct Keyspace : Policy {
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
     std::map<SplitCause, std::uint64_t> splits = {};  // How many each cause has made.
+    bool was_audited = false;  // Its audit has been turned off, at feature level 2.
     // The last one, unless a split came after it.
     SplitTrouble split_trouble = SplitTrouble::kNone;
     // Its name before the last rename, until another keyspace takes that. A node that has missed

@@ -88,6 +88,7 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     });
     f.since(model::kFeatureLevel2, keyspace.split_trouble, SplitTrouble::kNone,
             [](auto& f, auto& why) { f.choice(why, SplitTrouble::kNone, SplitTrouble::kAllBusy); });
+    f.since(model::kFeatureLevel2, keyspace.was_audited, false);
     f.since(model::kFeatureLevel2, keyspace.former_name, {}, base::BytesUpTo{kNameBytesMax});
 }
 

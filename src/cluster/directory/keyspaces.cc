@@ -406,6 +406,8 @@ Result<Answer> State::run(const SetPolicy& command) {
         give_regions(command.keyspace, keyspace.span());
     }
     keyspace.spreads = keyspace.spreads && !policy.is_global();
+    keyspace.was_audited |= keyspace.is_audited && !policy.is_audited &&
+                            cluster().feature_level >= model::kFeatureLevel2;
     keyspace.policy() = policy;
     keyspace.level_is_named = was_named || is_named;
     keyspace.policy_version += same ? 0 : 1;

@@ -88,7 +88,7 @@ std::vector<directory::BeginSplit> SplitSchedule::due(const directory::State& st
     decltype(tries_) wanted;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         for (const GroupId home : directory::homes_to_split(state, id)) {
-            const std::pair name(home, state.find(home)->splits);
+            const std::pair name(home, keyspace.policy_version + state.find(home)->splits);
             Tries& tries = wanted[name] = tries_[name];
             const bool has_begun = !state.twins_of(home).empty();
             busy = busy ? std::move(busy) : moves_by_node(state);

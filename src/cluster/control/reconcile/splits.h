@@ -34,8 +34,8 @@ private:
         int count = 0;
         time::MonoTime again{};
     };
-    std::map<std::pair<base::GroupId, std::uint64_t>, Tries>
-        tries_;  // By the home, and its splits.
+    // By the home and its version. A new policy may have removed what held the split up.
+    std::map<std::pair<base::GroupId, std::uint64_t>, Tries> tries_;
 };
 
 }  // namespace distkv::control

@@ -58,11 +58,12 @@ Result<void> check_can_go_on(const State& state, GroupId group) {
 }
 
 // Nobody moves or replaces the replicas of a twin. A new twin is cheap, and is made where its
-// branch is by then.
+// branch is by then. A replica that has left its group only waits for its node to destroy it.
 bool has_all_its_replicas(const State& state, const Branch& branch) {
     return std::ranges::all_of(branch.replicas, [&state](const auto& at) {
         const Member& member = *state.find(at.second.node);
-        return at.second.is_wanted() && takes_replicas(member) && !member.is_dead;
+        return at.second.is_wanted() ? takes_replicas(member) && !member.is_dead
+                                     : at.second.role == Role::kNone;
     });
 }
 
@@ -114,7 +115,8 @@ Result<void> check_can_split(const State& state, GroupId home) {
             return is_changing(*state.find(group)) ||
                    !has_all_its_replicas(state, *state.find(group));
         })) {
-        return fail(Errc::kInvalid, "its replicas are moving");
+        return fail(Errc::kInvalid,
+                    "its replicas are moving, or are on nodes that are dead or leaving");
     }
     if (state.contents().branches.size() + all.size() > kBranchesBySplitsMax) {
         return fail(Errc::kInvalid,
@@ -182,6 +184,12 @@ Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& n
     if (keyspace.may_have_conflicts()) {
         return fail(Errc::kInvalid,
                     "partitions: a keyspace that is or was active cannot split; restore a backup "
+                    "into a new keyspace with more partitions");
+    }
+    // Its chains would end, and its anchors could not be told from those of a tampered journal.
+    if (keyspace.was_audited) {
+        return fail(Errc::kInvalid,
+                    "partitions: a keyspace that has had audit=on cannot split; restore a backup "
                     "into a new keyspace with more partitions");
     }
     if (next.growth != Growth::kFixed) {

@@ -152,6 +152,13 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     if (draft.partitions) {
         TRY(check_partitions_of_database(keyspace.name, draft));
         want_partitions(keyspace, *draft.partitions, draft.policy);
+        if (draft.policy.is_atomic && !keyspace.is_atomic && !keyspace.children.empty()) {
+            return fail(
+                Errc::kInvalid,
+                "partitions: MSET stays atomic in several partitions only with "
+                "atomic=keyspace, and then it cannot mix the keys of a parent and its "
+                "children; set atomic=keyspace first, and set it back afterwards if you mix them");
+        }
     }
     if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
         return fail(Errc::kInvalid,

@@ -92,6 +92,26 @@ Task<void> wait_for(Globetrotter& here, time::Duration length) {
     co_await here.node.world.sleep_for(length);
 }
 
+// The dead node cannot destroy its replicas, so the directory still lists them.
+TEST(Healing, AHealedKeyspaceSplitsAndADroppedOneIsNoOutage) {
+    Ward ward(in_one_region(4));
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        co_await set_healing(here, R"({"after_s":2})");
+        EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces", R"({"name":"shop","partitions":4})"),
+                  "OK");
+        co_await here.settle();
+        ward.crash({2});
+        co_await wait_for(here, 30s);
+        EXPECT_EQ(co_await here.try_set("partitions", "8", "shop"), "OK");
+        co_await wait_for(here, 20s);
+        EXPECT_EQ(here.state().find(*here.state().keyspace_named("shop"))->partitions, 8U);
+        EXPECT_EQ(co_await here.call("DELETE", "/v1/keyspaces/shop", ""), "OK");
+        co_await wait_for(here, 10s);
+        const std::string status = co_await here.get("/v1/cluster");
+        EXPECT_FALSE(status.contains("no leader")) << status;
+    });
+}
+
 TEST(Healing, ADeadNodeIsReplacedAfterItsTimeAndServesAgain) {
     Ward ward(in_one_region(4));
     ward.tell([&](Globetrotter& here) -> Task<void> {

@@ -373,6 +373,16 @@ TEST(Splits, AreRefusedByName) {
         EXPECT_SAYS(co_await refusal("cart", "4"), "is or was active cannot split");
         EXPECT_EQ(co_await here.create(R"("name":"books","journal":"1h","audit":"on")"), "OK");
         EXPECT_SAYS(co_await refusal("books", "4"), "with audit=on cannot split");
+        EXPECT_EQ(co_await here.try_set("audit", R"("off")", "books"), "OK");
+        EXPECT_SAYS(co_await refusal("books", "4"), "has had audit=on cannot split");
+        for (const char* const members :
+             {R"("name":"mall")", R"("name":"stall","parent":"mall","prefix":"eu:")"}) {
+            EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
+                                         fmt::format(R"({{{},"partitions":1}})", members)),
+                      "OK");
+            co_await here.settle();
+        }
+        EXPECT_SAYS(co_await refusal("mall", "2"), "set atomic=keyspace first");
         EXPECT_SAYS(co_await refusal("default", "4"), "power of two from 8 on");
         EXPECT_SAYS(co_await refusal("default", "12"), "power of two");
         EXPECT_SAYS(co_await refusal("default", "8192"), "splits stop when the cluster has");
