@@ -90,7 +90,7 @@ struct Policy {
     std::uint64_t database = 0;
     Growth growth = Growth::kFixed;
     // Only with kFixed: partitions split until there are this many equal ones. A power of two, or 0
-    // if nobody has raised the number.
+    // if no operator has raised the number.
     std::uint64_t partitions_wanted = 0;
 
     [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }

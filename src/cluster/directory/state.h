@@ -64,7 +64,7 @@ public:
     [[nodiscard]] const std::set<GroupId>& followers_of(GroupId group) const;
 
     // Returns the twins of a home's partition, if it is about to split. They follow the home too,
-    // but no other function here returns them: they serve nobody, and protect nothing.
+    // but no other function here returns them: they serve no client, and protect no write.
     [[nodiscard]] const std::set<GroupId>& twins_of(GroupId home) const;
 
     // In an active keyspace no branch follows another, and the "home" only stands for its

@@ -26,7 +26,7 @@ std::vector<NodeId> nodes_of_partition(const directory::State& state, GroupId ho
     return nodes;
 }
 
-// Fails, in an operator's words, if the directory or the state of a node forbids it for now.
+// Fails, in an operator's words, if the directory or the state of a node forbids the split.
 Result<void> check_may_split(const directory::State& state, const Probes& probes, GroupId home) {
     TRY(directory::check_can_split(state, home));
     for (const NodeId node : nodes_of_partition(state, home)) {

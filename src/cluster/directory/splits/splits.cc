@@ -57,8 +57,9 @@ Result<void> check_can_go_on(const State& state, GroupId group) {
     return {};
 }
 
-// Nobody moves or replaces the replicas of a twin. A new twin is cheap, and is made where its
-// branch is by then. A replica that has left its group only waits for its node to destroy it.
+// The planner does not move or replace the replicas of a twin. A new twin is cheap, and is made
+// where its branch is by then. A replica that has left its group only waits for its node to
+// destroy it.
 bool has_all_its_replicas(const State& state, const Branch& branch) {
     return std::ranges::all_of(branch.replicas, [&state](const auto& at) {
         const Member& member = *state.find(at.second.node);

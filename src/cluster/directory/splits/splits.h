@@ -12,7 +12,7 @@
 //           └──────────────────────────┘
 //            GiveUpSplit, or anything else that changes its epoch, its policy or its regions
 //
-// Until Split, a twin serves nobody and counts for nothing, so it can be dropped at any time.
+// Until Split, a twin serves no client and protects no write, so it can be dropped at any time.
 #pragma once
 
 #include <string_view>

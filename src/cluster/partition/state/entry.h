@@ -239,7 +239,7 @@ struct Merged {
 // itself. It changes nothing unless Uncounted::since is still the same.
 struct Recounted {
     std::uint64_t since = 0;
-    KeyCounts surplus;  // Those of the other slots. Nobody writes there, so they stay true.
+    KeyCounts surplus;  // Those of the other slots, which this group no longer writes to.
 
     bool operator==(const Recounted&) const = default;
 };

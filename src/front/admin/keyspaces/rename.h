@@ -1,5 +1,5 @@
-// Gives a keyspace another name, so that nobody gains or loses access, and no write goes to another
-// keyspace (decision 73).
+// Gives a keyspace another name, so that no user gains or loses access, and no write goes to
+// another keyspace (decision 73).
 #pragma once
 
 #include "admin/api/keyspaces.h"
