@@ -28,12 +28,12 @@ import tempfile
 import time
 
 from pipelines import Pipeline, judge_pipelines
-from real_nodes import PROGRAM, ROOT, TOOLS, Node, free_ports
+from real_nodes import PROGRAM, ROOT, TOOLS, Node, found_with_partitions, free_ports
 
 # A node survives a failed sync of the clock's ceiling or of its rounds (node/assembly/folders.h), and of
 # their folder, because it writes such a file again whole. It must log that. The fault `sync` then fails the
 # next sync too.
-WRITTEN_AGAIN = re.compile(r"\.|reactor-\d+|(reactor-\d+/)?(clock\.[ab]|round)\.new")
+WRITTEN_AGAIN = re.compile(r"\.|reactor-\d+|(reactor-\d+/)?(clock\.[abc](\.new)?|round\.new)")
 NOT_SAVED = re.compile(r"(clock_ceiling|round)_not_saved")
 
 WAN_TOOL = ROOT / "tools" / "faults" / "wan.sh"
@@ -55,6 +55,7 @@ class Torture:
             self.hosts = [f"{WAN}{number}" for number in range(1, options.nodes + 2)]
             run(WAN_TOOL, "up", len(self.hosts), WAN)
         self.visit = ["ip", "netns", "exec", self.hosts[-1]] if self.hosts else []
+        found_with_partitions()
         ports = free_ports(3 * options.nodes)
         self.nodes = []
         for number in range(1, options.nodes + 1):

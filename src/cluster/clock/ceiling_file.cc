@@ -1,6 +1,7 @@
 #include "clock/ceiling_file.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/codec.h"
@@ -38,25 +39,26 @@ Result<time::Hlc> decode_ceiling(ByteView bytes) {
 }
 
 CeilingFile::CeilingFile(world::World& world, const std::string& name)
-    : world_(world), copies_{name + ".a", name + ".b"} {}
+    : world_(world), copies_{name + ".a", name + ".b", name + ".c"} {}
 
 Task<Result<time::Hlc>> CeilingFile::load() {
-    const Result<time::Hlc> a = co_await load_copy(copies_[0]);
-    const Result<time::Hlc> b = co_await load_copy(copies_[1]);
-    if (a && b) {
-        co_return std::max(*a, *b);
+    std::optional<time::Hlc> highest;
+    std::string damage;
+    for (const std::string& copy : copies_) {
+        const Result<time::Hlc> found = co_await load_copy(copy);
+        if (found) {
+            highest = std::max(highest.value_or(*found), *found);
+        } else if (found.error().code != Errc::kNotFound) {
+            damage += (damage.empty() ? "" : "; ") + copy + ": " + found.error().detail;
+        }
     }
-    if (a || b) {
-        co_return a ? *a : *b;
+    if (highest || damage.empty()) {
+        co_return highest.value_or(time::Hlc{});
     }
-    if (a.error().code == Errc::kNotFound && b.error().code == Errc::kNotFound) {
-        co_return time::Hlc{};
-    }
-    co_return base::fail(Errc::kCorrupt,
-                         "both copies of the clock's saved upper bound are unreadable (" +
-                             a.error().detail + "; " + b.error().detail +
-                             "): without it this node's clock could go back. "
-                             "Restore the file, or join as a new node");
+    co_return base::fail(Errc::kCorrupt, "no copy of the clock's saved upper bound can be read (" +
+                                             damage +
+                                             "): without it this node's clock could go back. "
+                                             "Restore the file, or join as a new node");
 }
 
 Task<Result<time::Hlc>> CeilingFile::load_copy(std::string path) {
@@ -65,10 +67,20 @@ Task<Result<time::Hlc>> CeilingFile::load_copy(std::string path) {
 }
 
 Task<Result<void>> CeilingFile::save(time::Hlc ceiling) {
+    const bool is_in_place = std::exchange(are_whole_, false);
+    const Bytes bytes = encode_ceiling(ceiling);
     for (const std::string& copy : copies_) {
-        CO_TRY(co_await world_.disk().replace(copy, encode_ceiling(ceiling)));
+        CO_TRY(
+            co_await (is_in_place ? overwrite(copy, bytes) : world_.disk().replace(copy, bytes)));
     }
+    are_whole_ = true;
     co_return Result<void>();
+}
+
+Task<Result<void>> CeilingFile::overwrite(std::string path, Bytes bytes) {
+    const auto file =
+        CO_TRY(co_await world_.disk().open(std::move(path), world::OpenMode::kExisting));
+    co_return co_await file->write_synced(0, std::move(bytes), 0);
 }
 
 }  // namespace distkv::clock

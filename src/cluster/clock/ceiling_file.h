@@ -1,9 +1,14 @@
-// The durable ceiling of a clock, on disk in two copies, so that one damaged copy loses nothing.
+// The durable ceiling of a clock, on disk in three copies, so that a damaged copy loses nothing.
 //
 //     byte version, 1 | 8 bytes ceiling (HLC word) | 4 bytes CRC-32C of the nine before
 //
-// A ceiling counts as durable once both copies hold it. After a crash between the two, the higher
+// A ceiling counts as durable once all copies hold it. After a crash between them, the highest
 // one is taken: too high costs nothing, too low would let the clock go back.
+//
+// The ceiling rises every second. Replacing a file each time would write four times as much as
+// overwriting it, and be most of what an idle node writes. So the copies are overwritten in place,
+// one after the other, as long as all are known to be whole. A write that fails may destroy its
+// copy, which is why there is a third: two then remain. Release 1.0 knows only the first two.
 #pragma once
 
 #include <string>
@@ -19,18 +24,20 @@ public:
     // `name`: the file's name without the ending of the copy.
     CeilingFile(world::World& world, const std::string& name);
 
-    // Returns zero if neither copy exists. Fails with kCorrupt if neither can be read: it is then
+    // Returns zero if no copy exists. Fails with kCorrupt if none can be read: it is then
     // unknown how far the clock had come, and the node must not stamp.
     Task<Result<time::Hlc>> load();
 
-    // On an error either copy may hold either ceiling; the old one still counts.
+    // On an error each copy may hold either ceiling; the old one still counts.
     Task<Result<void>> save(time::Hlc ceiling);
 
 private:
     Task<Result<time::Hlc>> load_copy(std::string path);
+    Task<Result<void>> overwrite(std::string path, Bytes bytes);
 
     world::World& world_;
-    std::string copies_[2];
+    std::string copies_[3];
+    bool are_whole_ = false;  // The last save() of this start has succeeded.
 };
 
 Bytes encode_ceiling(time::Hlc ceiling);

@@ -45,7 +45,7 @@ TEST(CeilingFile, AfterACrashAtAnyMomentItHoldsWhatWasPromisedOrLater) {
     }
 }
 
-TEST(CeilingFile, WhatWasPromisedOnAFailingDiskStandsInBothCopies) {
+TEST(CeilingFile, WhatWasPromisedOnAFailingDiskOutlastsAFurtherDamage) {
     int promises = 0;
     for (std::uint64_t seed = 0; seed < 200; ++seed) {
         time::Hlc promised;
@@ -106,7 +106,7 @@ TEST(CeilingFile, OneDamagedCopyLosesNothing) {
     }
 }
 
-TEST(CeilingFile, TwoDamagedCopiesAreReportedAndNeverGuessed) {
+TEST(CeilingFile, TheLossOfAllCopiesIsReportedAndNeverGuessed) {
     int refused = 0;
     for (std::uint64_t seed = 0; seed < 50; ++seed) {
         load_after_flips(seed, 9, [&refused](const auto& found) {
