@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "base/mutant.h"
+#include "scenario/regions/globe_test.h"
 #include "scenario/regions/visitor_test.h"
 #include "scenario/swarm_test.h"
 
@@ -63,6 +64,9 @@ Task<bool> gap_in_order(Visitor& visitor, std::string with) {
 TEST(Levels, PermitTheAnomaliesThatTheGuideNames) {
     std::string table;
     on_nine_nodes(3, [&](Visitor& visitor) -> Task<void> {
+        // A new leader in Tokyo would send some reads to the home, and so hide their anomaly.
+        Globetrotter here{visitor.node};
+        co_await here.settle();
         visitor.planet.set_delay({3}, {kInTokyo}, 1ms);  // The visitor outruns replication.
         for (std::uint64_t node = kInTokyo; node <= 9; ++node) {
             for (const std::uint64_t from : {1, 4, 5, 6}) {  // Ireland would relay it.
