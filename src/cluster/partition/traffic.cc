@@ -23,8 +23,11 @@ bool is_one_run(const model::Request& request) {
         if (model::is_wide(op)) {
             return false;
         }
-        if (model::writes(op.action) && !std::holds_alternative<model::Expire>(op.action) &&
-            !is_same_command(op, *(first = first != nullptr ? first : &op))) {
+        if (!model::writes(op.action) || std::holds_alternative<model::Expire>(op.action)) {
+            continue;
+        }
+        first = first != nullptr ? first : &op;
+        if (!is_same_command(op, *first)) {
             return false;
         }
     }

@@ -17,7 +17,7 @@ constexpr int kSilentAfter = 2 * kPulsesPerElection;
 
 // Where pulses are spared, a host is not judged before it has had so many. They cover the longest
 // round trip on earth.
-constexpr std::uint64_t kFirstPulses = 2 * kSilentAfter;
+constexpr std::uint64_t kFirstPulses = 2 * std::uint64_t{kSilentAfter};
 
 constexpr time::Duration kNeighbourKeptFor = 10s;  // After its last pulse, if it gets none.
 
