@@ -55,7 +55,8 @@ struct Coordinator::Split {
         const int stages_max = keyspace.is_atomic ? 3 : 8;
         const std::size_t first = end_of_stage(ops, places, 0);
         if (first == ops.size() || keyspace.partitions == 1 ||
-            !keyspace.strictest_rules().has_transactions) {
+            !keyspace.strictest_rules().has_transactions ||
+            MUTANT(coordinator_sends_stages_at_once)) {
             return ops.size();
         }
         std::size_t end = first;
@@ -159,13 +160,29 @@ struct Coordinator::Split {
         find_places(true);
     }
 
+    // With atomic=keyspace, the keys of one command make one request, which becomes a transaction
+    // if they lie in several partitions. Reads that need no home must not begin to need it for
+    // that, so they only prefer a snapshot. Reads of the past, or at a level that has a snapshot,
+    // are of one moment anyway.
+    void keep_command_atomic() {
+        const directory::Keyspace* const keyspace = owner.parts_.directory().find(context.keyspace);
+        const consistency::Need need = consistency::need_of(context);
+        if (keyspace == nullptr || !keyspace->is_atomic || context.as_of || need.is_snapshot) {
+            return;
+        }
+        prefers_snapshot = only_reads() && !need.needs_home();
+        stays_together = stays_together || !prefers_snapshot;
+    }
+
     void split() {
         find_places(false);
         // An operation that may leave its partition must keep its order with all others. In an
         // active keyspace none can.
         stays_together =
             ops.size() > 1 && std::ranges::any_of(ops, may_leave) && has_transactions();
-        if (context.is_pipeline) {
+        if (context.is_one_command) {
+            keep_command_atomic();
+        } else if (context.is_pipeline) {
             const auto* const keyspace = owner.parts_.directory().find(context.keyspace);
             const std::size_t may_go = keyspace != nullptr ? keep_order(*keyspace) : ops.size();
             bound_pipeline(keyspace);
@@ -269,7 +286,7 @@ struct Coordinator::Split {
             return !one && one.error().code == Errc::kInvalid;
         };
         // Then the homes find a moment together.
-        if (std::ranges::any_of(done, is_too_old) && !context.prefers_snapshot) {
+        if (std::ranges::any_of(done, is_too_old) && !prefers_snapshot) {
             context.moment = {};
             reply_bytes = 0;
             find_places(true);
@@ -366,7 +383,7 @@ struct Coordinator::Split {
             return;
         }
         part.holds_until = reply ? reply->holds_until : time::Hlc{};
-        if (context.prefers_snapshot && reply && context.moment == time::Hlc{}) {
+        if (prefers_snapshot && reply && context.moment == time::Hlc{}) {
             oldest = std::max<time::Duration>(
                 oldest, reply->age_us ? time::Duration(std::chrono::microseconds(*reply->age_us))
                                       : consistency::kAnyAge);
@@ -400,8 +417,9 @@ struct Coordinator::Split {
     bool stays_together = false;  // All operations make one request.
     bool is_transaction = false;  // They do so in place of the stages of a pipeline.
     bool may_end_early = false;
-    time::Duration oldest{};      // The age of a snapshot.
-    std::size_t reply_bytes = 0;  // Of the parts that only read.
+    bool prefers_snapshot = false;  // Reads of several partitions take one, if one is nearby.
+    time::Duration oldest{};        // The age of a snapshot.
+    std::size_t reply_bytes = 0;    // Of the parts that only read.
 };
 
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
@@ -413,7 +431,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
     const bool reads_several = split.parts.size() > 1 && split.only_reads();
     if (reads_several && (split.context.is_causal || need.is_snapshot)) {
         co_await split.read_together();
-    } else if (reads_several && split.context.prefers_snapshot && !need.counts_versions()) {
+    } else if (reads_several && split.prefers_snapshot && !need.counts_versions()) {
         co_await split.read_snapshot_if_near(need);  // No snapshot tells how many writes it lacks.
     } else {
         co_await split.run([](const Split::Part&) { return true; });

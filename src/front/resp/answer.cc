@@ -326,14 +326,8 @@ Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
     if (writes) {
         consistency::make_strong(context);
     }
-    const consistency::Need need = consistency::need_of(context);
-    // The keys of the past are as of one moment, even if they are read one by one.
-    const bool is_split = plan.is_split && ops > 1;
-    const bool is_atomic =
-        is_split && !context.as_of && !need.is_snapshot && cluster.is_atomic(context.keyspace);
-    const bool stays_whole = is_atomic && (writes || need.needs_home());
-    context.prefers_snapshot = is_atomic && !stays_whole;
-    if (!stays_whole && (is_split || !need.needs_home())) {
+    context.is_one_command = plan.is_split && ops > 1;
+    if (context.is_one_command || !consistency::need_of(context).needs_home()) {
         auto results = co_await cluster.run_each(std::move(context), plan.ops);
         CHECK(results.size() == ops);
         say_results(turn, plan, std::move(results), writes);

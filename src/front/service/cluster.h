@@ -213,9 +213,6 @@ public:
         return base::fail(Errc::kNotFound, "this cluster numbers no keyspaces");
     }
 
-    // Whether the keyspace has the setting atomic=keyspace, as this node knows it.
-    virtual bool is_atomic(model::KeyspaceId /*keyspace*/) { return false; }
-
     // Returns the limit as this node knows it.
     virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
     // On success, limit_of() shows the change or a later one.

@@ -96,6 +96,8 @@
     X(partition_forgets_gone_keys, "a watched key may come and go without being noticed")          \
     X(control_changes_the_mode_too_early, "a mode changes before all branches have all writes")    \
     X(control_moves_a_home_too_early, "a home moves before the next one has all of it")            \
+    X(control_forgets_who_returns, "a node that has been healed stays dead when it is back")       \
+    X(coordinator_sends_stages_at_once, "the writes of a pipeline overtake each other")            \
     X(control_splits_too_early, "a partition splits before its twins have its whole log")          \
     X(control_splits_an_intent, "a partition splits although a transaction is prepared in it")     \
     X(directory_splits_without_standbys, "the upper half of a split begins without standbys")      \

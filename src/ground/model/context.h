@@ -45,8 +45,8 @@ struct Context {
     OnPartition on_partition = OnPartition::kConsistent;
     bool passes_closed = false;  // See Access::kClosed.
     bool is_pipeline = false;    // Each operation is a command of its own, unlike those of an MSET.
-    bool goes_in_stages = false;    // The pipeline must not become one transaction (decision 72).
-    bool prefers_snapshot = false;  // Reads of several partitions take one, if one is nearby.
+    bool goes_in_stages = false;  // The pipeline must not become one transaction (decision 72).
+    bool is_one_command = false;  // Like an MSET, which atomic=keyspace makes atomic.
 
     // If not 0, reads of several partitions fail once their answers together are larger than this.
     // Not encoded.

@@ -22,7 +22,6 @@ public:
     explicit MemoryCluster(world::World& world);
 
     bool answers_at_once = true;  // Whether a read that a replica can serve waits for nothing.
-    bool keyspaces_are_atomic = false;
     time::Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
     std::optional<base::Error> fails;                    // The error of each request that waits.
     std::optional<std::uint64_t> age_us;                 // The age of the replicas' data.
@@ -55,7 +54,6 @@ public:
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     Task<Result<model::EventPage>> listen(model::EventQuery query) override;
     Result<service::Keyspace> find_keyspace(ByteView name) override;
-    bool is_atomic(model::KeyspaceId /*keyspace*/) override { return keyspaces_are_atomic; }
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
     Task<Result<void>> set_limit(model::KeyspaceId keyspace, service::LimitChange change,
                                  time::Budget budget) override;

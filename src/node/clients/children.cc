@@ -116,7 +116,8 @@ Task<void> Families::run_part(model::Context context, std::span<const Op> ops,
 }
 
 // No snapshot covers two keyspaces. At the levels that have one, each run of operations with the
-// same holder waits for the run before it, and then shows at least what that has shown.
+// same holder waits for the run before it, and then shows at least what that has shown. The keys
+// of one command make one run for each holder, or it could show half of a transaction there.
 Task<Families::Outcomes> Families::run_each(model::Context context, std::span<const Op> ops) {
     const bool is_in_order = consistency::need_of(context).is_snapshot;
     Outcomes done(ops.size(), model::Done{.is_left = true});
@@ -127,7 +128,8 @@ Task<Families::Outcomes> Families::run_each(model::Context context, std::span<co
             done[i] = std::unexpected(holder.error());
             continue;
         }
-        const auto from = is_in_order && !parts.empty() ? parts.end() - 1 : parts.begin();
+        const bool joins_only_last = is_in_order && !context.is_one_command && !parts.empty();
+        const auto from = joins_only_last ? parts.end() - 1 : parts.begin();
         const auto same = std::find_if(from, parts.end(),
                                        [&](const auto& part) { return part.first == *holder; });
         (same != parts.end() ? *same : parts.emplace_back(*holder, std::vector<std::size_t>()))

@@ -319,12 +319,6 @@ Result<service::Keyspace> ServedCluster::find_numbered(std::uint64_t database) {
     return base::fail(Errc::kNotFound, "no keyspace has that number");
 }
 
-// A database that stands in for its keyspace is not found. It has one partition anyway.
-bool ServedCluster::is_atomic(KeyspaceId keyspace) {
-    const directory::Keyspace* const found = copy_.state().find(keyspace);
-    return found != nullptr && found->is_atomic;
-}
-
 model::MemoryLimit ServedCluster::limit_of(KeyspaceId chosen) {
     const auto* const keyspace =
         copy_.state().find(databases_.known(chosen).value_or(KeyspaceId()));

@@ -69,7 +69,6 @@ public:
 
     Result<service::Keyspace> find_keyspace(ByteView name) override;
     Result<service::Keyspace> find_numbered(std::uint64_t database) override;
-    bool is_atomic(model::KeyspaceId keyspace) override;
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
     Task<Result<void>> set_limit(model::KeyspaceId keyspace, service::LimitChange change,
                                  time::Budget budget) override;
