@@ -82,7 +82,8 @@ function details(keyspace) {
 }
 
 async function create({name, mode, partitions}) {
-  await ask('/v1/keyspaces', {json: {name, mode, partitions: Number(partitions)}});
+  // Without a number the keyspace grows by itself, if its mode allows that.
+  await ask('/v1/keyspaces', {json: {name, mode, partitions: Number(partitions) || undefined}});
   go(linkTo('keyspaces', {name}));
 }
 
@@ -95,7 +96,7 @@ export const keyspacesView = (params) => [
        form(create,
             input('Name', 'name', {required: true}),
             select('Mode', 'mode', ['primary', 'active', 'global']),
-            select('Partitions', 'partitions', [1, 4, 16, 64], {value: 16}),
+            select('Partitions', 'partitions', ['as needed', 1, 4, 16, 64]),
             h('button', 'Create')),
        hint('Primary: one home region takes the writes. Active: every region writes, and values ' +
             'merge. Global: a majority of regions decides each write.')),

@@ -8,7 +8,7 @@ It kills one that only leads, one that is only asked, and one that is both.
 import contextlib
 import subprocess
 
-from real_nodes import ROOT, expect, leader_of, settle, start_nodes
+from real_nodes import ROOT, expect, found_with_partitions, leader_of, settle, start_nodes
 
 
 def kill_one(nodes, victim_leads, victim_is_asked):
@@ -31,6 +31,7 @@ def kill_one(nodes, victim_leads, victim_is_asked):
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
+        found_with_partitions()
         three = start_nodes(running, 3)
         kill_one(three, victim_leads=True, victim_is_asked=False)
         kill_one(three, victim_leads=False, victim_is_asked=True)

@@ -18,7 +18,7 @@ import sys
 import tempfile
 import time
 
-from real_nodes import TOOLS, Redis, expect, http, must, says, start_regions, wait
+from real_nodes import TOOLS, Redis, expect, found_with_partitions, http, must, says, start_regions, wait
 
 TAKES_OVER_WITHIN = 15  # Seconds.
 KEYS = [f"key{number}" for number in range(21)]
@@ -107,6 +107,8 @@ def main():
             subprocess.run([TOOLS / "powercut.sh", "up", disk.parent, "4096"], check=True)
             stack.callback(subprocess.run, [TOOLS / "powercut.sh", "down", disk.parent], check=True)
         disk.mkdir(parents=True, exist_ok=True)
+        if each > 1:
+            found_with_partitions()
         nodes = start_regions(stack, folder, each, home_disk=disk,
                               regions_on_it=2 if sys.argv[1] == "full" else 1)
         must(write_all(nodes[-1], "first"), "a write failed")

@@ -7,7 +7,7 @@ receipts are in different partitions. One buyer wins, 999 hear that they have no
 import collections
 import contextlib
 
-from real_nodes import Redis, allow_many_connections, expect, settle, start_nodes
+from real_nodes import Redis, allow_many_connections, expect, found_with_partitions, settle, start_nodes
 
 BUYERS = 1000
 SCRIPT = """if redis.call('get', KEYS[1]) == '0' then return 0 end
@@ -38,6 +38,7 @@ def by_script(buyers):
 
 def main(stack):
     allow_many_connections()
+    found_with_partitions()
     nodes = start_nodes(stack, 3)
     settle(nodes)
     shop = Redis(nodes[0].resp)

@@ -10,7 +10,7 @@ import sys
 import urllib.error
 import urllib.request
 
-from real_nodes import PATIENCE, ROOT, Planet, Redis, distkv, expect, start_nodes, wait
+from real_nodes import PATIENCE, ROOT, Planet, Redis, distkv, expect, found_with_partitions, start_nodes, wait
 
 UNDER_WAY = 4  # Commands of one application at a time.
 
@@ -55,6 +55,7 @@ class Application:
 
 
 def nodes_go(stack):
+    found_with_partitions()
     nodes = start_nodes(stack, 4)
 
     def use(node, clients=("ioredis", "node-redis")):

@@ -17,7 +17,7 @@ import tempfile
 import threading
 import time
 
-from real_nodes import Redis, expect, http, start_regions, wait
+from real_nodes import Redis, expect, found_with_partitions, http, start_regions, wait
 
 ACCOUNTS = [f"account{i}" for i in range(8)]
 LISTS_AT_ONCE = 5
@@ -174,6 +174,7 @@ def strike(clients, victims, what):
 
 
 def main(stack, each):
+    found_with_partitions()
     nodes = start_regions(stack, pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())), each)
     clients = Clients(nodes)
     threads = [threading.Thread(target=clients.keep_doing, args=[what], daemon=True)

@@ -9,7 +9,7 @@ import pathlib
 import subprocess
 import tempfile
 
-from real_nodes import ROOT, Redis, must, settle, start_nodes, start_regions
+from real_nodes import ROOT, Redis, found_with_partitions, must, settle, start_nodes, start_regions
 
 
 def fill(client, words, count, each=lambda n: [f"element:{n}"]):
@@ -89,6 +89,7 @@ CASES = (lrange, ltrim, rename, multi, script, drain, drain_with_tag)
 
 def main():
     with contextlib.ExitStack() as stack:
+        found_with_partitions()
         nodes = start_nodes(stack, 3)
         settle(nodes)
         for case in CASES[:-1]:  # With a hash tag, only one node would work.

@@ -8,7 +8,7 @@ import contextlib
 import subprocess
 import tempfile
 
-from real_nodes import PATIENCE, ROOT, Redis, expect, settle, start_nodes
+from real_nodes import PATIENCE, ROOT, Redis, expect, found_with_partitions, settle, start_nodes
 
 FOLDER = ROOT / "tests/clients/libraries"
 
@@ -66,6 +66,7 @@ def redis_benchmark(node):
 
 
 def main(stack):
+    found_with_partitions()
     nodes = one, other, _ = start_nodes(stack, 3)
     settle(nodes)
     redis_cli(one, other)

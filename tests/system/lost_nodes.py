@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 
-from real_nodes import Redis, distkv, expect, http, start_regions, wait
+from real_nodes import Redis, distkv, expect, found_with_partitions, http, start_regions, wait
 
 
 def at(node):
@@ -42,6 +42,7 @@ def planet(per_region):
     folder = pathlib.Path(tempfile.mkdtemp(prefix="distkv-lost-"))
     try:
         with contextlib.ExitStack() as stack:
+            found_with_partitions()
             nodes = start_regions(stack, folder, per_region)
             expect("a write is taken", Redis(nodes[0].resp).ask(["SET", "greeting", "hello"]) == "+OK")
             yield nodes

@@ -15,7 +15,8 @@ import tempfile
 import threading
 import time
 
-from real_nodes import Node, Redis, allow_many_connections, expect, free_ports, http, leader_of, must, wait
+from real_nodes import (Node, Redis, allow_many_connections, expect, found_with_partitions, free_ports, http,
+                        leader_of, must, wait)
 
 WRITERS = 4
 PAUSE = 0.02  # Seconds between two writes of a client.
@@ -34,6 +35,7 @@ def is_whole(node, count):
 
 def start_all(stack, folder, count):
     """The others start together, because a cluster of 28 costs more than one of 60."""
+    found_with_partitions()
     ports = free_ports(3 * count)
     nodes = [Node(i + 1, folder, folder / f"data{i + 1}", ports[3 * i:3 * i + 3],
                   [f"127.0.0.1:{ports[2]}"] if i else []) for i in range(count)]

@@ -15,8 +15,8 @@ import subprocess
 import sys
 import tempfile
 
-from real_nodes import (PATIENCE, PROGRAM, expect, distkv, free_ports, http, is_free, must, says,
-                        start_nodes, start_regions, wait)
+from real_nodes import (PATIENCE, PROGRAM, distkv, expect, found_with_partitions, free_ports, http, is_free,
+                        must, says, start_nodes, start_regions, wait)
 from redis_data import (GRAMMARS, Grammar, connect, differences, under_load, write_all_forms,
                         write_at_random)
 
@@ -41,6 +41,7 @@ class Scene:
     def __init__(self, stack, has_regions=False):
         self.stack = stack
         self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        found_with_partitions()
         self.nodes = start_regions(stack, self.folder, 1) if has_regions else start_nodes(stack, 1)
         self.node = self.nodes[-1]
 

@@ -169,7 +169,8 @@ def browse_keys(page, redis):
 def see_heat(page, redis):
     slot = int(redis.ask(["cluster", "keyslot", "stock"])[1:])
     page.visit("partitions")
-    page.wait("the node of the home leads all 64 partitions", count(".tiles li", 64),
+    distkv(page.at, "keyspace set default partitions=8")
+    page.wait("the node of the home leads all 8 partitions", count(".tiles li", 8),
               f"{every('.tiles strong')}.every((it) => it.innerText === 'n1')")
 
     def is_hot():
@@ -181,7 +182,7 @@ def see_heat(page, redis):
     wait("the heat is shown", is_hot)
     page.click(".tiles .hot a")
     page.wait("the hot partition is that of the hot key",
-              says("#partitions dl", f"Slots {slot - slot % 256} to .* node 1 in us-east"))
+              says("#partitions dl", f"Slots {slot - slot % 2048} to .* node 1 in us-east"))
     page.look("partitions")
 
 
@@ -229,6 +230,7 @@ def compare_levels(page):
 
 def see_transactions(page):
     page.visit("transactions")
+    distkv(page.at, "keyspace set default partitions=8 --wait")  # Only then are they two partitions' keys.
     # Each waits for the standby while it holds its keys, and the next one follows at once.
     page.value("""void (window.paying = (async () => {
         while (!window.hasPaid) {

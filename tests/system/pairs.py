@@ -30,7 +30,7 @@ Kind = collections.namedtuple("Kind", "keyspace prefix verbs")
 WITH_PAST = "partitions=4 journal=1h history=1h"
 KINDS = {
     "plain": Kind("plain", "", [f"create plain {WITH_PAST} audit=on"]),
-    "db0": Kind("default", "", []),
+    "db0": Kind("default", "", ["set default partitions=4 --wait"]),  # It has split.
     "db1": Kind("db1", "", []),
     "global": Kind("global", "", [f"create global {WITH_PAST} mode=global database=17"]),
     "active": Kind("active", "", ["create active partitions=4 mode=active"]),

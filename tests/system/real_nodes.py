@@ -187,6 +187,11 @@ class Node:
         return {name: sum(each[name] for each in groups) for name in ("keys", "cells", "versions", "bytes")}
 
 
+def found_with_partitions(number=64):
+    """Database 0 of a new cluster has one partition. A test that is about several calls this first."""
+    os.environ["DISTKV_CLUSTER_PARTITIONS"] = str(number)
+
+
 def start_nodes(stack, count):
     """A cluster that lives until the ExitStack ends."""
     folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))

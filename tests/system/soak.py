@@ -21,7 +21,8 @@ import tempfile
 import threading
 import time
 
-from real_nodes import Redis, distkv, expect, http, must, run, says, start_regions, wait
+from real_nodes import (Redis, distkv, expect, found_with_partitions, http, must, run, says, start_regions,
+                        wait)
 
 KEYSPACES = {"shop": "partitions=4 journal=2m history=2m audit=on", "carts": "partitions=2 mode=active",
              "catalogue": "partitions=2 mode=global", "eu": "partitions=2 allow=eu-west,us-east"}
@@ -149,6 +150,7 @@ def megabytes(nodes):
 
 
 def soak(stack, folder, minutes):
+    found_with_partitions()
     nodes = start_regions(stack, folder, 1)
     at = f"127.0.0.1:{nodes[0].http}"
     for name, settings in KEYSPACES.items():

@@ -33,8 +33,8 @@ import time
 
 import golden
 import histories
-from real_nodes import (PATIENCE, PROGRAM, REGIONS, Redis, distkv, expect, http, must, says, start_nodes,
-                        start_regions, wait)
+from real_nodes import (PATIENCE, PROGRAM, REGIONS, Redis, distkv, expect, found_with_partitions, http, must,
+                        says, start_nodes, start_regions, wait)
 
 FIRST_LEVEL, MADE_UP_LEVEL = 1, 200
 KEYSPACES = {"shop": "partitions=4 journal=1h", "carts": "partitions=2 mode=active",
@@ -423,7 +423,7 @@ def present_version(old):
 
 def main(stack, folder, old_program=None):
     if not old_program:
-        os.environ["DISTKV_CLUSTER_PARTITIONS"] = "4"  # The usual 64 cost too much for every day.
+        found_with_partitions(4)  # The 64 of release 1.0 cost too much for every day.
     must(not old_program or not PROGRAM.samefile(old_program), "the old program is the present one")
     program, enter = (old_program, ()) if old_program else (PROGRAM, told(FIRST_LEVEL))
     nodes = start_regions(stack, folder, 3 if old_program else 1, program=program, enter=enter)

@@ -13,7 +13,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import redis
 
-from real_nodes import PROGRAM, expect, http, start_regions, wait
+from real_nodes import PROGRAM, expect, found_with_partitions, http, start_regions, wait
 
 
 def client(node, user=None, password=None):
@@ -57,6 +57,7 @@ def cut_off_administrator(stack, folder, far, other):
 
 def main(stack):
     folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    found_with_partitions()
     home, near, far = start_regions(stack, folder, 1)
     admin = client(home)
     admin.execute_command("ACL", "SETUSER", "app", "on", ">app-secret", "~app:*", "&*", "+@all", "-@admin")

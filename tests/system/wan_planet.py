@@ -29,7 +29,7 @@ import threading
 import time
 
 
-from real_nodes import PROGRAM, ROOT, Node, Redis, enter_network
+from real_nodes import PROGRAM, ROOT, Node, Redis, enter_network, found_with_partitions
 
 WAN = ROOT / "tools" / "faults" / "wan.sh"
 REGIONS = {"us-east": 3, "eu-west": 1, "asia-pac": 1}  # Nodes; the first is the home of all keys.
@@ -241,6 +241,7 @@ class Planet:
 
     def start(self):
         self.make_network()
+        found_with_partitions()
         secured = self.make_certificates()
         self.disk.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m", "planet", self.disk], check=True)

@@ -261,8 +261,9 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
                                                 : word.substr(word.find('=') + 1),
                                   done.changed ? "now" : "already"),
                       output));
-        if (request.setting == "partitions" && done.changed && !options.wait.is_wanted &&
-            !output.json) {
+        const bool splits = request.setting == "partitions" && done.changed &&
+                            word != "partitions=1" && word != "partitions=auto";
+        if (splits && !options.wait.is_wanted && !output.json) {
             output.out
                 << "Its partitions split in the background; keyspace describe shows how far.\n";
         }

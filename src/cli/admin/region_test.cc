@@ -75,7 +75,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("region status", "Dublin, Ireland");
     planet.says("region status --json", R"("region":"asia-pac","state":"following","age_ms":)");
     planet.says("cluster status", "active  asia-pac");
-    planet.says("cluster status", "default   us-east, eu-west, asia-pac          64");
+    planet.says("cluster status", "default   us-east, eu-west, asia-pac           1");
     planet.says("region pause tokyo", "is paused; ");
     planet.says("region pause ASIA-PAC", "was already paused");
     planet.says("region status --json", R"("region":"asia-pac","state":"paused")");

@@ -121,6 +121,10 @@ Task<Result<void>> Enrolment::found() {
     bootstrap.region = options_.region;
     bootstrap.incarnation = options_.incarnation;
     bootstrap.info = options_.info;
+    if (bootstrap.partitions == directory::kAutoPartitions &&
+        bootstrap.feature_level < model::kFeatureLevel2) {
+        bootstrap.partitions = directory::kFixedPartitionsDefault;
+    }
     static_cast<void>(CO_TRY(co_await client_.submit(
         std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinTimeout))));
     co_return Result<void>();

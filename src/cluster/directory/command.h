@@ -16,6 +16,11 @@ namespace distkv::directory {
 
 // ---- The cluster --------------------------------------------------------------------------------
 
+// For Bootstrap::partitions: the default keyspace gets partitions=auto. It needs feature level 2.
+inline constexpr std::uint64_t kAutoPartitions = 0;
+// A keyspace that cannot split gets this many, unless its creator names a number.
+inline constexpr std::uint64_t kFixedPartitionsDefault = 64;
+
 // The very first command: creates the first member, and the default keyspace entirely on it.
 struct Bootstrap {
     ClusterId cluster;

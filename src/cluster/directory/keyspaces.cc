@@ -114,11 +114,11 @@ Result<void> State::check_room(std::size_t partitions) const {
 // What must hold of a policy in these regions, now and at its goal.
 Result<void> State::check_policy(const Policy& policy, const std::vector<RegionId>& places,
                                  std::uint64_t partitions) const {
+    TRY(check_growth(policy, partitions));
     TRY(check_mode(policy));
     TRY(check_journal_users(policy));
     TRY(check_pin(policy.pin, places));
     TRY(check_standby(policy.protection, places));
-    TRY(check_growth(policy, partitions));
     TRY(check_homes(policy, places, partitions));
     if (!policy.has_goal()) {
         return {};

@@ -34,7 +34,10 @@ Result<void> check_bootstrap(const Bootstrap& command) {
             fmt::format("feature level {} is more than the first node's software knows ({})",
                         command.feature_level, command.info.feature_level));
     }
-    if (!std::has_single_bit(command.partitions) || command.partitions > kPartitionsMax) {
+    const bool is_auto =
+        command.partitions == kAutoPartitions && command.feature_level >= model::kFeatureLevel2;
+    if (!is_auto &&
+        (!std::has_single_bit(command.partitions) || command.partitions > kPartitionsMax)) {
         return fail(Errc::kInvalid, "a number of partitions must be a power of two up to 8192");
     }
     if (command.replication_factor < 1 || command.replication_factor > kReplicationFactorMax) {
@@ -73,11 +76,16 @@ Result<Answer> State::run(const Bootstrap& command) {
                                    RegionId{1});
     contents_.members[node].state = MemberState::kActive;
     contents_.members[node].directory_voter = true;
-    const KeyspaceId keyspace =
-        add_keyspace({.name = std::string(kDefaultKeyspace),
-                      .policy = {.replication_factor = command.replication_factor},
-                      .created = command.created,
-                      .placement = std::vector<std::vector<NodeId>>(command.partitions, {node})});
+    CreateKeyspace first{.name = std::string(kDefaultKeyspace),
+                         .policy = {.replication_factor = command.replication_factor},
+                         .created = command.created,
+                         .placement = std::vector<std::vector<NodeId>>(
+                             std::max<std::size_t>(command.partitions, 1), {node})};
+    if (command.partitions == kAutoPartitions) {
+        first.policy.growth = Growth::kAuto;
+        first.policy.is_atomic = true;
+    }
+    const KeyspaceId keyspace = add_keyspace(first);
     return Answer{.changed = true, .node = node, .keyspace = keyspace};
 }
 

@@ -50,7 +50,7 @@ constexpr Command kPlanCommands[] = {
     {"mget", -2, kReadonly | kFast, kManyKeys, "string", "1.0.0",
      "Returns several strings.", plan::on_keys<model::Get, say::values>},
     {"mset", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
-     "Sets several strings; atomic only within a partition.", plan::mset},
+     "Sets several strings; with atomic=partition, each partition by itself.", plan::mset},
     {"persist", 2, kWrite | kFast, kOneKey, "generic", "2.2.0",
      "Removes the expiry of a key.", plan::on_key<model::Expire, say::number>},
     {"pexpire", -3, kWrite | kFast, kOneKey, "generic", "2.6.0",

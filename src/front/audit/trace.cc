@@ -180,7 +180,8 @@ private:
             return regions.begin()->first;
         }
         if (at <= home.after) {
-            notes_.insert("The home of writes before the last move or failover is not known.");
+            notes_.insert(
+                "The home of writes before the last move, failover or split is not known.");
             return {};
         }
         return home.region;

@@ -250,7 +250,7 @@ Result<Settings> Settling::finish() {
               "node.data, the data directory, is missing; add data = \"/var/lib/distkv\" below "
               "[node]");
     }
-    if (!std::has_single_bit(settings_.partitions)) {
+    if (settings_.partitions != 0 && !std::has_single_bit(settings_.partitions)) {
         const std::uint64_t below = std::bit_floor(settings_.partitions);
         wrong(place_of("cluster.partitions"),
               fmt::format("cluster.partitions is {}, and must be a power of two; use {} or {}",

@@ -31,7 +31,7 @@ struct Settings {
     std::string token;
     std::string token_file;
     std::string password_file;
-    std::uint64_t partitions = 64;
+    std::uint64_t partitions = 0;  // 0: "auto".
     std::uint64_t replication = 3;
     std::uint64_t feature_level_max = 0;  // 0: whatever the program knows.
 

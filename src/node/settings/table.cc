@@ -264,8 +264,15 @@ std::string Level::take(const Value& value, Settings& into) const {
 
 std::string Whole::take(const Value& value, Settings& into) const {
     const auto* number = std::get_if<std::int64_t>(&value);
+    const bool has_auto = min > 0 && Settings().*at == 0;
+    if (const auto* text = std::get_if<std::string>(&value);
+        has_auto && text != nullptr && *text == "auto") {
+        into.*at = 0;
+        return "";
+    }
     if (number == nullptr || std::cmp_less(*number, min) || std::cmp_greater(*number, max)) {
-        return fmt::format("a whole number from {} to {}", min, max);
+        return fmt::format("{}a whole number from {} to {}", has_auto ? R"("auto", or )" : "", min,
+                           max);
     }
     into.*at = static_cast<std::uint64_t>(*number);
     return "";

@@ -46,6 +46,7 @@ struct Level {
     base::LogLevel Settings::* at;
     std::string take(const Value& value, Settings& into) const;
 };
+// If the default is 0 and `min` is not, "auto" stands for that.
 struct Whole {
     std::uint64_t Settings::* at;
     std::uint64_t min;

@@ -163,9 +163,10 @@ std::string_view explain(SplitTrouble trouble) {
 Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
     // The origins of active writes, the chains of the audit, and the cursors of a view all belong
     // to their partitions. A tag names the home of its whole partition.
-    const char* const what = rules_of(policy.wanted_mode()).has_peers ? "with mode=active"
-                             : policy.is_audited                      ? "with audit=on"
-                             : !policy.tags.empty()                   ? "with tags"
+    const bool is_active = rules_of(policy.wanted_mode()).has_peers;
+    const char* const what = is_active              ? "with mode=active"
+                             : policy.is_audited    ? "with audit=on"
+                             : !policy.tags.empty() ? "with tags"
                              : !policy.view.empty() || policy.source != KeyspaceId{}
                                  ? "that is a view"
                                  : nullptr;
@@ -175,9 +176,9 @@ Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
     }
     return fail(Errc::kInvalid,
                 fmt::format("a keyspace {} cannot split, and needs a fixed number of partitions; "
-                            "first set that number and let it finish growing, or restore a backup "
-                            "into a new keyspace with more partitions",
-                            what));
+                            "first set partitions={} or more{}, and let it finish growing",
+                            what, std::bit_ceil(partitions),
+                            is_active && policy.is_atomic ? " and atomic=partition" : ""));
 }
 
 Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& next) {

@@ -15,7 +15,7 @@ namespace distkv::admin {
 
 struct NewKeyspace {
     std::string name;
-    std::uint64_t partitions = 64;
+    std::uint64_t partitions = 1;
     std::uint64_t replication = 3;
     std::vector<directory::RegionId> regions;  // Its home first. Empty: all, also future ones.
     directory::RegionId home = {};             // Only without `regions`. 0: the home of `default`.

@@ -8,6 +8,7 @@
 #include "admin/status/cluster_status.h"
 #include "base/format.h"
 #include "commands/active/siblings.h"
+#include "directory/splits/splits.h"
 #include "directory/spread.h"
 #include "lua/interpreter.h"
 #include "orphans/list.h"
@@ -125,6 +126,20 @@ Result<void> check_partitions_of_database(const std::string& name, const Keyspac
                : Result<void>();
 }
 
+// The default is partitions=auto wherever the keyspace could split.
+void give_default_partitions(const std::string& name, KeyspaceDraft& draft) {
+    draft.partitions = 1;
+    if (service::database_named(name).value_or(0) != 0) {
+        return;
+    }
+    draft.policy.growth = directory::Growth::kAuto;
+    if (draft.state.cluster().feature_level < model::kFeatureLevel2 ||
+        !directory::check_growth(draft.policy, 1)) {
+        draft.policy.growth = directory::Growth::kFixed;
+        draft.partitions = directory::kFixedPartitionsDefault;
+    }
+}
+
 // In one partition every command is atomic, and programs may have come to rely on that.
 void want_partitions(const directory::Keyspace& keyspace, std::uint64_t number,
                      directory::Policy& policy) {
@@ -152,13 +167,6 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     if (draft.partitions) {
         TRY(check_partitions_of_database(keyspace.name, draft));
         want_partitions(keyspace, *draft.partitions, draft.policy);
-        if (draft.policy.is_atomic && !keyspace.is_atomic && !keyspace.children.empty()) {
-            return fail(
-                Errc::kInvalid,
-                "partitions: MSET stays atomic in several partitions only with "
-                "atomic=keyspace, and then it cannot mix the keys of a parent and its "
-                "children; set atomic=keyspace first, and set it back afterwards if you mix them");
-        }
     }
     if (!keyspace.view.empty() && draft.policy.access != keyspace.access) {
         return fail(Errc::kInvalid,
@@ -238,8 +246,10 @@ Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKe
     wanted.is_async = draft.policy.protection.acknowledge == directory::Acknowledge::kAsync;
     TRY(check_keyspace_name(wanted.name));
     TRY(check_second_number(wanted.name, draft.policy));
-    const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
-    wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
+    if (!draft.partitions) {
+        give_default_partitions(wanted.name, draft);
+    }
+    wanted.partitions = *draft.partitions;
     TRY(check_partitions_of_database(wanted.name, draft));
     if (const auto atomic = request.settings.values.find("atomic");
         atomic == request.settings.values.end() || !atomic->second) {

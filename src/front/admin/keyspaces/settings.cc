@@ -170,7 +170,8 @@ constexpr Setting kKeyspaceSettings[] = {
          const std::string rule = policy.merge.substr(0, policy.merge.find(':'));
          return Json(rule.empty() ? "last-writer" : rule);
      }},
-    {.name = "partitions", .type = kCount, .example = "64", .by_default = "`64`",
+    {.name = "partitions", .type = kCount, .example = "64",
+     .by_default = "`auto`; `64` with mode=active, audit=on or tags, which cannot split",
      .help = "A power of two, which can be raised; or auto or sharded, to grow by itself.",
      .parse = parse_partitions},
     {.name = "replication", .type = kNumber, .example = "3", .by_default = "`3`",
@@ -297,7 +298,8 @@ constexpr Setting kKeyspaceSettings[] = {
      .show = [](const Policy& policy, const State&) {
          return Json(kOrphanRules[std::to_underlying(policy.protection.orphans)]);
      }},
-    {.name = "atomic", .example = "keyspace", .by_default = "`partition`",
+    {.name = "atomic", .example = "keyspace",
+     .by_default = "`keyspace`; `partition` if `partitions` is a number",
      .help = "Where MSET, MGET, DEL and their kin are atomic: in each partition, or the keyspace.",
      .parse = [](const Json& value, KeyspaceDraft& draft) {
          return choose(value, kAtomicIn, draft.policy.is_atomic);

@@ -138,14 +138,12 @@ TEST(Transaction, AWatchThatFailsInOnePartitionWatchesNothing) {
     });
 }
 
-TEST(Transaction, MsetIsOneInAnAtomicKeyspace) {
+TEST(Transaction, MsetSaysHowManyKeysItHasWritten) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         stage.cluster.broken = {
             model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions)
                 .value};
         EXPECT_TRUE((co_await client.ask("MSET a 1 b 1")).contains("1 of 2 keys were written"));
-        stage.cluster.keyspaces_are_atomic = true;
-        EXPECT_TRUE((co_await client.ask("MSET a 2 b 2")).contains("nothing happened"));
         co_await speak(client, {{"GET a", "\"1\""}});
     });
 }

@@ -259,7 +259,9 @@ private:
     // A large cluster has enough replicas that each node gets one.
     [[nodiscard]] std::uint64_t partitions() const {
         if (run_.splits && !is_large(run_)) {
-            return 1 + (run_.seed / 2 % 2);
+            // These features may ask for a fixed number later.
+            const bool is_fixed = run_.active || run_.feeds || run_.places;
+            return run_.seed / 2 % 2 == 1 ? 2 : is_fixed ? 1 : directory::kAutoPartitions;
         }
         const std::size_t per_region = run_.nodes / (run_.branches ? run_.regions.size() : 1);
         return is_large(run_) ? std::bit_ceil(per_region / bed_.layout.replicas + 1)

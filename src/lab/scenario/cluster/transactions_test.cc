@@ -45,7 +45,7 @@ TEST(TransactionsLong, EveryCheckerHasWork) {
                                "stocks audited",
                                "ids checked",
                                "numbers checked",
-                               "twins checked",
+                               "pairs of counters checked",
                                "timed writes",
                                "timed transactions",
                                "timed snapshots",

@@ -375,14 +375,6 @@ TEST(Splits, AreRefusedByName) {
         EXPECT_SAYS(co_await refusal("books", "4"), "with audit=on cannot split");
         EXPECT_EQ(co_await here.try_set("audit", R"("off")", "books"), "OK");
         EXPECT_SAYS(co_await refusal("books", "4"), "has had audit=on cannot split");
-        for (const char* const members :
-             {R"("name":"mall")", R"("name":"stall","parent":"mall","prefix":"eu:")"}) {
-            EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
-                                         fmt::format(R"({{{},"partitions":1}})", members)),
-                      "OK");
-            co_await here.settle();
-        }
-        EXPECT_SAYS(co_await refusal("mall", "2"), "set atomic=keyspace first");
         EXPECT_SAYS(co_await refusal("default", "4"), "power of two from 8 on");
         EXPECT_SAYS(co_await refusal("default", "12"), "power of two");
         EXPECT_SAYS(co_await refusal("default", "8192"), "splits stop when the cluster has");
@@ -419,6 +411,17 @@ TEST(PlantedBugsLong, OfSplitsAreFound) {
     };
     expect_caught("control_splits_too_early", "", 20, swarm);
     expect_caught("control_splits_an_intent", "", 20, swarm);
+}
+
+TEST(GrowthBugs, AreCaughtBySwarms) {
+    expect_caught("coordinator_sends_stages_at_once", "of its", 20,
+                  [](std::uint64_t seed) -> sim::RunReport {
+                      return run_cluster({.seed = seed, .applications = true});
+                  });
+    expect_caught("control_forgets_who_returns", "still counts as dead", 20,
+                  [](std::uint64_t seed) -> sim::RunReport {
+                      return run_cluster({.seed = seed, .nodes = 5, .is_mixed = true});
+                  });
 }
 #endif
 

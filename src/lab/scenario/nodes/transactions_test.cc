@@ -407,10 +407,11 @@ base::NodeId leader_of_key(node::Running& node, ByteView key) {
 TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
     talk([](Talk& talk) -> Task<void> {
         node::Running& node = *talk.planet.running(1);
-        const admin::HttpQuestion create{.method = "POST",
-                                         .target = "/v1/keyspaces",
-                                         .body = R"({"name":"thin","replication":1})",
-                                         .is_json = true};
+        const admin::HttpQuestion create{
+            .method = "POST",
+            .target = "/v1/keyspaces",
+            .body = R"({"name":"thin","replication":1,"partitions":64})",
+            .is_json = true};
         const admin::HttpCallResult made = co_await ask_http(talk.world, 1, create, 10s);
         EXPECT_LT(made.status, 300) << made.body;
         co_await talk.world.sleep_for(5s);

@@ -57,7 +57,7 @@ private:
         if (homes.empty()) {
             return std::nullopt;
         }
-        if (keyspace.growth == directory::Growth::kSharded && rng.below(4) > 0) {
+        if (keyspace.growth != directory::Growth::kFixed && rng.below(4) > 0) {
             const base::GroupId home = homes[rng.below(homes.size())];
             const directory::Branch& branch = *state.find(home);
             if (directory::width_of(branch.slots) * kGrownPartitionsMax <= model::kSlots) {
