@@ -41,8 +41,9 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
         }
     }
     const bool spreads = room_with(candidates, 1) >= 3;
-    const auto active = static_cast<std::size_t>(
-        std::ranges::count_if(candidates, [&](const auto& at) { return !drains(*at.second); }));
+    // Three living voters survive a further death, which three of five would not.
+    const auto active = static_cast<std::size_t>(std::ranges::count_if(
+        candidates, [&](const auto& at) { return !drains(*at.second) && !at.second->is_dead; }));
     std::map<RegionId, std::size_t> regions;  // The number of voters chosen in each region.
     std::map<std::pair<RegionId, std::string>, std::size_t> racks;
     std::vector<NodeId> chosen;

@@ -114,7 +114,10 @@ bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
     const directory::Branch& branch = *state_.find(group);
     const bool repairs = move.from && move.to && move.from == dead_newcomer(state_, branch) &&
                          !directory::has_lost_majority(branch);
-    return !(move.to && directory::holds_any(branch, *move.to)) &&
+    // Placement knows nothing of a silent node until that is declared dead. A replica that leaves
+    // without a successor, as when the replication is lowered, may be needed for the majority.
+    const bool stops_group = !move.to && !has_live_majority(sight_, branch, *move.from);
+    return !stops_group && !(move.to && directory::holds_any(branch, *move.to)) &&
            (repairs || may_change(state_, branch)) && !directory::must_span(state_, branch) &&
            !directory::has_outliers(state_, branch);
 }
@@ -181,6 +184,34 @@ void avoid_unfit_nodes(const directory::State& state, const Sight& sight,
         if (!directory::holds_any(branch, member.id) &&
             !can_take(state, sight, branch, member.id)) {
             part.leaving.push_back(member.id);
+        }
+    }
+}
+
+void avoid_silent_nodes(const Sight& sight, const std::vector<placement::Member>& members,
+                        placement::Keyspace& keyspace) {
+    std::vector<NodeId> silent;
+    std::size_t living = 0;
+    for (const placement::Member& member : members) {
+        if (!sight.is_up(member.id)) {
+            silent.push_back(member.id);
+        } else if (member.state == placement::MemberState::kActive) {
+            ++living;
+        }
+    }
+    for (placement::Partition& part : keyspace.partitions) {
+        if (living < keyspace.replicas_wanted || part.replicas.size() == keyspace.replicas_wanted) {
+            continue;
+        }
+        const bool has_too_many = part.replicas.size() > keyspace.replicas_wanted;
+        for (const NodeId node : silent) {
+            if (has_too_many) {
+                std::erase(part.replicas, node);
+            }
+            if (std::ranges::count(part.replicas, node) + std::ranges::count(part.leaving, node) ==
+                0) {
+                part.leaving.push_back(node);
+            }
         }
     }
 }

@@ -68,6 +68,11 @@ void avoid_unfit_nodes(const directory::State& state, const Sight& sight,
                        const directory::Branch& branch,
                        const std::vector<placement::Member>& members, placement::Partition& part);
 
+// A partition that gains replicas gets none on a silent node, and one that loses some loses those
+// first. If too few members are up, this does nothing.
+void avoid_silent_nodes(const Sight& sight, const std::vector<placement::Member>& members,
+                        placement::Keyspace& keyspace);
+
 // Leaves one member for a new keyspace that directory::avoids_pairs(): the oldest that is up.
 void keep_one_member(placement::Cluster& region, const Probes& probes);
 

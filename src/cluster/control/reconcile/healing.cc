@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/weight.h"
 
@@ -21,17 +22,17 @@ bool may_have_replicas(const Member& member) {
            !directory::holds_no_data(member);
 }
 
-bool has_live_majority(const Sight& sight, const Branch& branch) {
+}  // namespace
+
+bool has_live_majority(const Sight& sight, const Branch& branch, NodeId without) {
     int lead = 0;
     for (const auto& [id, replica] : branch.replicas) {
-        if (replica.votes()) {
+        if (replica.votes() && replica.node != without) {
             lead += !replica.lost && sight.is_up(replica.node) ? 1 : -1;
         }
     }
     return lead > 0;
 }
-
-}  // namespace
 
 Sight sight_of(const State& state, const Probes& probes) {
     const auto is_up = [&state, &probes](NodeId node) {
@@ -150,7 +151,7 @@ std::vector<directory::SetDead> DeathWatch::look(const State& state, const Sight
     std::vector<directory::SetDead> commands;
     for (const auto& [node, member] : state.contents().members) {
         if (member.is_dead) {
-            if (sight.is_up(node)) {
+            if (sight.is_up(node) && !MUTANT(control_forgets_who_returns)) {
                 commands.push_back({.node = node, .is_dead = false});
             }
         } else if (may_have_replicas(member) && !sight.is_up(node) &&

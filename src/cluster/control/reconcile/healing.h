@@ -25,6 +25,10 @@ struct Sight {
 // Both arguments must outlive the result.
 Sight sight_of(const directory::State& state, const Probes& probes);
 
+// Whether most of the branch's voters are up. The one on the node `without` is left out.
+bool has_live_majority(const Sight& sight, const directory::Branch& branch,
+                       base::NodeId without = {});
+
 // Why a replica is not made again. The first four hold for a whole region.
 enum class Obstacle : std::uint8_t {
     kOldRelease,

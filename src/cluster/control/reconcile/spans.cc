@@ -48,6 +48,7 @@ std::vector<Nodes> plan_within(const State& state, const Probes& probes, RegionI
         }
         avoid_unfit_nodes(state, view.sight(), *state.find(groups[i]), there.members, part);
     }
+    avoid_silent_nodes(view.sight(), there.members, keyspace);
     std::vector<Nodes> planned;
     for (placement::Partition& part : placement::placed(there, std::move(keyspace)).partitions) {
         planned.push_back(std::move(part.replicas));

@@ -151,6 +151,7 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
     if (!wanted.is_async && avoids_pairs(directory, create.policy, create.regions.size(), home)) {
         control::keep_one_member(there, probes);
     }
+    control::avoid_silent_nodes(control::sight_of(directory, probes), there.members, empty);
     for (placement::Partition& each : placement::placed(there, std::move(empty)).partitions) {
         create.placement.push_back(std::move(each.replicas));
     }

@@ -67,12 +67,15 @@ void add_steps_of_directory(const Safety& safety, directory::KeyspaceId id, Pend
     }
 }
 
+// A node that healing has taken for dead may never return, so no change waits for it. A pin still
+// does, by the directory's own count.
 void add_silent_nodes(const directory::State& state,
                       const std::map<base::NodeId, std::optional<Readiness>>& answers,
                       std::vector<Pending>& pending) {
     for (const auto& [node, member] : state.contents().members) {
         const auto answer = answers.find(node);
-        if (!member.is_removed() && (answer == answers.end() || !answer->second)) {
+        if (!member.is_removed() && !member.is_dead &&
+            (answer == answers.end() || !answer->second)) {
             pending.push_back({fmt::format(
                 "node {} in {} {}", node, state.cluster().regions.at(member.region).name,
                 answer == answers.end() ? "does not answer" : "is too old to tell; upgrade it")});

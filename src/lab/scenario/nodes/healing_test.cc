@@ -105,10 +105,46 @@ TEST(Healing, AHealedKeyspaceSplitsAndADroppedOneIsNoOutage) {
         EXPECT_EQ(co_await here.try_set("partitions", "8", "shop"), "OK");
         co_await wait_for(here, 20s);
         EXPECT_EQ(here.state().find(*here.state().keyspace_named("shop"))->partitions, 8U);
+        EXPECT_SAYS(co_await here.get("/v1/pending?keyspace=shop"), R"("pending":[])");
         EXPECT_EQ(co_await here.call("DELETE", "/v1/keyspaces/shop", ""), "OK");
         co_await wait_for(here, 10s);
         const std::string status = co_await here.get("/v1/cluster");
         EXPECT_FALSE(status.contains("no leader")) << status;
+    });
+}
+
+TEST(Healing, ALowerReplicationKeepsTheVotersThatAreNeededMeanwhile) {
+    Ward ward(in_one_region(3));
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        ward.crash({2});
+        co_await wait_for(here, 8s);
+        EXPECT_EQ(co_await here.try_set("replication", "1", "default"), "OK");
+        co_await wait_for(here, 10s);
+        const std::string status = co_await here.get("/v1/cluster");
+        EXPECT_FALSE(status.contains("no leader")) << status;
+        EXPECT_EQ(co_await here.say("MSET a 1 b 2 c 3 d 4 e 5 f 6 g 7 h 8"), "OK");
+        ward.start({2});
+        co_await wait_for(here, 5s);
+        co_await here.settle();
+        ward.expect_whole(1);
+    });
+}
+
+TEST(Healing, ASilentNodeGetsNoNewReplicaAndADeadOneLosesItsVote) {
+    Ward ward(in_one_region(5), "abcab");
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        const std::size_t had = ward.wanted_of(1);
+        ward.crash({1, 4});
+        co_await wait_for(here, 8s);
+        EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
+                                     R"({"name":"alone","partitions":8,"replication":1})"),
+                  "OK");
+        EXPECT_EQ(ward.wanted_of(1), had);
+        co_await set_healing(here, R"({"after_s":1})");
+        co_await wait_for(here, 15s);
+        ward.crash({2});
+        co_await wait_for(here, 6s);
+        co_await set_healing(here, R"({"after_s":600})");  // The metadata group still decides.
     });
 }
 
