@@ -5,8 +5,8 @@ namespace distkv::scenario::test {
 namespace {
 
 // Simulated reactors are never busy, so here any partition with enough requests counts as hot.
-// Returns the description of a keyspace with `auto` whose clients have sent those commands for 20
-// s.
+// Returns the description of a keyspace with `auto` after its clients have sent that command for
+// 20 seconds.
 std::string after_a_load(const char* command) {
     std::string description;
     ThreeNodes planet(1, 200s);
@@ -37,6 +37,69 @@ std::string after_a_load(const char* command) {
         description += co_await here.get("/metrics");
     });
     return description;
+}
+
+TEST(Splits, AreTheDefaultWhereAKeyspaceCanSplit) {
+    Globe globe(1);
+    tell_grower(globe, [](Grower& here) -> Task<void> {
+        const std::tuple<const char*, const char*, std::uint64_t, directory::Growth> rows[] = {
+            {"shop", "", 1, directory::Growth::kAuto},
+            {"world", R"(,"mode":"global")", 1, directory::Growth::kAuto},
+            {"db3", "", 1, directory::Growth::kFixed},
+            {"carts", R"(,"mode":"active")", 64, directory::Growth::kFixed},
+            {"books", R"(,"journal":"1h","audit":"on")", 64, directory::Growth::kFixed},
+            {"bank", R"(,"tags":"a/eu-west")", 64, directory::Growth::kFixed}};
+        for (const auto& [name, more, partitions, growth] : rows) {
+            EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
+                                         fmt::format(R"({{"name":"{}"{}}})", name, more)),
+                      "OK");
+            const directory::Keyspace& made =
+                *here.state().find(*here.state().keyspace_named(name));
+            EXPECT_EQ(made.partitions, partitions) << name;
+            EXPECT_EQ(made.growth, growth) << name;
+            EXPECT_EQ(made.is_atomic, growth == directory::Growth::kAuto) << name;
+        }
+        EXPECT_SAYS(co_await here.try_set("mode", R"("active")", "shop"),
+                    "first set partitions=1 or more and atomic=partition");
+    });
+}
+
+TEST(Splits, LeaveAnMsetAtomicInAParentAndInItsChild) {
+    Globe globe(1);
+    tell_grower(globe, [](Grower& here) -> Task<void> {
+        const std::string mset = "MSET a 1 eu:a 1 b 1 eu:b 1 c 1 eu:c 1 d 1 eu:d 1";
+        co_await here.open("", R"("auto")");
+        EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces",
+                                     R"({"name":"eu","parent":"shop","prefix":"eu:"})"),
+                  "OK");
+        co_await here.settle();
+        EXPECT_EQ(co_await here.in_shop(1, mset), "OK");
+        EXPECT_SAYS(co_await here.get("/metrics"), "distkv_txn_commits_total 0\n");
+
+        co_await here.raise(4);
+        EXPECT_EQ(co_await here.try_set("partitions", "4", "eu"), "OK");
+        const model::KeyspaceId child = *here.state().keyspace_named("eu");
+        co_await here.until([&] { return here.state().find(child)->partitions == 4; });
+        co_await here.grown();
+        co_await here.settle();
+        EXPECT_EQ(co_await here.in_shop(1, mset), "OK");
+        EXPECT_SAYS(co_await here.get("/metrics"), "distkv_txn_commits_total 2\n");
+
+        // The child's home is far away, so the parent would change between two reads of it.
+        EXPECT_EQ(co_await here.try_set("home", R"("asia-pac")", "eu"), "OK");
+        co_await here.node.world.sleep_for(5s);
+        const auto write = [&]() -> Task<void> {
+            for (int n = 0;; ++n) {
+                co_await here.in_shop(1, fmt::format("MSET a {0} b {0}", n));
+            }
+        };
+        world::Scope writer(here.node.world.scheduler());
+        writer.spawn("writer", write());
+        for (int n = 0; n < 100; ++n) {
+            const std::string said = co_await here.in_shop(1, "WITH prefix MGET a eu:a b");
+            EXPECT_EQ(said, fmt::format("[{0}, 1, {0}]", std::atoi(said.c_str() + 1)));
+        }
+    });
 }
 
 TEST(Splits, ComeByThemselvesOnlyIfTheyHelpTheLoad) {

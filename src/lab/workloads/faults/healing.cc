@@ -1,7 +1,8 @@
 // An operator lets the cluster heal after seconds, and now and then pauses that. Other faults
-// seldom silence just one node for long, so this one does that too: the node returns before, during
-// or after its healing. The other workloads judge what clients see, and this one checks that no
-// living node stays dead.
+// seldom silence just one rack for long, so this one does that too: the rack returns before, during
+// or after its healing. Five nodes of one region share three racks, and any other node counts as a
+// rack of its own. The other workloads judge what clients see, and this one checks that no living
+// node stays dead.
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -14,7 +15,13 @@ class Healing final : public Workload {
 public:
     explicit Healing(Testbed& bed) : Workload(bed) {
         bed.facts.heals = true;
-        bed.after(run_.length / 5 + up_to(rng_, run_.length / 10), [this] { silence_a_node(); });
+        bed.after(run_.length / 5 + up_to(rng_, run_.length / 10), [this] { silence_a_rack(); });
+    }
+
+    void configure(base::NodeId node, node::AssemblyOptions& options) override {
+        if (shares_racks()) {
+            options.enrolment.info.rack = fmt::format("rack-{}", rack_of(node));
+        }
     }
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
@@ -30,20 +37,34 @@ public:
     }
 
 private:
-    void silence_a_node() {
+    [[nodiscard]] bool shares_racks() const { return !run_.branches && run_.nodes == 5; }
+    [[nodiscard]] std::uint64_t rack_of(base::NodeId node) const {
+        return shares_racks() ? bed_.layout.stands_like(node).value % 3 : node.value;
+    }
+
+    void silence_a_rack() {
         if (bed_.now() > run_.length / 2) {
             return;
         }
         const time::Duration length = 5s + up_to(rng_, 10s);
-        const base::NodeId node{1 + rng_.below(run_.nodes)};
-        if (bed_.now() >= bed_.facts.disasters_begin_at && bed_.dead().empty()) {
-            if (rng_.below(2) == 0) {
-                bed_.restart(node, length);
-            } else {
-                bed_.cut_off({node}, length);
+        const std::uint64_t rack = rack_of({1 + rng_.below(run_.nodes)});
+        std::set<base::NodeId> victims;
+        for (base::NodeId node{1}; node.value <= run_.nodes; ++node.value) {
+            if (rack_of(node) == rack) {
+                victims.insert(node);
             }
         }
-        bed_.after(length + 2s + up_to(rng_, 5s), [this] { silence_a_node(); });
+        if (bed_.now() >= bed_.facts.disasters_begin_at && bed_.dead().empty()) {
+            if (rng_.below(2) == 0) {
+                for (const base::NodeId node : victims) {
+                    bed_.restart(node, length);
+                }
+            } else {
+                bed_.cut_off(victims, length);
+            }
+            bed_.counter("racks of two silenced") += victims.size() - 1;
+        }
+        bed_.after(length + 2s + up_to(rng_, 5s), [this] { silence_a_rack(); });
     }
 
     Task<void> operate(node::Running& running) {

@@ -46,9 +46,12 @@ Task<void> Depositing::tend(node::Running& running) {
         if (running.directory.leads_in_term() == 0 || bed_.joined.size() < run_.nodes) {
             continue;
         }
-        if (const auto id = running.directory.state().keyspace_named(keyspace_)) {
-            co_await operate(running, *id);
-        } else if (auto command = plan(running, keyspace_, 0); command && !is_late()) {
+        const directory::State& state = running.directory.state();
+        id_ = id_ ? id_ : state.keyspace_named(keyspace_);
+        if (const directory::Keyspace* const found = id_ ? state.find(*id_) : nullptr) {
+            keyspace_ = found->name;
+            co_await operate(running, *id_);
+        } else if (auto command = plan(running, keyspace_, 0); command && !id_ && !is_late()) {
             co_await submit(running, *std::move(command), 3s);
         }
     }

@@ -37,7 +37,8 @@ private:
     Task<void> read_back(world::World& world);
     void check_at_end(bool all_healed) final;
 
-    std::string keyspace_;
+    std::string keyspace_;  // Its newest name.
+    std::optional<model::KeyspaceId> id_;
     std::map<std::string, Outcome> keys_;
     std::set<std::string> brief_;  // These keys expire long before the end.
     bool is_read_back_ = false;

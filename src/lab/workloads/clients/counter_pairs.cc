@@ -12,24 +12,24 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kTwinWriterPause = 800ms;
-constexpr time::Duration kTwinReaderPause = 300ms;
-constexpr std::uint64_t kTwinReadsAtOnce = 4;
-constexpr std::uint64_t kTwinVisits = 10;  // Of one session.
+constexpr time::Duration kPairWriterPause = 800ms;
+constexpr time::Duration kPairReaderPause = 300ms;
+constexpr std::uint64_t kPairReadsAtOnce = 4;
+constexpr std::uint64_t kPairVisits = 10;  // Of one session.
 
-class Twins final : public Transacting {
+class CounterPairs final : public Transacting {
 public:
     using Transacting::Transacting;
 
     void start_on_client(world::Scope& tasks, World& world) override {
-        tasks.spawn("twin writer", write(world));
-        tasks.spawn("twin reader", read(world));
+        tasks.spawn("pair writer", write(world));
+        tasks.spawn("pair reader", read(world));
     }
 
 private:
     Task<void> write(World& world) {
         RespClient client(world);
-        for (; !bed_.is_quiet(); co_await rest(world, kTwinWriterPause)) {
+        for (; !bed_.is_quiet(); co_await rest(world, kPairWriterPause)) {
             const std::uint64_t first = world.rng().below(2);
             // It does not use INCR, because the short way of a GET takes only plain strings.
             constexpr const char* kRaisesBoth =
@@ -44,13 +44,13 @@ private:
     }
 
     Task<void> read(World& world) {
-        for (; !bed_.is_quiet(); co_await rest(world, kTwinReaderPause)) {
+        for (; !bed_.is_quiet(); co_await rest(world, kPairReaderPause)) {
             RespClient client(world);
             std::int64_t seen = 0;
             co_await stay_connected(world, client, "session");
-            for (std::uint64_t n = 0; n < kTwinVisits && client.is_connected(); ++n) {
+            for (std::uint64_t n = 0; n < kPairVisits && client.is_connected(); ++n) {
                 co_await visit(client, world.rng().next(), seen);
-                co_await pause(world, kTwinReaderPause);
+                co_await pause(world, kPairReaderPause);
             }
         }
     }
@@ -61,7 +61,7 @@ private:
             std::vector<Words> note{Words{"SET", "{" + keys_.at(drawn % 2) + "}note", "x"}};
             static_cast<void>(co_await ask_last(client, std::move(note)));
         }
-        for (std::uint64_t n = 0; n < kTwinReadsAtOnce; ++n) {
+        for (std::uint64_t n = 0; n < kPairReadsAtOnce; ++n) {
             const std::string& key = keys_.at((drawn + n) % 2);
             std::vector<Words> get{Words{"GET", key}};
             const auto reply = co_await ask_last(client, std::move(get));
@@ -73,17 +73,17 @@ private:
                                     key, integer_of(*reply)));
             }
             seen = integer_of(*reply);
-            count("twins checked");
+            count("pairs of counters checked");
         }
     }
 
-    const std::array<std::string, 2> keys_{key_on(0, "twin"), key_on(1, "twin")};
+    const std::array<std::string, 2> keys_{key_on(0, "paired"), key_on(1, "paired")};
 };
 
 }  // namespace
 
-std::unique_ptr<Workload> make_twins(Testbed& bed) {
-    return std::make_unique<Twins>(bed);
+std::unique_ptr<Workload> make_counter_pairs(Testbed& bed) {
+    return std::make_unique<CounterPairs>(bed);
 }
 
 }  // namespace distkv::workloads
