@@ -35,6 +35,13 @@ Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
     co_return answer;
 }
 
+// A rename changes the users' rules too. By the old name, a step could be refused and the saga be
+// undone. So its runner stops, and the next one that resumes it has the new name.
+bool Sagas::is_outdated(const SagaName& name) {
+    return !std::ranges::all_of(
+        name.keyspaces, [this](ByteView one) { return cluster_.find_keyspace(one).has_value(); });
+}
+
 // The cluster's own sagas, which compensate orphans, have no user and all rights.
 Result<Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
     if (saga.user.empty()) {
@@ -77,7 +84,7 @@ Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Sag
     time::Duration pause = kSagaPauseMin;
     while (!saga.has_ended() && !context.budget.spent(world_.mono_now())) {
         const Result<Bytes> rights = rights_of(name, saga);
-        if (!rights) {
+        if (!rights || is_outdated(name)) {
             break;
         }
         Result<SagaAnswer> answer = co_await step(context, name.id, saga, *rights);
@@ -114,7 +121,8 @@ Task<ByteView> Sagas::resume(model::Context& context, const SagaName& name, bool
     if (!is_parked) {
         co_await world_.sleep_for(kSagaStall);
     }
-    for (bool is_first = true; answer && !answer->saga.has_ended(); is_first = false) {
+    for (bool is_first = true; answer && !answer->saga.has_ended() && !is_outdated(name);
+         is_first = false) {
         context.budget = time::Budget::starting(world_.mono_now(), time::kDefaultTimeout);
         const Saga saga = std::move(answer->saga);
         const Result<Bytes> rights = rights_of(name, saga);

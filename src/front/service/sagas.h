@@ -58,6 +58,7 @@ public:
 private:
     Task<Result<commands::SagaAnswer>> step(model::Context& context, ByteView id,
                                             const commands::Saga& saga, Bytes rights);
+    bool is_outdated(const SagaName& name);
     Result<Bytes> rights_of(const SagaName& name, const commands::Saga& saga);
 
     world::World& world_;

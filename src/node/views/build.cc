@@ -93,9 +93,16 @@ Task<Result<void>> create_view(Running& node, std::string name, View view, std::
                                time::Budget budget) {
     const KeyspaceId source = CO_TRY(co_await find_start(node, view));
     admin::NewKeyspace wanted{.name = std::move(name), .partitions = partitions};
-    auto create = CO_TRY(plan_view(node, std::move(wanted), view, source));
-    static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(create), budget)));
-    co_return co_await node.directory.catch_up(budget);
+    directory::Command command = CO_TRY(plan_view(node, std::move(wanted), view, source));
+    const auto made = CO_TRY(co_await node.directory.submit(std::move(command), budget));
+    CO_TRY(co_await node.directory.catch_up(budget));
+    // Only from now on does the directory refuse to rename the source.
+    if (node.directory.state().keyspace_named(view.source) == source) {
+        co_return Result<void>();
+    }
+    command = directory::DropKeyspace{made.keyspace};
+    static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(command), budget)));
+    co_return base::fail(Errc::kInvalid, "the source has just been renamed; use its new name");
 }
 
 Task<Result<void>> rebuild_view(Running& node, KeyspaceId old, std::optional<KeyspaceId> begun,

@@ -347,6 +347,35 @@ TEST(Rename, UsersNumbersAndChildrenFollowAndTheOldNameIsFree) {
     });
 }
 
+// The second rule covers the old name too, but allows no step.
+TEST(Rename, UndoesNoSagaThatIsUnderWay) {
+    with_patients([](Talk& talk) -> Task<void> {
+        EXPECT_EQ(co_await talk.say(0, "ACL SETUSER app (allkeyspaces)"), "OK");
+        for (const std::uint64_t node : {1, 2, 3}) {  // The saga then takes seconds.
+            talk.planet.set_delay({node}, {node % 3 + 1}, 20ms);
+        }
+        std::string saga = "AUTH app pw, SAGA RUN long";
+        for (int i = 0; i < 64; ++i) {
+            saga += " STEP 2 INCR n UNDO 2 DECR n";
+        }
+        world::Scope running(talk.world.scheduler());
+        const auto run = [&]() -> Task<void> { co_await say_anew(talk, saga); };
+        running.spawn("saga", run());
+        const auto until_it_moves = [&]() -> Task<void> {
+            const std::string before = co_await say_anew(talk, "SELECT patients, GET n");
+            while (co_await say_anew(talk, "SELECT patients, GET n") == before) {
+            }
+        };
+        co_await until_it_moves();
+        co_await talk.say(1, "CLIENT KILL USER app");
+        co_await talk.world.sleep_for(100ms);
+        co_await until_it_moves();  // The cluster has resumed it.
+        EXPECT_SAYS(co_await rename_to(talk, "patients", "people"), "true");
+        co_await talk.world.sleep_for(30s);
+        EXPECT_EQ(co_await say_anew(talk, "SELECT people, GET n"), R"("64")");
+    });
+}
+
 TEST(Rename, IsRefusedIfAccessWouldChange) {
     with_patients([](Talk& talk) -> Task<void> {
         co_await talk.say(0, "ACL SETUSER staff on ~* +@all keyspaces=pa*,pe*,other");
