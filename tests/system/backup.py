@@ -390,6 +390,23 @@ def set_mode(node, keyspace, mode):
     distkv(at(node), f"keyspace set {keyspace} mode={mode} --yes")
 
 
+def older_cluster(stack, folder):
+    """A cluster at feature level 1 knows no partitions=auto. The restore gives up that, and no more."""
+    def regions(name):
+        (folder / name).mkdir()
+        return start_regions(stack, folder / name, 1)[0]
+
+    node = regions("new")
+    distkv(at(node), "keyspace create shop regions=eu-west,us-east --wait")
+    done(f"backup run {folder / 'place'} --keyspace shop", node)
+    os.environ["DISTKV_CLUSTER_FEATURE_LEVEL_MAX"] = "1"
+    old = regions("old")
+    del os.environ["DISTKV_CLUSTER_FEATURE_LEVEL_MAX"]
+    notes = done(f"restore {folder / 'place'}", old)["notes"]
+    expect("it says what differs", notes.count("does without") == 1 and "without partitions=auto" in notes)
+    expect("the regions stay", done("keyspace describe shop", old)["regions"] == ["eu-west", "us-east"])
+
+
 def omitted(stack, folder):
     """One key has siblings that are too large for a backup."""
     (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
@@ -519,8 +536,16 @@ def children(stack, folder):
     done(f"restore {folder}", node)
     expect_same("a parent's backup undoes FLUSHDB", whole, dump(node, "shop"))
     expect("verify covers the children", done(f"backup verify {folder} --keyspace shop")["backups"] == 3)
+    distkv(at(node), "keyspace rename items goods")
+    ask_all(client := connect(node, "shop"), [["FLUSHDB"]])
+    done(f"restore {folder} --keyspace shop", node)
+    expect_same("also for a child that has been renamed", whole, dump(node, "shop"))
+    distkv(at(node), "keyspace rename goods items")
+    client = connect(node, "shop")
     before = done(backup, node)["keyspaces"][0]["until"]
     distkv(at(node), "keyspace drop items --yes")
+    expect("a child alone is not given to whatever has its parent's name",
+           "create items parent=shop" in tried(f"restore {folder} --keyspace items", node)["error"])
     distkv(at(node), "keyspace create late parent=shop prefix=late: partitions=1")
     ask_all(client, [["SET", "late:news", "1"], ["SET", "item:rice", "2"]])
     done(backup, node)
@@ -701,8 +726,8 @@ def memory(stack, folder):
 
 
 CASES = {case.__name__: case for case in (
-    under_load, killed, archived, whole_cluster, omitted, children, child_elsewhere, exported_children,
-    damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
+    under_load, killed, archived, whole_cluster, older_cluster, omitted, children, child_elsewhere,
+    exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
 
 
 def main():

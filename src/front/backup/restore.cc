@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <deque>
 #include <ranges>
+#include <set>
 
 #include "admin/api/regions.h"
 #include "admin/api/views.h"
+#include "backup/creation.h"
 #include "backup/facts.h"
 #include "backup/plan.h"
 #include "backup/settings.h"
@@ -248,40 +250,24 @@ private:
             all && avoid_dead_home(*all, settings)) {
             note("gets another home, because that of the backup is down.");
         }
-        Result<void> made = co_await create_with(settings);
+        const Creation creation(calls_, name_, mode());
+        const Result<void> made = co_await creation.create_with(settings);
         if (!made && made.error().code == Errc::kInvalid &&
             (made.error().detail.contains("parent") || made.error().detail.contains("prefix"))) {
             co_return refuse("cannot be a child here, and --as would restore it alone: " +
                              made.error().detail);
         }
-        for (const Names& names : {Names{"regions", "home"}, Names{"mode"}, Names{"partitions"}}) {
-            if (made || made.error().code != Errc::kInvalid) {
-                break;
+        if (!made && made.error().code == Errc::kInvalid) {
+            const std::vector<LeftOut> lacking =
+                CO_TRY(co_await creation.create_with_less(std::move(settings), made.error()));
+            for (const LeftOut& one : lacking) {
+                note_left_out(one.word, one.why);
             }
-            if (names.front() == "mode" && mode() != "global") {
-                continue;  // Only a global keyspace has the same keys in another mode.
-            }
-            for (const std::string& word : with(settings, names)) {
-                note_left_out(word, made.error().detail);
-            }
-            settings = without(std::move(settings), names);
-            made = co_await create_with(settings);
+        } else {
+            CO_TRY(made);
         }
-        CO_TRY(made);
         CO_TRY(co_await calls_.settings_of(name_));  // The node knows it then.
         co_return Result<void>();
-    }
-
-    Task<Result<void>> create_with(Settings settings) {
-        // An active keyspace must name a region if there is only one.
-        if (mode() == "active" && value_in(settings, "regions").empty()) {
-            const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
-            if (all.regions.size() == 1) {
-                settings.push_back("regions=" + all.regions.front().name);
-            }
-        }
-        const Result<void> made = co_await calls_.create(name_, settings);
-        co_return made ? made : as_refusal(made.error());
     }
 
     // A refusal may begin with the name of the setting, which the note has already.
@@ -289,12 +275,6 @@ private:
         const std::string name = std::string(word.substr(0, word.find('='))) + ": ";
         why.remove_prefix(why.starts_with(name) ? name.size() : 0);
         note(fmt::format("does without {:.60}: {}.", word, why));
-    }
-
-    // A region that does not exist is "not found".
-    static std::unexpected<base::Error> as_refusal(base::Error error) {
-        error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
-        return std::unexpected(std::move(error));
     }
 
     // The keys matter more than a setting that this cluster cannot have.
@@ -391,6 +371,7 @@ struct WholeRestore {
     bool is_cluster = false;
     std::deque<KeyspaceRestore> each = {};
     std::deque<KeyspaceRestore> without_keys = {};  // Children that are only reserved.
+    std::set<std::string> taken = {};  // Those of both lists, by their names in the backup.
 
     Result<Plan> plan_for(const std::string& keyspace) const {
         Plan plan = TRY(Plan::choose(TRY(folders_of(archive, keyspace)).front(), options.moment));
@@ -406,8 +387,7 @@ struct WholeRestore {
 
     // Changes nothing.
     Task<Result<void>> add(std::string keyspace) {
-        if (std::ranges::count(each, keyspace, &KeyspaceRestore::name) > 0 ||
-            std::ranges::count(without_keys, keyspace, &KeyspaceRestore::name) > 0) {
+        if (!taken.insert(keyspace).second) {
             co_return Result<void>();  // Its parent has brought it.
         }
         Plan plan = CO_TRY(plan_for(keyspace));
@@ -415,12 +395,45 @@ struct WholeRestore {
         KeyspaceRestore& parent = each.emplace_back(
             calls, std::move(plan), options.as.empty() ? keyspace : options.as, is_cluster, teller);
         CO_TRY(co_await parent.check());
+        if (!is_cluster && options.as.empty()) {
+            CO_TRY(co_await check_lone_child(keyspace, parent.plan().manifest.settings));
+        }
         for (const Facts::Child& child : facts.children) {
             if (child.after_us < parent.plan().moment.micros()) {
                 CO_TRY(co_await add_child(parent, child));
             }
         }
         co_return Result<void>();
+    }
+
+    // A backup knows a child's parent only by name. After a rename, that may be the keyspace of
+    // other users, who could then read the child's keys. So the operator must name the parent.
+    Task<Result<void>> check_lone_child(std::string name, Settings settings) {
+        const std::string parent = value_in(settings, "parent");
+        const std::string prefix = value_in(settings, "prefix");
+        if (prefix.empty() || taken.contains(parent) || co_await calls.settings_of(name)) {
+            co_return Result<void>();
+        }
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format(
+                "keyspace {0} was a child of {1}. If that is still its parent's name, first "
+                "run: distkv keyspace create {0} parent={1} prefix={2} allow={3}. With --as "
+                "it is restored as a keyspace of its own",
+                name, parent, prefix, value_in(settings, "allow")));
+    }
+
+    // The child may have been renamed since the backup. Its prefix tells which it is.
+    Task<std::string> name_for(const KeyspaceRestore& parent, const Facts::Child& child) {
+        const auto present = co_await children_of(calls, parent.name());
+        for (std::size_t i = 0; present && i < present->size(); ++i) {
+            if (with((*present)[i].settings, {"prefix"}) == with(child.settings, {"prefix"})) {
+                co_return (*present)[i].name;
+            }
+        }
+        co_return parent.name() == parent.plan().manifest.keyspace
+            ? child.name
+            : parent.name() + '.' + child.name;
     }
 
     Task<Result<void>> add_child(const KeyspaceRestore& parent, const Facts::Child& child) {
@@ -433,9 +446,8 @@ struct WholeRestore {
                                            with(child.settings, {"parent", "prefix"});
         Plan plan = is_saved ? *std::move(found)
                              : Plan{parent.plan().folder, {.settings = child.settings}, {}};
-        const std::string name = parent.name() == parent.plan().manifest.keyspace
-                                     ? child.name
-                                     : parent.name() + '.' + child.name;
+        taken.insert(child.name);
+        const std::string name = co_await name_for(parent, child);
         plan.manifest.keyspace = name;
         replace_setting(plan.manifest.settings, "parent", parent.name());
         // The child's backup may be from before a pin that has kept it out of this place since.

@@ -1,0 +1,63 @@
+#include "backup/creation.h"
+
+#include <algorithm>
+
+#include "admin/api/regions.h"
+#include "backup/settings.h"
+
+namespace distkv::backup {
+
+Task<Result<void>> Creation::create_with(admin::Settings settings) const {
+    // An active keyspace must name a region if there is only one.
+    if (mode_ == "active" && admin::value_in(settings, "regions").empty()) {
+        const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
+        if (all.regions.size() == 1) {
+            settings.push_back("regions=" + all.regions.front().name);
+        }
+    }
+    const Result<void> made = co_await calls_.create(name_, settings);
+    co_return made ? made : as_refusal(made.error());
+}
+
+// Bit i of a choice gives up spare[i]. The choice that differs only by keeping it came earlier, and
+// its refusal is the reason.
+Task<Result<std::vector<LeftOut>>> Creation::create_with_less(admin::Settings wanted,
+                                                              base::Error refusal) const {
+    std::vector<Names> spare{{"partitions"}, {"regions", "home"}};
+    if (mode_ == "global") {  // Only such a keyspace has the same keys in another mode.
+        spare.push_back({"mode"});
+    }
+    std::vector<base::Error> refusals{std::move(refusal)};
+    for (std::size_t choice = 1; choice < 1UZ << spare.size(); ++choice) {
+        admin::Settings settings = wanted;
+        for (std::size_t i = 0; i < spare.size(); ++i) {
+            settings = (choice >> i & 1) != 0 ? without(settings, spare[i]) : settings;
+        }
+        if (admin::value_in(settings, "partitions").empty()) {
+            settings.emplace_back("partitions=64");  // Every mode and release can have that.
+        }
+        const Result<void> made = co_await create_with(settings);
+        if (!made && made.error().code == Errc::kInvalid) {
+            refusals.push_back(made.error());
+            continue;
+        }
+        CO_TRY(made);
+        std::vector<LeftOut> lacking;
+        for (std::size_t i = 0; i < spare.size(); ++i) {
+            for (const std::string& word : with(wanted, spare[i])) {
+                if (std::ranges::count(settings, word) == 0) {
+                    lacking.push_back({word, refusals[choice ^ 1UZ << i].detail});
+                }
+            }
+        }
+        co_return lacking;
+    }
+    co_return std::unexpected(refusals.back());
+}
+
+std::unexpected<base::Error> as_refusal(base::Error error) {
+    error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
+    return std::unexpected(std::move(error));
+}
+
+}  // namespace distkv::backup

@@ -1,0 +1,40 @@
+// Creates the keyspace that a restore fills. The cluster may be smaller or older than the one that
+// was backed up. The keys matter more than their placement, so it then does without some settings.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "admin/calls.h"
+
+namespace distkv::backup {
+
+struct LeftOut {
+    std::string word;  // Such as "regions=us-east,tokyo".
+    std::string why;   // The cluster's refusal.
+};
+
+class Creation {
+public:
+    Creation(admin::Calls& calls, std::string name, std::string mode)
+        : calls_(calls), name_(std::move(name)), mode_(std::move(mode)) {}
+
+    // Fails with kInvalid if the cluster refuses these settings.
+    Task<Result<void>> create_with(admin::Settings settings) const;
+
+    // Call it after `wanted` has met this refusal. It tries each choice of what could be given up,
+    // the least important first, so nothing is given up without need.
+    Task<Result<std::vector<LeftOut>>> create_with_less(admin::Settings wanted,
+                                                        base::Error refusal) const;
+
+private:
+    admin::Calls& calls_;
+    const std::string name_;
+    const std::string mode_;  // That of the backup.
+};
+
+// A region that does not exist is "not found", which is a refusal like any other.
+std::unexpected<base::Error> as_refusal(base::Error error);
+
+}  // namespace distkv::backup
