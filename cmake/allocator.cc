@@ -61,6 +61,12 @@ void free_block(void* block) {
 
 }  // namespace
 
+// With huge pages, each thread keeps the most memory that it has ever needed at once. A node with a
+// small memory.limit cannot afford that (decision 69).
+extern "C" void distkv_avoid_huge_pages() {
+    mi_option_disable(mi_option_large_os_pages);
+}
+
 // Blocks are rounded up so that any of a size class can stand in for any other. The forms of new
 // for arrays and for larger alignments stay those of mimalloc.
 void* operator new(std::size_t bytes) {

@@ -203,6 +203,9 @@ public:
         os::NodeOptions large{.node = identity_.member->node, .cluster = identity_.member->cluster};
         reactors_ = TRY(count_reactors(options_, identity_));
         memory_ = TRY(node::divide_memory(settings, offered_bytes_, reactors_.running));
+        if (memory_.limit < node::kReactorBytes) {
+            prefer_small_footprint();
+        }
         outcomes_.resize(reactors_.running);
         large.reactors = reactors_.running;
         large.streams.handshakes_max =
@@ -272,6 +275,7 @@ private:
                               .place = settings.place,
                               .info = info_of(settings),
                               .founds = {}};
+        static_assert(directory::kAutoPartitions == 0, "as in the settings");
         if (first_settings_) {
             assembly.enrolment.founds =
                 directory::Bootstrap{.cluster = member.cluster,

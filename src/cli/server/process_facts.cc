@@ -8,6 +8,9 @@
 
 #include "node/settings/memory.h"
 
+// It is in cmake/allocator.cc, which builds with sanitizers lack.
+extern "C" [[gnu::weak]] void distkv_avoid_huge_pages();
+
 namespace distkv::cli {
 
 std::optional<service::ProcessFacts> ask_process(std::uint64_t limit_bytes) {
@@ -51,6 +54,12 @@ std::uint64_t memory_offered(const std::filesystem::path& root) {
         }
     }
     return offered;
+}
+
+void prefer_small_footprint() {
+    if (distkv_avoid_huge_pages != nullptr) {
+        distkv_avoid_huge_pages();
+    }
 }
 
 }  // namespace distkv::cli

@@ -15,4 +15,7 @@ std::optional<service::ProcessFacts> ask_process(std::uint64_t limit_bytes);
 // as little as a quarter, so that the node gets nearer to node::kReactorBytes.
 std::uint64_t memory_offered(const std::filesystem::path& root = "/");
 
+// Makes the allocator return free memory to the kernel, at the price of more page faults.
+void prefer_small_footprint();
+
 }  // namespace distkv::cli
