@@ -102,7 +102,10 @@ mixed_swarm() {
     has_counted mixed "answers of restores compared"
     has_counted mixed "starts with a wrong clock"
 }
-step_mixed_swarm() { mixed_swarm "$MIXED_SEEDS"; }
+step_mixed_swarm() {
+    mixed_swarm "$MIXED_SEEDS"
+    has_counted mixed "keyspaces renamed"
+}
 step_feature_swarm() {
     swarm lone-active "$PLANET_SEEDS" cluster --active --regions 3 --nodes-per-region 1
     swarm events "$PLANET_SEEDS" cluster --feeds --event-streams --regions 3 --nodes-per-region 1 --disasters
@@ -211,7 +214,7 @@ step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 step_backup() { timeout 180 tests/system/try_page.py docs/operate/backup.md; }
 step_backup_faults() {
     timeout 600 tests/system/backup.py killed archived under_load whole_cluster pinned changing_mode \
-        omitted children child_elsewhere exported_children damaged_stream shared_place second_place
+        older_cluster omitted children child_elsewhere exported_children damaged_stream shared_place second_place
 }
 step_backup_memory() { timeout 1800 tests/system/backup.py memory; }
 step_backup_s3() {
@@ -373,6 +376,7 @@ step_scenario_bugs() {
     PROGRAM=$PWD/build/planted/bin/distkv timeout 600 tests/system/scenarios.py bugs
 }
 step_auction_12() { timeout 600 tests/system/examples.py twelve; }
+step_around_a_split() { timeout 900 tests/system/around_a_split.py; }
 step_queues() { timeout 300 tests/system/queues.py; }
 step_reactors() { timeout 240 tests/system/reactors.py; }
 step_golden() { timeout 120 tests/system/golden.py; }

@@ -9,7 +9,7 @@ import os
 import subprocess
 import tempfile
 
-from real_nodes import PATIENCE, ROOT, expect, settle, start_nodes
+from real_nodes import PATIENCE, ROOT, expect, found_with_partitions, settle, start_nodes
 
 PYTHON = "/usr/bin/python3"  # It is Debian's.
 QUEUES = {  # The worker, and the test.
@@ -30,14 +30,12 @@ def start(stack, command, node, log):
     return process
 
 
-def main(stack):
-    nodes = start_nodes(stack, 3)
-    settle(nodes)
+def run_all(stack, for_workers, for_tests):
     tests = []
     for name, (worker, test) in QUEUES.items():
         log = stack.enter_context(tempfile.TemporaryFile("a+"))
-        start(stack, worker, nodes[0], log)
-        tests.append((name, start(stack, test, nodes[1], log), log))
+        start(stack, worker, for_workers, log)
+        tests.append((name, start(stack, test, for_tests, log), log))
     for name, test, log in tests:
         if test.wait(3 * PATIENCE) != 0:
             log.seek(0)
@@ -46,5 +44,8 @@ def main(stack):
 
 
 if __name__ == "__main__":
+    found_with_partitions()
     with contextlib.ExitStack() as running:
-        main(running)
+        nodes = start_nodes(running, 3)
+        settle(nodes)
+        run_all(running, *nodes[:2])

@@ -4,7 +4,7 @@
     ./dev build release distkv resp_test && tests/system/same_as_redis.py [LINES [SEED]]
 
 The grammars of src/front/resp/testdata/redis run against one node in database 1, against three in
-database 0 without hash tags, and against three as a cluster client. Stories that need several
+the 64 partitions of database 0 without hash tags, and against three as a cluster client. Stories with several
 connections are in tests/clients/stories.txt. They are played on one node, on the first of three,
 and spread over three.
 
@@ -18,17 +18,29 @@ import re
 import shlex
 import subprocess
 import sys
+import typing
 import uuid
 
-from real_nodes import (PATIENCE, ROOT, Redis, expect, free_ports, is_free, settle, start_nodes,
-                        wait)
+from real_nodes import (PATIENCE, ROOT, Redis, expect, found_with_partitions, free_ports, is_free, settle,
+                        start_nodes, wait)
 
 NEWER = os.environ.pop("DISTKV_COMPARE_NEWER", "")  # A node would take it for a setting.
 TESTS = "NewerServer.*" if NEWER else "*Redis*Same*"
 
 
-def compare_grammars(what, port, **more):
-    given = dict(zip(("DISTKV_COMPARE_LINES", "DISTKV_COMPARE_SEED"), sys.argv[1:] or ["600"]))
+class Story(typing.NamedTuple):
+    title: str
+    lines: list
+    database: str
+    expected: list  # What is heard when Redis plays it.
+
+    def needs_one_reactor(self):
+        """Only the clients of one reactor have Redis's order of events."""
+        return any(line.startswith("together ") for line in self.lines)
+
+
+def compare_grammars(what, port, *lines_and_seed, **more):
+    given = dict(zip(("DISTKV_COMPARE_LINES", "DISTKV_COMPARE_SEED"), lines_and_seed or ["600"]))
     given |= {"DISTKV_COMPARE_NEWER": NEWER} if NEWER else {}
     done = subprocess.run(
         [ROOT / "build/release/bin/resp_test", f"--gtest_filter={TESTS}", "--gtest_brief=1"],
@@ -118,7 +130,6 @@ def play(ports, lines, database, is_spread=False):
 
 
 def stories_in_redis(stack):
-    """Returns the title, lines and database of each story, and what is heard when Redis plays it."""
     [reference] = free_ports(1)
     redis = stack.enter_context(subprocess.Popen(
         ["redis-server", "--port", str(reference), "--bind", "127.0.0.1", "--save", ""],
@@ -129,7 +140,7 @@ def stories_in_redis(stack):
     for story in (ROOT / "tests/clients/stories.txt").read_text().split("\n\n")[1:]:
         title, *lines = story.splitlines()
         databases = lines.pop(0).split()[1:] if lines[0].startswith("databases ") else ["1"]
-        stories += [(title.lstrip("# "), lines, each, play([reference], lines, each))
+        stories += [Story(title.lstrip("# "), lines, each, play([reference], lines, each))
                     for each in databases]
     return stories
 
@@ -152,19 +163,20 @@ def compare_stories(what, stories, nodes, is_spread=False):
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
         told = [] if NEWER else stories_in_redis(running)
+    found_with_partitions()
     os.environ["DISTKV_NODE_REACTORS"] = "3"
     with contextlib.ExitStack() as running:
-        apart = [story for story in told if not any(line.startswith("together ") for line in story[1])]
+        apart = [story for story in told if not story.needs_one_reactor()]
         compare_stories("spread over three reactors", apart, start_nodes(running, 1), is_spread=True)
-    os.environ["DISTKV_NODE_REACTORS"] = "1"  # Only the clients of one reactor have Redis's order of events.
+    os.environ["DISTKV_NODE_REACTORS"] = "1"
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 1)
-        compare_grammars("one node", nodes[0].resp, DISTKV_COMPARE_DATABASE="1")
+        compare_grammars("one node", nodes[0].resp, *sys.argv[1:], DISTKV_COMPARE_DATABASE="1")
         compare_stories("one node", told, nodes)
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 3)
         settle(nodes)
-        compare_grammars("three nodes", nodes[1].resp)
-        compare_grammars("a cluster client", nodes[1].cluster, DISTKV_COMPARE_CLUSTER="1")
+        compare_grammars("three nodes", nodes[1].resp, *sys.argv[1:])
+        compare_grammars("a cluster client", nodes[1].cluster, *sys.argv[1:], DISTKV_COMPARE_CLUSTER="1")
         compare_stories("the first of three nodes", told, nodes)
         compare_stories("spread over three nodes", told, nodes, is_spread=True)
