@@ -21,7 +21,7 @@ import tempfile
 import time
 
 from report import RESULTS
-from real_nodes import PROGRAM, ROOT, Node, free_ports, is_free, wait
+from real_nodes import PROGRAM, ROOT, Node, distkv, free_ports, is_free, wait
 
 BARE_LOOP = ROOT / "build" / "release" / "bench" / "os_bare_bench"
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -96,6 +96,11 @@ class DistKv(Servers):
     def load(self, *words):
         # Etcd's load goes to its leader; so does this one, partition by partition.
         return super().load(*words, *(["--cluster"] if len(self.nodes) > 1 else []))
+
+    def split(self, partitions):
+        distkv(f"127.0.0.1:{self.nodes[0].http}", f"keyspace set default partitions={partitions} --wait")
+        self.rest()
+        return self
 
     def rest(self):
         subprocess.run([self.program, "cluster", "rebalance", "--at", f"127.0.0.1:{self.nodes[0].http}"],

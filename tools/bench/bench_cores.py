@@ -3,10 +3,10 @@
 
     tools/bench/bench_cores.py [--for SECONDS] [--repeat N] [--only TEXT] [--json]
 
-One node runs 1, 4 and 16 reactors, with 32 clients for each, at pipeline 16. A *predicted* rate is
-the requests divided by the CPU time of the busiest thread: what the node could do if each thread had a
-core. It misses contention for caches, the network and the disk. Threads that share a core also
-batch more than they would otherwise. The other rows are requests for each second of CPU in all
+One node with 64 partitions runs 1, 4 and 16 reactors, with 32 clients for each, at pipeline 16. A
+*predicted* rate is the requests divided by the CPU time of the busiest thread: what the node could do if
+each thread had a core. It misses contention for caches, the network and the disk. Threads that share a
+core also batch more than they would otherwise. The other rows are requests for each second of CPU in all
 threads together. Exit code 1 if a target is missed.
 """
 import os
@@ -14,6 +14,7 @@ import pathlib
 import sys
 
 from bench_cluster import DistKv, Table, options
+from real_nodes import found_with_partitions
 
 CLIENTS, KEYS = 32, 100_000
 PREDICTED_WANTED = {("set", 16): 10}
@@ -36,6 +37,7 @@ def measure(servers, *words):
 def main():
     table, runs = Table(options(__doc__)), {}
     works = [work for work in ("get", "set") if table.options.only.lower() in work]
+    found_with_partitions()
     for reactors in (1, 4, 16):
         os.environ["DISTKV_NODE_REACTORS"] = str(reactors)
         servers = DistKv(1)

@@ -17,7 +17,7 @@ import urllib.request
 
 from bench_cluster import Table
 from pipelines import Pipeline, judge_pipelines
-from real_nodes import PATIENCE, Redis, distkv, leader_of, start_nodes, wait
+from real_nodes import PATIENCE, Redis, distkv, found_with_partitions, leader_of, start_nodes, wait
 
 PAUSE_SECONDS_MAX = 1.5  # docs/mission.md promises it.
 
@@ -61,6 +61,7 @@ def main():
     parser.add_argument("--json", action="store_true", help="a line for each row")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
+        found_with_partitions()
         nodes = start_nodes(stack, 3)
         pipelines = [Pipeline(f"pipeline{node.number}", [node]) for node in nodes]
         pauses = [kill_leader(f"probe{number}", nodes) for number in range(options.kills)]

@@ -24,7 +24,7 @@ from real_nodes import ROOT, Redis as Client, free_ports, is_free, wait
 KEYS = 1_000_000
 KEY = "key:" + NUMBER
 # The ratio that is wanted at each depth of the pipeline.
-WORK = (("SET", ("SET", KEY, VALUE), {1: 0.9, 16: 0.8}),
+WORK = (("SET", ("SET", KEY, VALUE), {1: 0.9, 16: 0.9}),
         ("GET, some keys missing", ("GET", KEY), {1: 1.0, 16: 1.0}),
         ("SET with EX", ("SET", KEY, VALUE, "EX", 1000), {16: 0.6}),
         ("INCR", ("INCR", KEY), {16: 0.5}),

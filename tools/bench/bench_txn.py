@@ -3,10 +3,10 @@
 
     tools/bench/bench_txn.py [--for SECONDS] [--repeat N] [--only TEXT] [--json]
 
-One region is three nodes. Semi-sync is `distkv dev` with its distances, and the clients at the home.
-A MULTI increments two keys. With one client the ratio of rates is the inverse of that of latencies.
-Every figure is the median of N runs that alternate between the two. Exit code 1 when a ratio is
-below its target, or a client gets an error.
+Database 0 has 64 partitions. One region is three nodes. Semi-sync is `distkv dev` with its distances, and the
+clients at the home. A MULTI increments two keys. With one client the ratio of rates is the inverse of
+that of latencies. Every figure is the median of N runs that alternate between the two. Exit code 1 when a
+ratio is below its target, or a client gets an error.
 """
 import functools
 import json
@@ -19,7 +19,7 @@ import time
 
 from bench_cluster import DistKv, Table, options
 from bench_planet import Dev
-from real_nodes import PATIENCE, ROOT, Redis, allow_many_connections, must, wait
+from real_nodes import PATIENCE, ROOT, Redis, allow_many_connections, found_with_partitions, must, wait
 
 KEYS = 100_000
 BULLMQ = "node", ROOT / "tests/clients/bullmq_load.js"
@@ -104,15 +104,19 @@ def compare(table, servers, rows):
 def main():
     table = Table(options(__doc__))
     allow_many_connections()
+    found_with_partitions()
     install_clients()
     compare(table, DistKv(3), [
         ("MULTI on 2 partitions, on 1: 50 clients", 0.2, (multis, 50, APART), (multis, 50, TOGETHER)),
         ("MULTI on 2 partitions, on 1: 1 client", 1 / 3, (multis, 1, APART), (multis, 1, TOGETHER)),
         ("a hot key, none: 1,000 clients", 0.3, (multis, 1000, HOT), (multis, 1000, APART)),
-        ("BullMQ in database 0, in 1", 0.1, (application, BULLMQ, 0), (application, BULLMQ, 1))])
-    compare(table, Dev("--wan", "real", acknowledge="semi-sync").at("us-east"), [
+        ("BullMQ in 64 partitions, in 1", 0.1, (application, BULLMQ, 0), (application, BULLMQ, 1))])
+    planet = Dev("--wan", "real", acknowledge="semi-sync").at("us-east")
+    planet.ask("keyspace", "set", "default", "partitions=64", "--wait")
+    compare(table, planet, [
         ("semi-sync: MULTI on 2, on 1: 1 client", 1 / 2.2, (multis, 1, APART), (multis, 1, TOGETHER)),
-        ("semi-sync: BullMQ in database 0, in 1", 0.1, (application, BULLMQ, 0), (application, BULLMQ, 1))])
+        ("semi-sync: BullMQ in 64 partitions, in 1", 0.1, (application, BULLMQ, 0),
+         (application, BULLMQ, 1))])
     plain, timed = (Dev("--wan", "real", acknowledge="semi-sync").at("us-east") for _ in range(2))
     try:
         timed.ask("keyspace", "set", "default", "commit_wait=true")

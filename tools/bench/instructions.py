@@ -2,7 +2,7 @@
 """Counts the instructions and allocations of common commands: one durable node, under callgrind.
 
 16 clients send 16 commands at a time. They use 10,000 keys, fields or members at random, with values of 100
-bytes, in the 64 partitions of the default keyspace. Removing the versions that they replace counts too. What
+bytes, in the default keyspace of a new node. Removing the versions that they replace counts too. What
 an idle node does is subtracted. The kernel, table files and compactions are left out.
 
 The exit code is 1 if a count is a tenth above the recorded one. A function that has changed has lost its

@@ -52,7 +52,7 @@ def run_commands(servers, commands, requests):
 
 def work():
     os.environ["DISTKV_NODE_REACTORS"] = "3"
-    with running("three reactors", DistKv(1)) as node:
+    with running("three reactors", DistKv(1).split(16)) as node:
         run_commands(node, COMMANDS[:2], 40_000)
     os.environ["DISTKV_NODE_REACTORS"] = "1"
     for commands, requests in ((COMMANDS, 60_000), (WRITES, 10_000)):
@@ -62,7 +62,7 @@ def work():
         client = Client(node.nodes[0].resp, patience=60)
         large.fill(client, ["RPUSH", "large"], 40_000, lambda n: [str(n)])
         client.ask(["LTRIM", "large", "0", "9"])
-    with running("three nodes", DistKv(3)) as nodes:
+    with running("three nodes", DistKv(3).split(16)) as nodes:
         for workload, seconds in (("set", "8s"), ("get", "2s")):
             nodes.load("--workload", workload, "--size", 1024, "--clients", 64, "--for", seconds)
     with running("three regions", Dev("--wan", "none", acknowledge="semi-sync")) as planet:
