@@ -151,6 +151,27 @@ TEST(Coordinator, ALostAnswerIsKeptWhileLaterWritesPass) {
     });
 }
 
+// Two writes with numbers from the future make the partition forget all lower ones.
+TEST(Coordinator, AnOvertakenWriteBeginsAgainUnlessAnotherMayHaveSentIt) {
+    SmallCluster cluster({});
+    auto& here = cluster.at(kOutsider);
+    const std::uint64_t later = here.clock.stamp_now()->ahead_by(500ms).word;
+    const auto count_as = [&](std::uint64_t number) {
+        model::Request request{.context = {.keyspace = kKeyspace}, .ops = ops_of("INCR a")};
+        request.context.budget = time::Budget::starting(here.world.mono_now(), 5s);
+        request.id = {kOutsider.node.value, here.clock.incarnation(), number};
+        request.needs_from = number;
+        return cluster.await(cluster.start(kOutsider, here.coordinator.execute(request)));
+    };
+    EXPECT_EQ(text_of(count_as(later)), "1");
+    EXPECT_EQ(text_of(count_as(later + 1)), "2");
+    const std::uint64_t retries = here.coordinator.counts().retries;
+    EXPECT_EQ(cluster.say("INCR a"), "3");
+    EXPECT_GT(here.coordinator.counts().retries, retries);
+    EXPECT_EQ(count_as(later).error().code, Errc::kUnknown);
+    EXPECT_EQ(cluster.say("GET a"), "3");
+}
+
 TEST(Coordinator, AWriteInDoubtStaysWithItsActiveBranch) {
     in_each_form({.branches = kActive}, [](SmallCluster& cluster, const Asking& how) {
         cluster.cut(kBranches, kOutsider);

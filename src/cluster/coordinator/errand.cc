@@ -193,6 +193,7 @@ Task<void> Errand::await_stamp() {
 
 void Errand::name(time::Hlc stamp) {
     request_->id = owner_.id_of(stamp);
+    owns_id_ = true;
     if (writes_) {
         std::optional<Outstanding>& first = errands_.first_;
         request_->needs_from =
@@ -372,6 +373,16 @@ void Errand::explain(model::Span span, const Result<Answered>& answer) {
 Task<void> Errand::try_again(time::Duration took) {
     if (is_at_follower_ || avoids_copying()) {
         co_return attempt(world_.mono_now());
+    }
+    // While a write waits at a busy leader, as for its key to come from the disk, thousands of
+    // later ones may pass it, and the partition forgets numbers that old. If no attempt is in
+    // doubt, the write has not happened, and can begin again under a new number.
+    if (writes_ && owns_id_ && !request_->is_repeated &&
+        last_.detail == partition::kTooOldToDeduplicate) {
+        last_ = {Errc::kRetry, "later writes to its partition have overtaken the request"};
+        if (const Result<time::Hlc> stamp = owner_.parts_.clock.stamp_now()) {
+            name(*stamp);
+        }
     }
     // A corrupt answer says as little as no answer.
     if (writes_ && (last_.code == Errc::kUnknown || last_.code == Errc::kCorrupt) &&

@@ -88,6 +88,7 @@ private:
     model::Context* context_ = nullptr;  // Null for a question without a level.
     model::Level level_ = {};            // As it was asked.
     bool writes_ = false;
+    bool owns_id_ = false;    // It has made the request's id, so no other errand has sent that.
     bool is_single_ = false;  // Its caller has chosen the node, and wants no second attempt.
     bool came_with_branch_ = false;
     bool needs_homes_ = false;  // One command reads a snapshot of several partitions.

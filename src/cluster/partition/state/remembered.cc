@@ -34,8 +34,7 @@ Result<std::optional<Bytes>> Remembered::find(const model::ProposalId& id) const
         }
     }
     if (id.sequence <= gone) {
-        return base::fail(Errc::kUnknown,
-                          "the request is too old to be deduplicated; it may have been applied");
+        return base::fail(Errc::kUnknown, std::string(kTooOldToDeduplicate));
     }
     return std::nullopt;
 }

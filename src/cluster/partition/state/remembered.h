@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string_view>
 
 #include <boost/container/devector.hpp>
 
@@ -25,6 +26,10 @@
 #include "model/entry_header.h"
 
 namespace distkv::partition {
+
+// A leader says this before it runs a request, so that attempt has had no effect.
+inline constexpr std::string_view kTooOldToDeduplicate =
+    "the request is too old to be deduplicated; it may have been applied";
 
 struct RememberedLimits {
     std::size_t answers_max = 4096;                  // Per coordinator.
