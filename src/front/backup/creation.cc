@@ -55,6 +55,21 @@ Task<Result<std::vector<LeftOut>>> Creation::create_with_less(admin::Settings wa
     co_return std::unexpected(refusals.back());
 }
 
+Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
+                                    admin::Settings settings) {
+    const std::string prefix = admin::value_in(settings, "prefix");
+    if (prefix.empty() || co_await calls.settings_of(name)) {
+        co_return Result<void>();
+    }
+    co_return base::fail(
+        Errc::kInvalid,
+        fmt::format("keyspace {0} was a child of {1}. If that is still its parent's name, first "
+                    "run: distkv keyspace create {0} parent={1} prefix={2} allow={3}. With --as "
+                    "it is restored as a keyspace of its own",
+                    name, admin::value_in(settings, "parent"), prefix,
+                    admin::value_in(settings, "allow")));
+}
+
 std::unexpected<base::Error> as_refusal(base::Error error) {
     error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
     return std::unexpected(std::move(error));

@@ -34,6 +34,11 @@ private:
     const std::string mode_;  // That of the backup.
 };
 
+// Refuses to create a child whose parent is not restored with it. A backup knows the parent only by
+// name. After a rename, that may be the keyspace of other users, who could then read the child.
+Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
+                                    admin::Settings settings);
+
 // A region that does not exist is "not found", which is a refusal like any other.
 std::unexpected<base::Error> as_refusal(base::Error error);
 

@@ -395,8 +395,9 @@ struct WholeRestore {
         KeyspaceRestore& parent = each.emplace_back(
             calls, std::move(plan), options.as.empty() ? keyspace : options.as, is_cluster, teller);
         CO_TRY(co_await parent.check());
-        if (!is_cluster && options.as.empty()) {
-            CO_TRY(co_await check_lone_child(keyspace, parent.plan().manifest.settings));
+        if (const Settings& settings = parent.plan().manifest.settings;
+            !is_cluster && options.as.empty() && !taken.contains(value_in(settings, "parent"))) {
+            CO_TRY(co_await check_lone_child(calls, keyspace, settings));
         }
         for (const Facts::Child& child : facts.children) {
             if (child.after_us < parent.plan().moment.micros()) {
@@ -404,23 +405,6 @@ struct WholeRestore {
             }
         }
         co_return Result<void>();
-    }
-
-    // A backup knows a child's parent only by name. After a rename, that may be the keyspace of
-    // other users, who could then read the child's keys. So the operator must name the parent.
-    Task<Result<void>> check_lone_child(std::string name, Settings settings) {
-        const std::string parent = value_in(settings, "parent");
-        const std::string prefix = value_in(settings, "prefix");
-        if (prefix.empty() || taken.contains(parent) || co_await calls.settings_of(name)) {
-            co_return Result<void>();
-        }
-        co_return base::fail(
-            Errc::kInvalid,
-            fmt::format(
-                "keyspace {0} was a child of {1}. If that is still its parent's name, first "
-                "run: distkv keyspace create {0} parent={1} prefix={2} allow={3}. With --as "
-                "it is restored as a keyspace of its own",
-                name, parent, prefix, value_in(settings, "allow")));
     }
 
     // The child may have been renamed since the backup. Its prefix tells which it is.
