@@ -39,15 +39,15 @@ class Work(typing.NamedTuple):
 
 
 SET = ("SET", "key:{n}", VALUE)
-WORK = (Work("set", 29_200, 17_500, SET),
+WORK = (Work("set", 19_200, 17_500, SET),
         Work("get", 3_150, 3_300, ("GET", "key:{n}")),
-        Work("incr", 30_200, 19_000, ("INCR", "count:{n}")),
+        Work("incr", 20_300, 19_000, ("INCR", "count:{n}")),
         Work("hset", 19_500, 15_000, ("HSET", "hash", "field:{n}", VALUE)),
         Work("lpush", 20_600, 15_500, ("LPUSH", "list", VALUE)),
         Work("zadd", 66_700, 50_000, ("ZADD", "zset", "{any}", "member:{n}")),
         Work("script", 62_600, 50_000, ("EVAL", SCRIPT, "1", "limit:{n}", "1000", VALUE), database=1),
-        Work("set-ex", 40_700, 21_000, ("SET", "cache:{n}", VALUE, "EX", "3600")),
-        Work("get-far", 9_900, 6_000, ("GET", "key:{n}"), reactors=16))
+        Work("set-ex", 31_200, 21_000, ("SET", "cache:{n}", VALUE, "EX", "3600")),
+        Work("get-far", 6_100, 6_000, ("GET", "key:{n}"), reactors=16))
 
 
 def send(clients, words, numbers):
