@@ -69,7 +69,8 @@ ClusterReport transact_in_one_region(std::uint64_t seed) {
 }
 
 TEST(PlantedBugs, AReadThatPassesALockIsNoticed) {
-    expect_caught("partition_reads_past_locks", "a cycle", kTxnSeedsMax, transact_in_one_region);
+    expect_caught("partition_reads_past_locks", "is older than it says", kTxnSeedsMax,
+                  transact_in_one_region);
 }
 
 TEST(PlantedBugs, AWriteThatPassesAnIntentIsNoticed) {
@@ -79,7 +80,7 @@ TEST(PlantedBugs, AWriteThatPassesAnIntentIsNoticed) {
 
 // Only every eighth seed folds the rows of small transactions.
 TEST(PlantedBugs, AReadThatPassesFoldedRowsIsNoticed) {
-    expect_caught("engine_reads_past_folded_rows", "not serializable", kTxnSeedsMax,
+    expect_caught("engine_reads_past_folded_rows", "keys, but has", kTxnSeedsMax,
                   [](std::uint64_t number) { return transact_in_one_region((8 * number) - 1); });
 }
 

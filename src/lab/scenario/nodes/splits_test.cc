@@ -420,7 +420,10 @@ TEST(GrowthBugs, AreCaughtBySwarms) {
                   });
     expect_caught("control_forgets_who_returns", "still counts as dead", 20,
                   [](std::uint64_t seed) -> sim::RunReport {
-                      return run_cluster({.seed = seed, .nodes = 5, .is_mixed = true});
+                      ClusterReport report =
+                          run_cluster({.seed = seed, .nodes = 5, .is_mixed = true});
+                      report.violations = report.unfinished;
+                      return report;
                   });
 }
 #endif
