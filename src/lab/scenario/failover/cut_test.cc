@@ -27,7 +27,13 @@ public:
     // Returns what is wrong with the keys in the clerk's region.
     Task<std::string> audit(Shopper clerk) const {
         const directory::Failover failover = last_failover(clerk);
-        EXPECT_EQ(clerk.node.directory.state().find(clerk.context().keyspace)->failovers.size(), 1U)
+        // A restart of the new home may begin a further failover, which loses nothing.
+        const auto has_loss = [](const directory::Failover& one) {
+            return one.lossy > 0 || one.cause == directory::FailoverCause::kOldDisk;
+        };
+        const directory::Keyspace& shop =
+            *clerk.node.directory.state().find(clerk.context().keyspace);
+        EXPECT_EQ(std::ranges::count_if(shop.failovers, has_loss), 1)
             << "what a cut takes back is no loss to an old disk";
         const auto kept =
             std::ranges::count_if(stamps_, [&](time::Hlc at) { return at <= failover.kept_until; });

@@ -330,8 +330,15 @@ void expect_to_outlast_a_rack(const Regions& regions, time::Duration election_of
         EXPECT_NE(ward.running(1)->directory.leads_in_term(), 0U);
         const time::Duration died = ward.now();
         ward.crash({1, 4, 7});
-        EXPECT_EQ(co_await here.try_set("history", R"("1h")"), "OK");
+        const auto leads = [&ward](std::uint64_t node) {
+            return ward.running(node) != nullptr &&
+                   ward.running(node)->directory.leads_in_term() != 0;
+        };
+        do {
+            co_await wait_for(here, 50ms);
+        } while (std::ranges::none_of(std::views::iota(2UZ, regions.size() + 1), leads));
         const time::Duration for_directory = ward.now() - died;
+        EXPECT_EQ(co_await here.try_set("history", R"("1h")"), "OK");
         co_await wait_for(here, 30s);
         std::int64_t longest_ms = 0;
         for (const std::uint64_t node : {2, 3, 5, 6, 8, 9}) {
@@ -359,7 +366,7 @@ TEST(RacksLong, TheLossOfOneOfThreeCostsAnElection) {
 TEST(RacksLong, TheLossOfOneInTheHomeRegionCausesNoFailover) {
     Regions regions = in_one_region(9);
     regions.insert(regions.end(), {three_continents()[1], three_continents()[2]});
-    expect_to_outlast_a_rack(regions, 5s);  // Its voters are on three continents.
+    expect_to_outlast_a_rack(regions, 4s);  // Its voters are on three continents.
 }
 
 }  // namespace
