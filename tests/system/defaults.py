@@ -100,13 +100,26 @@ def dev(stack, folder):
 def more_nodes_abroad(stack, folder):
     """The verbs of `distkv cluster` reach the replicas outside the home."""
     first = start_regions(stack, folder, 1)[0]
-    for number in 4, 5:  # The second node of a region gets replicas only once there is a third.
+
+    def add(number):
         added = Node(number, folder, folder / f"data{number}", free_ports(3), [f"127.0.0.1:{first.http}"],
                      region=REGIONS[1])
         added.start()
         stack.callback(added.kill)
         added.wait_until_ready()
+        wait(f"node {number} is active",
+             lambda: json.loads(http(first.http, "/v1/cluster")[1])["nodes"][number - 1]["state"] == "active")
+        return added
+
+    # The second node of a region gets replicas only once there is a third. It is down by then, or its
+    # move could be over before anybody has seen the plan.
+    fourth = add(4)
+    fourth.kill()
+    wait("node 4 is silent", lambda: "4  silent" in says(first.http, "cluster status"))
+    add(5)
     wait("the plan fills node 4", lambda: '"to":4' in says(first.http, "cluster rebalance --dry-run --json"))
+    fourth.start()
+    fourth.wait_until_ready()
     says(first.http, "cluster rebalance")
     nodes = json.loads(http(first.http, "/v1/cluster")[1])["nodes"]
     must(nodes[3]["replicas"] == nodes[1]["replicas"], f"rebalance ended early: {nodes}")
