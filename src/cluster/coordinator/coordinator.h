@@ -17,6 +17,7 @@
 #include "coordinator/border.h"
 #include "coordinator/heat.h"
 #include "coordinator/lanes.h"
+#include "coordinator/outstanding.h"
 #include "coordinator/polls.h"
 #include "coordinator/question.h"
 #include "directory/state.h"
@@ -245,7 +246,7 @@ private:
 
     Parts parts_;
     std::map<base::GroupId, base::NodeId> guesses_;
-    std::set<std::uint64_t> outstanding_;
+    AllSeries outstanding_;
     RetryBudget retries_;
     model::Losses losses_;
     std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.

@@ -151,6 +151,32 @@ TEST(Coordinator, ALostAnswerIsKeptWhileLaterWritesPass) {
     });
 }
 
+// The first attempt is lost. Before the second, later writes leave more answers than a partition
+// remembers of one series: by their number, and by their size.
+TEST(Coordinator, ASlowWriteIsAnsweredAfterThousandsOfLaterOnes) {
+    const partition::RememberedLimits limits;
+    for (const std::size_t bytes : {1, 1000}) {
+        SmallCluster cluster({});
+        const std::string swap = "GETSET {a}b " + std::string(bytes, 'x');
+        EXPECT_EQ(cluster.say(swap), "-");
+        cluster.cut(kOutsider, cluster.home_of("a"));
+        const auto slow = cluster.send("INCR a");
+        cluster.pass(10ms);
+        cluster.mend(kOutsider, cluster.home_of("a"));
+        const std::size_t remembered = std::min(limits.answers_max, limits.bytes_max / bytes);
+        const std::size_t at_once = remembered / 4;
+        for (std::size_t sent = 0; sent <= remembered; sent += at_once) {
+            std::vector<SmallCluster::Sent> later(at_once);
+            std::ranges::generate(later, [&] { return cluster.send(swap); });
+            for (const auto& each : later) {
+                ASSERT_EQ(cluster.hear(each).size(), bytes);
+            }
+        }
+        ASSERT_FALSE(slow->has_value());
+        EXPECT_EQ(cluster.hear(slow), "1");
+    }
+}
+
 // Two writes with numbers from the future make the partition forget all lower ones.
 TEST(Coordinator, AnOvertakenWriteBeginsAgainUnlessAnotherMayHaveSentIt) {
     SmallCluster cluster({});

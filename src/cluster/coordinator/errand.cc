@@ -196,9 +196,7 @@ void Errand::name(time::Hlc stamp) {
     owns_id_ = true;
     if (writes_) {
         std::optional<Outstanding>& first = errands_.first_;
-        request_->needs_from =
-            (first ? *first : first.emplace(owner_.outstanding_, stamp.word)).lowest();
-        CHECK(request_->needs_from <= stamp.word, "a partition must keep this write's answer");
+        (first ? *first : first.emplace(owner_.outstanding_, stamp.word)).add(*request_);
     }
 }
 
@@ -331,6 +329,9 @@ void Errand::record(const Answered& answer) const {
     }
     if (request_ != nullptr) {
         const auto& reply = std::get<model::Reply>(answer);
+        if (writes_ && owns_id_) {
+            errands_.first_->note(reply);
+        }
         owner_.certify(*request_, where_.group, node_, reply);
         owner_.add_region(*context_, where_, reply.at, reply.vector);
         owner_.add_answer(*context_, admitted_, reply.at, writes_);
@@ -374,9 +375,9 @@ Task<void> Errand::try_again(time::Duration took) {
     if (is_at_follower_ || avoids_copying()) {
         co_return attempt(world_.mono_now());
     }
-    // While a write waits at a busy leader, as for its key to come from the disk, thousands of
-    // later ones may pass it, and the partition forgets numbers that old. If no attempt is in
-    // doubt, the write has not happened, and can begin again under a new number.
+    // A few later writes with long answers can fill the partition's memory before this coordinator
+    // hears of them (outstanding.h). If no attempt is in doubt, the write that they have overtaken
+    // has not happened, and can begin again under a new number.
     if (writes_ && owns_id_ && !request_->is_repeated &&
         last_.detail == partition::kTooOldToDeduplicate) {
         last_ = {Errc::kRetry, "later writes to its partition have overtaken the request"};

@@ -292,12 +292,10 @@ Task<Result<void>> Coordinator::clear_partition(model::Context context, model::S
         co_return base::fail(Errc::kRetry,
                              "this node's clock cannot issue timestamps; its disk may be stuck");
     }
-    const Outstanding outstanding(outstanding_, stamp->word);
+    Outstanding outstanding(outstanding_, stamp->word);
     while (left.from < left.until) {
-        model::Request request{.context = context,
-                               .id = id_of(*stamp),
-                               .needs_from = outstanding.lowest(),
-                               .clears = left.from};
+        model::Request request{.context = context, .id = id_of(*stamp), .clears = left.from};
+        outstanding.add(request);
         const time::Hlc at = CO_TRY(co_await execute(std::move(request))).at;
         last = std::max(last, at);
         left.from = CO_TRY(slots_at(context.keyspace, left.from)).until;
