@@ -383,6 +383,7 @@ step_golden() { timeout 120 tests/system/golden.py; }
 step_torture_cores() { DISTKV_NODE_REACTORS=3 step_torture; }
 step_pairs() { timeout 1800 tests/system/pairs.py; }
 step_large() { timeout 600 tests/system/large.py; }
+step_hot_split() { timeout 300 tests/system/hot_split.py; }
 step_memory() { timeout 900 tests/system/memory.py; }
 step_instructions() { timeout 1200 tools/bench/instructions.py; }
 step_delivery() { timeout 300 tests/system/delivery.py; }

@@ -29,6 +29,7 @@ namespace {
 
 constexpr time::Duration kTwinSilenceMax = 10s;
 constexpr time::Duration kLagBeforeSplitMax = 1s;
+constexpr time::Duration kLagBeforeRests = 2s;  // See Writes::rest().
 // The longest that a split holds up new transactions, and then all writes.
 constexpr time::Duration kTransactionsEndWithin = 1500ms;
 constexpr time::Duration kSealedForSplit = 2s;
@@ -50,6 +51,13 @@ Task<Result<void>> Reconciler::split(GroupId group, std::uint64_t term) {
         co_return Result<void>();
     }
     const std::uint64_t epoch = home_state(group, term)->epoch;
+    if (partition::Leading* const leading = partitions_.replicas.last_led(group)) {
+        leading->twin_lags =
+            std::ranges::any_of(client_.state().twins_of(group), [this](GroupId twin) {
+                const auto place = place_of_(twin);
+                return place && place->lag > kLagBeforeRests;
+            });
+    }
     SplitTrouble trouble = trouble_of_split(group);
     if (trouble == SplitTrouble::kNone && !home_state(group, term)->sealed) {
         if (!is_ready_to_split(group)) {

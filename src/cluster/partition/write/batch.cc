@@ -1,4 +1,5 @@
 // The way of a request from its queue to its answer. writes.h has the diagram.
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -95,6 +96,9 @@ Result<Writes::Batch> Writes::begin_batch(GroupId id) {
 
 // Returns its work. The requests that it leaves are the next batch, which checks everything again.
 std::uint64_t Writes::run_batch(GroupId id) {
+    if (resting_.contains(id)) {
+        return 1;
+    }
     Queue& queue = queues_[id];
     Result<Batch> batch = begin_batch(id);
     if (!batch) {
@@ -104,6 +108,8 @@ std::uint64_t Writes::run_batch(GroupId id) {
         queues_.erase(id);
         return 1;
     }
+    const bool rests = batch->state.has_twins && batch->leading.twin_lags;
+    const time::MonoTime began = rests ? world_.mono_now() : time::MonoTime{};
     for (batch_ = &*batch; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
         run_one(*batch, take_first(queue));
     }
@@ -111,7 +117,29 @@ std::uint64_t Writes::run_batch(GroupId id) {
     if (!queue.empty()) {
         due_.push_back(id);
     }
+    if (rests && world_.mono_now() > began) {
+        resting_.insert(id);
+        tasks_.spawn("rest", rest(id, world_.mono_now() - began));
+    }
     return batch->work;
+}
+
+// A partition splits because it is busy, and clients that wait for nothing else take all of its
+// reactor. The copy for a twin, and the log after it, would then move more slowly than the log
+// grows, so the split would never end. Therefore the next batch waits until the reactor has had as
+// much spare time as the last one took. Where there is time to spare, that has soon happened. Reads
+// and other partitions may leave none, so the rest has a limit.
+Task<void> Writes::rest(GroupId id, time::Duration worked) {
+    constexpr time::Duration kWorkedMax = std::chrono::milliseconds(100);
+    constexpr int kHalvesMax = 8;
+    worked = std::min(worked, kWorkedMax);
+    const time::Duration wanted = world_.spare_time() + worked;
+    for (int half = 0; half < kHalvesMax && world_.spare_time() < wanted; ++half) {
+        co_await world_.sleep_for(worked / 2);
+    }
+    resting_.erase(id);
+    due_.push_back(id);
+    has_work_.wake_all();
 }
 
 void Writes::run_one(Batch& batch, QueuedWrite& write) {

@@ -15,6 +15,7 @@
 #include <functional>
 #include <list>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include <boost/intrusive/list.hpp>
@@ -150,6 +151,7 @@ private:
     Task<void> serve();
     Result<Batch> begin_batch(base::GroupId id);
     std::uint64_t run_batch(base::GroupId id);
+    Task<void> rest(base::GroupId id, time::Duration worked);
     void run_one(Batch& batch, QueuedWrite& write);
     [[nodiscard]] bool has_come(base::GroupId id, const Attempt& attempt);
     Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
@@ -218,7 +220,8 @@ private:
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
     base::IdMap<base::GroupId, Queue> queues_;  // The requests of the next batches.
-    std::deque<base::GroupId> due_;             // Has each group whose queue is not empty.
+    std::deque<base::GroupId> due_;  // Has each group whose queue is not empty, unless it rests.
+    std::set<base::GroupId> resting_;
     std::list<Appended> appended_;
     std::list<Appended> settled_;  // Their fate is known.
     Queue answered_;               // Their callers have not been told yet.
