@@ -35,11 +35,22 @@ Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
     co_return answer;
 }
 
+SagaName Sagas::name_of(ByteView id, const std::vector<std::string>& keyspaces) {
+    SagaName name{Bytes(id), {}};
+    for (const std::string& each : keyspaces) {
+        name.keyspaces[each] = cluster_.find_keyspace(each).value_or(Keyspace()).id;
+    }
+    return name;
+}
+
 // A rename changes the users' rules too. By the old name, a step could be refused and the saga be
-// undone. So its runner stops, and the next one that resumes it has the new name.
+// undone; or it could get the rights to a keyspace that has taken that name since. So its runner
+// stops, and the next one that resumes it has the new name.
 bool Sagas::is_outdated(const SagaName& name) {
-    return !std::ranges::all_of(
-        name.keyspaces, [this](ByteView one) { return cluster_.find_keyspace(one).has_value(); });
+    return !std::ranges::all_of(name.keyspaces, [this](const auto& one) {
+        const Result<Keyspace> now = cluster_.find_keyspace(one.first);
+        return now && now->id == one.second;
+    });
 }
 
 // The cluster's own sagas, which compensate orphans, have no user and all rights.
@@ -53,7 +64,7 @@ Result<Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
     if (account != nullptr && account->user.is_enabled) {
         for (const access::Grant& grant : account->user.rights) {
             if (std::ranges::any_of(name.keyspaces,
-                                    [&grant](ByteView one) { return grant.covers(one); })) {
+                                    [&](const auto& one) { return grant.covers(one.first); })) {
                 TRY(here.emplace_back(grant).apply("allkeyspaces"));
             }
         }

@@ -25,14 +25,18 @@ struct SagaCounts {
 
 struct SagaName {
     Bytes id;
-    // The names by which a user may have rights to its keyspace. A child also has its parent's.
-    std::vector<std::string> keyspaces;
+    // The names by which a user may have rights to its keyspace, and what each stood for when the
+    // runner began. A child also has its parent's.
+    std::map<std::string, model::KeyspaceId> keyspaces;
 };
 
 class Sagas {
 public:
     Sagas(world::World& world, Cluster& cluster, Users& users)
         : world_(world), cluster_(cluster), users_(users) {}
+
+    // Call it before the first move, while the names still stand for the saga's keyspace.
+    SagaName name_of(ByteView id, const std::vector<std::string>& keyspaces);
 
     // All three raise `context.seen` to what they have seen.
     //

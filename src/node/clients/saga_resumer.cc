@@ -100,11 +100,12 @@ private:
 
     Task<void> resume(Name name) {
         const directory::State& state = node_.directory.state();
-        service::SagaName saga{name.second, {}};
+        std::vector<std::string> keyspaces;
         for (const auto* its = state.find(name.first); its != nullptr;
              its = state.find(its->parent)) {
-            saga.keyspaces.push_back(its->name);
+            keyspaces.push_back(its->name);
         }
+        const service::SagaName saga = sagas_.name_of(name.second, keyspaces);
         model::Context context{.keyspace = name.first, .client = {.name = "saga"}};
         const ByteView why = co_await sagas_.resume(context, saga, sagas_.parked.contains(name));
         if (why.empty()) {

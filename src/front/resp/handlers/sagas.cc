@@ -104,12 +104,12 @@ Task<void> answer_after_move(Turn& turn, Result<model::Op> move) {
         co_return say_failure(turn, std::move(context).error(), false);
     }
     service::Sagas& sagas = turn.service.sagas();
+    const service::SagaName name =
+        sagas.name_of(turn.words[2], {std::string(turn.client.keyspace_name())});
     Result<commands::SagaAnswer> first = co_await sagas.send(*context, *std::move(move));
     Result<Saga> saga = first ? Result<Saga>(std::move(first->saga))
                               : Result<Saga>(std::unexpected(std::move(first).error()));
     if (saga) {
-        const service::SagaName name{Bytes(turn.words[2]),
-                                     {std::string(turn.client.keyspace_name())}};
         saga = co_await sagas.run(*context, name, *std::move(saga));
     }
     turn.client.seen = std::max(turn.client.seen, context->seen);

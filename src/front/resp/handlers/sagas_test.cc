@@ -45,7 +45,7 @@ Task<Saga> begin_two_increments(Stage& stage) {
 }
 
 Task<void> resume_saga(service::Sagas& sagas, model::Context& context) {
-    const service::SagaName name{"s", {"default"}};
+    const service::SagaName name = sagas.name_of("s", {"default"});
     EXPECT_EQ(co_await sagas.resume(context, name), "");
 }
 
@@ -195,6 +195,20 @@ TEST(Sagas, AreResumedOnlyIfNobodyMovesThem) {
         EXPECT_EQ(co_await client.ask("GET n"), "\"2\"");
         EXPECT_EQ(sagas.counts().resumed, 1U);
         EXPECT_EQ(sagas.counts().done, 1U);
+    });
+}
+
+TEST(Sagas, AreNotRunByANameThatAnotherKeyspaceHasTaken) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        const Saga begun = co_await begin_two_increments(stage);
+        model::Context context = saga_context(stage);
+        service::Sagas& sagas = stage.service.sagas();
+        const service::SagaName outdated{"s", {{"default", model::KeyspaceId{77}}}};
+        EXPECT_FALSE((co_await sagas.run(context, outdated, begun)).value().has_ended());
+        EXPECT_EQ(co_await sagas.resume(context, outdated), "");
+        EXPECT_EQ(co_await client.ask("GET n"), "(nil)");
+        co_await resume_saga(sagas, context);
+        EXPECT_EQ(co_await client.ask("GET n"), "\"2\"");
     });
 }
 
