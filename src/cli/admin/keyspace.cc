@@ -215,8 +215,9 @@ Task<Result<admin::PendingList>> pending_of_setting(const AdminClient& client,
         }
         if (request.setting == "mode" && each.changing > 0) {
             missing.pending.push_back(
-                {fmt::format("{} has the old mode in {}, until all regions keep up", each.name,
-                             counted(each.changing, "partition")),
+                {fmt::format(
+                     "{} has the old mode in {}, until all regions keep up and their nodes answer",
+                     each.name, counted(each.changing, "partition")),
                  each.changing});
         } else if (request.setting == "allow" && !each.pinning.empty()) {
             missing.pending.push_back(
