@@ -21,6 +21,7 @@ READS = {
     "tests": lambda path: not path.endswith(".md"),
     "all": lambda path: True,
 }
+UNIT_TESTS = ("_test.cc", "_test.h")  # They are no part of the program.
 TABLE = "tools/steps.txt"
 
 
@@ -49,6 +50,8 @@ class Sources:
     def record(self, step):
         kind, *also = step.reads
         read = [item for item in self.files.items() if READS[kind](item[0]) or item[0] in also]
+        if set(step.needs) - {"npm"} == {"release"}:
+            read = [item for item in read if not item[0].endswith(UNIT_TESTS)]
         return RECORDS / step.name / hashlib.sha256(repr([read, self.settings]).encode()).hexdigest()
 
     def have_passed(self, step):

@@ -95,6 +95,16 @@ def clones_share_passes():
     expect("that takes no pass from the first clone", run("--deep")[0] == "")
 
 
+def unit_tests_are_no_part_of_the_program():
+    write("tools/steps.txt", TABLE + "[deep third]\nrelease | cores | a build | |\n"
+                                     "swarm | cores | only the program | release | code\n")
+    run("--deep")
+    write("src/new_test.cc", "new")
+    expect("a unit test runs no step of the program alone", run("--deep")[0] == "build compute page server")
+    write("src/new.cc", "newer")
+    expect("its source does", "swarm" in run("--deep")[0])
+
+
 def orphans_count_and_end():
     write("build/orphan.does", LEAVES_AN_ORPHAN)
     expect("the CPU time of an orphan counts", re.search(r"CPU +0m0[1-9]s", run("other")[1]))
@@ -114,5 +124,6 @@ if __name__ == "__main__":
         parts_add_up()
         changes_count()
         clones_share_passes()
+        unit_tests_are_no_part_of_the_program()
         orphans_count_and_end()
         expect("a misspelt step is named", "did you mean server?" in run("--only sever", code=1)[1])
