@@ -45,6 +45,15 @@ struct Link {
     [[nodiscard]] Slice key() const { return key_of(row()); }
 };
 
+// Fetches the links and the key of a row into the processor's cache. The row may be null.
+void prefetch(const Link* row) {
+    constexpr std::uintptr_t kCacheLineBytes = 64;
+    const auto address = reinterpret_cast<std::uintptr_t>(row);
+    __builtin_prefetch(row);
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): arithmetic on a null pointer is undefined.
+    __builtin_prefetch(reinterpret_cast<const void*>(address + kCacheLineBytes));
+}
+
 std::uint64_t written(const Slice& key) {
     static_assert(std::endian::native == std::endian::little, "as RocksDB writes it");
     std::uint64_t when = 0;
@@ -106,7 +115,15 @@ private:
         for (std::size_t level = levels; level-- > 0;) {
             Link* next = last->at(level).load(std::memory_order_acquire);
             // A row found on one level is on all below, so its key need not be compared again.
-            while (next != found && comes_before(next->key(), key)) {
+            // While one is compared, the processor fetches the row that is next if it comes later.
+            while (next != found) {
+                prefetch(next);
+                if (level > 0) {
+                    prefetch(last->at(level - 1).load(std::memory_order_relaxed));
+                }
+                if (!comes_before(next->key(), key)) {
+                    break;
+                }
                 last = next;
                 next = last->at(level).load(std::memory_order_acquire);
             }

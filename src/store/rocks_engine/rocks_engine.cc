@@ -150,7 +150,13 @@ rocksdb::Status remove_range(const Batch::Change& change, rocksdb::WriteBatch& o
 
 rocksdb::Status translate(const std::vector<Batch::Change>& changes, rocksdb::WriteBatch& out) {
     rocksdb::Status status;
-    for (const Batch::Change& change : changes) {
+    constexpr std::size_t kAhead = 8;  // Sorted rows lie all over the memory of their buffer.
+    for (std::size_t i = 0; i < changes.size(); ++i) {
+        const Batch::Change& later = changes[std::min(i + kAhead, changes.size() - 1)];
+        __builtin_prefetch(later.key.data());
+        __builtin_prefetch(later.value.data());
+        __builtin_prefetch(later.value.data() + later.value.size());
+        const Batch::Change& change = changes[i];
         switch (change.kind) {
             case Batch::Kind::kPut:
                 status = out.Put(change.key, change.value);

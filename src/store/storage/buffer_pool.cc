@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <new>
 #include <utility>
@@ -60,6 +61,26 @@ struct PartVersion {
         return std::size_t{key_bytes} + element_bytes + cells_bytes;
     }
     [[nodiscard]] std::size_t cost() const { return kPartBytes + bytes(); }
+
+    // Asks the processor for as much as a typical version has. It must not read the real size.
+    void prefetch() const {
+        for (std::size_t line = 0; line < 4; ++line) {
+            __builtin_prefetch(reinterpret_cast<const char*>(this) + (line * kCacheLineBytes));
+        }
+    }
+
+    // Returns false if they do not have the same size. An old version lies in memory that has long
+    // been unused, and so do its neighbours. Freeing it, and allocating there again, is slower than
+    // this copy, after which the new version is freed instead.
+    bool take_cells_of(const PartVersion& newer) {
+        if (newer.cells_bytes != cells_bytes) {
+            return false;
+        }
+        newer.cells().copy(reinterpret_cast<char*>(this + 1) + key_bytes + element_bytes,
+                           cells_bytes);
+        is_loaded_late = newer.is_loaded_late;
+        return true;
+    }
 
     struct Free {
         void operator()(PartVersion* one) const {
@@ -140,6 +161,11 @@ struct PooledPart {
     [[nodiscard]] PartName name() const { return (applied ? applied : newest->version)->name(); }
 };
 
+// Finds a row without a look at its name.
+struct AnyWithHash {
+    std::uint64_t hash;
+};
+
 // The library looks for the names of these two types.
 struct ByPartName {
     using is_avalanching = void;  // NOLINT(readability-identifier-naming)
@@ -147,6 +173,9 @@ struct ByPartName {
     std::size_t operator()(const auto& one) const { return one.hash; }
     bool operator()(const auto& one, const auto& other) const {
         return one.hash == other.hash && one.name() == other.name();
+    }
+    bool operator()(const AnyWithHash& one, const PooledPart& other) const {
+        return one.hash == other.hash;
     }
 };
 
@@ -172,6 +201,13 @@ struct BufferPool::Parts {
         return version;
     }
 
+    // Call it in a loop that does nothing else. The processor then runs many rounds at once.
+    void prefetch(std::uint64_t hash) {
+        if (const Row row = table.find(AnyWithHash{hash}); row != table.end() && row->applied) {
+            row->applied->prefetch();
+        }
+    }
+
     // Returns 0 if the core is not here.
     std::uint64_t core_of(const PartName& part) {
         const PartVersion* const core =
@@ -193,7 +229,7 @@ struct BufferPool::Parts {
         if (version == nullptr) {
             return {};
         }
-        __builtin_prefetch(version->data() + (2 * kCacheLineBytes));
+        version->prefetch();
         return {Found::kApplied, version->cells()};
     }
 
@@ -203,7 +239,10 @@ struct BufferPool::Parts {
         if (version && (core == 0 || version->cost() > bytes_max / 8)) {
             version.reset();
         }
-        const PartVersion* const before = row == table.end() ? nullptr : row->applied.get();
+        PartVersion* const before = row == table.end() ? nullptr : row->applied.get();
+        if (before != nullptr && version && before->take_cells_of(*version)) {
+            return before->core = core;
+        }
         if (before != nullptr) {
             counts.bytes -= before->cost();
             --counts.parts;
@@ -258,6 +297,10 @@ struct BufferPool::Parts {
     }
 
     void promote(std::deque<PendingVersion>& queue, const LogPlace& at) {
+        for (auto one = queue.begin(); one != queue.end() && one->at == at; ++one) {
+            one->version->prefetch();
+            prefetch(one->hash);
+        }
         for (std::uint64_t core = 0; !queue.empty() && queue.front().at == at; queue.pop_front()) {
             PendingVersion& one = queue.front();
             const bool is_core = one.version->tag == PartName::kCore;
@@ -356,6 +399,17 @@ const PoolCounts& BufferPool::counts() const {
 // A planted bug must go on until its checker sees it.
 void BufferPool::check_promotions() {
     parts_->checks_promotions = !base::any_mutant_is_on();
+}
+
+void BufferPool::prefetch_cores(model::SpaceId space, std::span<const ByteView> keys) const {
+    std::array<std::uint64_t, kPrefetchedMax> hashes;
+    CHECK(keys.size() <= hashes.size());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        hashes[i] = hashed({space, {}, keys[i]}).hash;
+    }
+    for (const std::uint64_t hash : std::span(hashes).first(keys.size())) {
+        parts_->prefetch(hash);
+    }
 }
 
 BufferPool::Found BufferPool::find(const PartName& name, Which which, KeyState& into) {

@@ -70,6 +70,11 @@ public:
     BufferPool(const BufferPool&) = delete;
     BufferPool& operator=(const BufferPool&) = delete;
 
+    // A lookup in a large pool misses the processor's cache three times, one after the other. For
+    // keys that are announced here together, those waits overlap. It changes no result.
+    static constexpr std::size_t kPrefetchedMax = 16;
+    void prefetch_cores(model::SpaceId space, std::span<const ByteView> keys) const;
+
     // Copies the cells of a part into a new state.
     Found find(const PartName& name, Which which, crdt::KeyState& into);
     // Returns the value of a part if it is here and has no other cell. The view is valid until the

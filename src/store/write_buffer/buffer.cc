@@ -115,6 +115,7 @@ void Buffer::add(const storage::Batch& batch) {
         note(of_space->of_whole);
         rows_.push_back({change});
     });
+    link_notes();
     bytes_ += batch.bytes() + batch.size() * kRowBytes;
 }
 
@@ -130,10 +131,21 @@ Buffer::LastNotes& Buffer::last_notes(ByteView prefix) {
     return last_notes_[XXH3_64bits(prefix.data(), prefix.size()) & (last_notes_.size() - 1)];
 }
 
-// Of the row that is being added.
+// Notes the row that is being added. `last` is seldom in the processor's cache, so it is only
+// fetched here, and changed once the batch has been added.
 void Buffer::note(Count& last) {
-    const auto next = static_cast<Count>(notes_.size());
-    notes_.push_back({.row = count(), .before = std::exchange(last, next)});
+    __builtin_prefetch(&last);
+    unlinked_.push_back(&last);
+    notes_.push_back({.row = count(), .before = kNone});
+}
+
+void Buffer::link_notes() {
+    auto next = static_cast<Count>(notes_.size() - unlinked_.size());
+    for (Count* const last : unlinked_) {
+        notes_[next].before = *last;
+        *last = next++;
+    }
+    unlinked_.clear();
 }
 
 // ---- looking

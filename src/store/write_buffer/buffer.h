@@ -83,6 +83,7 @@ private:
     ByteView keep(ByteView bytes);
     LastNotes& last_notes(ByteView prefix);
     void note(Count& last);
+    void link_notes();
     void put_in_order(Count row);
     bool put_noted_in_order(Count& last);
     [[nodiscard]] const Change* range_over(ByteView name, Count from, Count until) const;
@@ -93,6 +94,7 @@ private:
     std::vector<storage::Batch::Folded> folded_;  // Their places are in `rows_`.
     std::vector<Note> notes_;
     std::vector<LastNotes> last_notes_;  // By hash.
+    std::vector<Count*> unlinked_;       // During add(): where each of its notes belongs.
     Names names_{&memory_};
     Count in_order_until_ = 0;
     std::vector<Count> scratch_;

@@ -1,6 +1,7 @@
 #include "partition/write/evaluation.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -21,6 +22,13 @@ namespace {
 constexpr std::size_t kLoadedBytesMax = 16 * base::limits::kValueBytesMax;
 
 constexpr std::uint64_t kWorkOfLookup = 4;
+
+void prefetch_keys(const BufferPool& pool, model::SpaceId space, std::span<const model::Op> ops) {
+    std::array<ByteView, BufferPool::kPrefetchedMax> keys;
+    ops = ops.first(std::min(ops.size(), keys.size()));
+    std::ranges::transform(ops, keys.begin(), [](const model::Op& op) { return ByteView(op.key); });
+    pool.prefetch_cores(space, std::span(keys).first(ops.size()));
+}
 
 }  // namespace
 
@@ -122,7 +130,11 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
     for (const model::Watched& watched : request.watched) {
         static_cast<void>(keys_.open(watched.key));
     }
-    for (const model::Op& op : request.ops) {
+    for (std::size_t i = 0; i < request.ops.size(); ++i) {
+        const model::Op& op = request.ops[i];
+        if (i % BufferPool::kPrefetchedMax == 0) {
+            prefetch_keys(store_.pool(), state_.space(), std::span(request.ops).subspan(i));
+        }
         // A pipeline may end early. It must not spend all its work on keys that it never reaches.
         if (needs_driver() || (request.is_pipeline && work() > work_max() / 4)) {
             break;
