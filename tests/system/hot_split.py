@@ -12,9 +12,10 @@ import subprocess
 import tempfile
 import time
 
-from real_nodes import PROGRAM, Node, expect, free_ports, says
+from real_nodes import PROGRAM, Node, Redis, expect, free_ports, says, wait
 
 LOAD = "bench kv --workload set --keys 100000 --pipeline 16 --clients 512 --for 180s"
+COUNTERS = ("a", "b")  # In the upper and in the lower half of the slots.
 
 
 def has_split(node):
@@ -30,9 +31,20 @@ def judge(stack, folder):
     load = stack.enter_context(subprocess.Popen(
         [PROGRAM, *LOAD.split(), "--endpoints", f"127.0.0.1:{node.resp}"], stdout=subprocess.DEVNULL))
     stack.callback(load.kill)
+    client, rounds = Redis(node.resp), 0
     while not has_split(node) and load.poll() is None:
+        rounds += 1
+        for key in COUNTERS:
+            answer = client.ask(["INCR", key])
+            if answer != f":{rounds}":
+                expect(f"increment {rounds} of {key} counts once, but it answers {answer}", False)
         time.sleep(1)
     expect("the partition splits before its load ends", load.poll() is None)
+    load.kill()
+    expect("both halves have their counters",
+           [client.ask(["GET", key]) for key in COUNTERS] == [str(rounds)] * len(COUNTERS))
+    wait("the halves count the keys that they have", lambda: (
+        client.ask(["DBSIZE"]) == f":{len(client.ask(['KEYS', '*'])) - 1}"))
 
 
 if __name__ == "__main__":
