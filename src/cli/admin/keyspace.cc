@@ -230,10 +230,24 @@ Task<Result<admin::PendingList>> pending_of_setting(const AdminClient& client,
     co_return missing;
 }
 
+// Settings change one at a time, and the active mode and the audit need a fixed number of
+// partitions. So the words that arrange this go before them, wherever the user has put them.
+std::vector<std::string> in_working_order(std::vector<std::string> words) {
+    auto first = std::ranges::find_if(
+        words, [](const std::string& word) { return word == "mode=active" || word == "audit=on"; });
+    for (auto next = first; next != words.end(); ++next) {
+        if (next->starts_with("partitions=") || *next == "atomic=partition") {
+            std::rotate(first++, next, next + 1);
+        }
+    }
+    return words;
+}
+
 Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions& options,
                                 const Output& output) {
     bool has_new_outlook = false;
-    for (const std::string& word : options.settings) {
+    const std::vector<std::string> words = in_working_order(options.settings);
+    for (const std::string& word : words) {
         admin::ChangeSetting request{.name = options.name};
         const std::string whole = CO_TRY(with_code(word));
         request.setting = CO_TRY(request.values.take(whole, false))->name;
@@ -252,7 +266,7 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
             CO_TRY(
                 co_await await_nothing_pending(client.world(), look, options.wait.timeout, output));
         }
-        if (&word == &options.settings.back()) {
+        if (&word == &words.back()) {
             CO_TRY(co_await wait_if_wanted(client, options.name, options.wait, output));
         }
         CO_TRY(report(to_json(done),
