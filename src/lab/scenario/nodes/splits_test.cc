@@ -77,6 +77,23 @@ TEST(Splits, KeepEveryKeyWithItsPastAndItsCounts) {
     planet.expect_all_write(100, Globe::kBegins);
 }
 
+// A read that finds a key expired makes the leader promise half a second of the future.
+TEST(Splits, LetNoKeyExpireEarly) {
+    ThreeNodes planet(1, 200s);
+    tell_grower(planet, [&](Grower& here) -> Task<void> {
+        co_await here.open();
+        co_await here.raise(4);
+        for (int after = 0; after < 20; after += here.is_growing() ? 0 : 1) {
+            const time::MonoTime began = here.node.world.mono_now();
+            EXPECT_EQ(co_await here.in_shop(1, "SET a v PX 5000,SET brief v PX 1"), "OK");
+            co_await here.node.world.sleep_for(20ms);
+            EXPECT_EQ(co_await here.in_shop(1, "EXISTS brief"), "0");
+            const std::chrono::milliseconds left(std::stoi(co_await here.in_shop(1, "PTTL a")));
+            EXPECT_GT(left + (here.node.world.mono_now() - began), 4950ms);
+        }
+    });
+}
+
 // Asks for all keys over and over, so that some call has listed the partitions just before a split.
 std::set<std::string> counts_while_splitting() {
     std::set<std::string> counts;
