@@ -562,6 +562,32 @@ def children(stack, folder):
     expect(f"and its settings {one ^ other or ''}", one == other)
 
 
+def renamed(stack, folder):
+    """Names change after the backup of the whole cluster. Then only those keyspaces are saved."""
+    (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
+    for name, user in ("a", "alice"), ("b", "bob"):
+        distkv(at(node), f"keyspace create {name} journal=1h")
+        ask_all(connect(node, name), [["SET", "secret", user],
+                                      f"ACL SETUSER {user} on >pw keyspace={name} ~* +get".split()])
+    for parent in "p", "q":
+        distkv(at(node), f"keyspace create {parent} journal=1h")
+        distkv(at(node), f"keyspace create {parent}-eu parent={parent} prefix=eu: journal=1h")
+        ask_all(connect(node, parent), [["MSET", "x", "1", "eu:x", "2"]])
+    done(f"backup run {folder}", node)
+    for names in "a old", "b a", "p-eu europe", "q r":
+        distkv(at(node), f"keyspace rename {names}")
+    for name in "old", "a", "p", "r":
+        done(f"backup run {folder} --keyspace {name}", node)
+    notes = done(f"restore {folder}", new)["notes"]
+    for user in "alice", "bob":
+        client = Redis(new.resp)
+        expect(f"{user} reads only what {user} has written",
+               [client.ask(["AUTH", user, "pw"]), client.ask(["GET", "secret"])] == ["+OK", user])
+    expect("the restore names what it leaves out", "--keyspace a --as" in notes)
+    expect_same("a renamed child comes once", dump(node, "p"), dump(new, "p"))
+    expect_same("a renamed parent has its child", dump(node, "r"), dump(new, "q"))
+
+
 def child_elsewhere(stack, folder):
     """The place of the parent is outside the pin of a child."""
     (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
@@ -726,7 +752,7 @@ def memory(stack, folder):
 
 
 CASES = {case.__name__: case for case in (
-    under_load, killed, archived, whole_cluster, older_cluster, omitted, children, child_elsewhere,
+    under_load, killed, archived, whole_cluster, older_cluster, omitted, children, renamed, child_elsewhere,
     exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
 
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "admin/api/regions.h"
+#include "admin/api/views.h"
 #include "backup/settings.h"
+#include "base/format.h"
 
 namespace distkv::backup {
 
@@ -73,6 +75,14 @@ Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
 std::unexpected<base::Error> as_refusal(base::Error error) {
     error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
     return std::unexpected(std::move(error));
+}
+
+Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Teller& teller) {
+    const auto view = CO_TRY(admin::from_json<admin::ViewDefinition>(definition));
+    const Result<admin::Changed> made = co_await calls.ask(admin::kCreateView, view);
+    teller.note(fmt::format("View {} is {}.", view.name,
+                            made ? "being built" : "not created: " + made.error().detail));
+    co_return Result<void>();
 }
 
 }  // namespace distkv::backup

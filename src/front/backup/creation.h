@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "admin/calls.h"
+#include "backup/teller.h"
 
 namespace distkv::backup {
 
@@ -38,6 +39,9 @@ private:
 // name. After a rename, that may be the keyspace of other users, who could then read the child.
 Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
                                     admin::Settings settings);
+
+// A view that the cluster refuses is only noted, so it does not cost the keys.
+Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Teller& teller);
 
 // A region that does not exist is "not found", which is a refusal like any other.
 std::unexpected<base::Error> as_refusal(base::Error error);

@@ -7,6 +7,7 @@
 
 #include "admin/calls.h"
 #include "backup/manifest.h"
+#include "service/feed.h"
 
 namespace distkv::backup {
 
@@ -29,17 +30,32 @@ struct Facts {
     std::string cluster = {};       // The id of the one that it was read from.
     bool is_outdated = false;       // Its children have changed, or release 1.0 has made its base.
     bool is_from_old_node = false;  // A node of release 1.0 has served its base.
+    std::uint64_t id = 0;           // The keyspace's, in that cluster. Release 1.0 has left it out.
+    // If the name has meant another keyspace before: the moment of this one's first backup.
+    std::uint64_t named_us = 0;
 
     admin::Fields fields() {
-        return {admin::maybe({"omitted", omitted}), admin::maybe({"cluster", cluster}),
-                admin::maybe({"children", children}), admin::maybe({"is_outdated", is_outdated}),
-                admin::maybe({"is_from_old_node", is_from_old_node})};
+        return {admin::maybe({"omitted", omitted}),
+                admin::maybe({"cluster", cluster}),
+                admin::maybe({"children", children}),
+                admin::maybe({"is_outdated", is_outdated}),
+                admin::maybe({"is_from_old_node", is_from_old_node}),
+                admin::maybe({"id", id}),
+                admin::maybe({"named_us", named_us})};
     }
 
     // A manifest of release 1.0 has none.
     static Facts of(const Manifest& manifest) {
         return admin::from_json<Facts>(admin::value_in(manifest.settings, kFactsSetting))
             .value_or(Facts{.is_outdated = !manifest.settings.empty()});
+    }
+    // `earlier` are the facts of the folder's last backup. A cluster that has replaced another has
+    // ids of its own for the same keyspaces.
+    void note_identity(const Manifest& manifest, const Facts& earlier) {
+        const auto cursor = service::FeedCursor::parse(manifest.cursor);
+        id = cursor ? cursor->keyspace.value : 0;
+        const bool is_another = earlier.cluster == cluster && earlier.id != 0 && earlier.id != id;
+        named_us = is_another ? manifest.from.micros() : earlier.named_us;
     }
     [[nodiscard]] std::string as_setting() const {
         return std::string(kFactsSetting) + '=' + admin::to_json(*this).line();

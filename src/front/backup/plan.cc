@@ -1,6 +1,7 @@
 #include "backup/plan.h"
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 
 #include "backup/upkeep.h"
@@ -19,6 +20,17 @@ Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> momen
         backups.pop_back();
     }
     return folder.read(backups.back());
+}
+
+// Returns Facts::named_us of the keyspace that had the folder's name at that moment.
+std::uint64_t naming_at(const Folder& folder, time::Hlc moment) {
+    for (const std::string& name : folder.backups() | std::views::reverse) {
+        const Result<Manifest> manifest = folder.read(name);
+        if (manifest && Facts::of(*manifest).named_us <= moment.micros()) {
+            return Facts::of(*manifest).named_us;
+        }
+    }
+    return 0;
 }
 
 }  // namespace
@@ -42,7 +54,9 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
     return base::fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
-Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
+Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment,
+                          std::optional<time::Hlc> named_at) {
+    const std::uint64_t naming = named_at ? naming_at(folder, *named_at) : 0;
     const time::Hlc wanted = moment.value_or(time::kHlcMax);
     std::vector<std::string> backups = folder.backups();
     std::erase_if(backups, [begun = time_in_name(wanted.physical())](const std::string& name) {
@@ -53,7 +67,7 @@ Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment) {
     }
     for (bool is_latest = true; !backups.empty(); backups.pop_back()) {
         Manifest manifest = TRY(folder.read(backups.back()));
-        if (manifest.from > wanted) {
+        if (manifest.from > wanted || (named_at && Facts::of(manifest).named_us != naming)) {
             continue;
         }
         const bool stands_in =
@@ -84,11 +98,52 @@ Result<void> Plan::examine(const Teller& teller) {
     return {};
 }
 
+bool Plan::overlaps(const Plan& other) const {
+    const std::string ours = admin::value_in(manifest.settings, "prefix");
+    const std::string theirs = admin::value_in(other.manifest.settings, "prefix");
+    return !ours.empty() && (ours.starts_with(theirs) || theirs.starts_with(ours)) &&
+           admin::value_in(manifest.settings, "parent") ==
+               admin::value_in(other.manifest.settings, "parent");
+}
+
 std::uint64_t Plan::run() const {
     const std::string base = manifest.files.empty() ? "" : manifest.files.front().name;
     const Bytes digest = sha256_of(fmt::format("{} {}", base, moment));
     // It is not 0, and JSON has it exactly.
     return (base::Decoder(digest).fixed<std::uint64_t>().value() >> 12U) | 1U;
+}
+
+bool is_backup_of(const Archive& archive, const Manifest& manifest, const Facts::Child& child,
+                  const Plan& parent) {
+    const auto is_same = [&](std::string_view setting) {
+        return admin::value_in(manifest.settings, setting) ==
+               admin::value_in(child.settings, setting);
+    };
+    if (!is_same("prefix") || is_same("parent")) {
+        return is_same("prefix");
+    }
+    const auto folders = folders_of(archive, admin::value_in(manifest.settings, "parent"));
+    const Result<Plan> renamed =
+        folders ? Plan::choose(folders->front(), {}) : std::unexpected(folders.error());
+    const Facts ours = Facts::of(parent.manifest);
+    const Facts theirs = renamed ? Facts::of(renamed->manifest) : Facts{};
+    return ours.id != 0 && ours.id == theirs.id && ours.cluster == theirs.cluster;
+}
+
+Result<void> tell_of_later(const Archive& archive, const Manifest& cluster,
+                           const std::set<std::string>& taken, const Teller& teller) {
+    for (const Folder& folder : TRY(folders_of(archive, {}))) {
+        const Result<Manifest> last = folder.read(folder.backups().back());
+        if (last && !folder.keyspace().empty() && last->until > cluster.until &&
+            (!taken.contains(folder.keyspace()) ||
+             Facts::of(*last).named_us > cluster.until.micros())) {
+            teller.note(fmt::format(
+                "A keyspace has got the name {0} after the last backup of the whole cluster. It "
+                "is left out; to have it too: distkv restore PLACE --keyspace {0} --as NAME",
+                folder.keyspace()));
+        }
+    }
+    return {};
 }
 
 }  // namespace distkv::backup

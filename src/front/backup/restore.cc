@@ -6,7 +6,6 @@
 #include <set>
 
 #include "admin/api/regions.h"
-#include "admin/api/views.h"
 #include "backup/creation.h"
 #include "backup/facts.h"
 #include "backup/plan.h"
@@ -353,15 +352,6 @@ Task<Result<void>> add_shared(Calls& calls, Bytes shared, const Teller& teller) 
     co_return Result<void>();
 }
 
-// A view that the cluster refuses does not cost the keys.
-Task<Result<void>> add_view(Calls& calls, std::string definition, const Teller& teller) {
-    const auto view = CO_TRY(admin::from_json<admin::ViewDefinition>(definition));
-    const Result<admin::Changed> made = co_await calls.ask(admin::kCreateView, view);
-    teller.note(fmt::format("View {} is {}.", view.name,
-                            made ? "being built" : "not created: " + made.error().detail));
-    co_return Result<void>();
-}
-
 // The keyspaces of one restore. Each parent comes before its children.
 struct WholeRestore {
     Calls& calls;
@@ -369,12 +359,15 @@ struct WholeRestore {
     const RestoreOptions& options;
     const Teller& teller;
     bool is_cluster = false;
+    // When the users of a cluster were saved. Their rights go by the names of that moment.
+    std::optional<time::Hlc> named_at = {};
     std::deque<KeyspaceRestore> each = {};
     std::deque<KeyspaceRestore> without_keys = {};  // Children that are only reserved.
     std::set<std::string> taken = {};  // Those of both lists, by their names in the backup.
 
     Result<Plan> plan_for(const std::string& keyspace) const {
-        Plan plan = TRY(Plan::choose(TRY(folders_of(archive, keyspace)).front(), options.moment));
+        Plan plan =
+            TRY(Plan::choose(TRY(folders_of(archive, keyspace)).front(), options.moment, named_at));
         if (!options.as.empty()) {  // The clients of the original must not write to a copy.
             plan.manifest.settings = without(std::move(plan.manifest.settings), {"database"});
         }
@@ -391,6 +384,12 @@ struct WholeRestore {
             co_return Result<void>();  // Its parent has brought it.
         }
         Plan plan = CO_TRY(plan_for(keyspace));
+        // The parent's backup may be newer than the cluster's, and know the child by another name.
+        const auto is_heir = [&](const auto& one) { return one.plan().overlaps(plan); };
+        if (std::ranges::any_of(each, is_heir) || std::ranges::any_of(without_keys, is_heir)) {
+            teller.note(fmt::format("Child {} is left out: a later one has its prefix.", keyspace));
+            co_return Result<void>();
+        }
         const Facts facts = Facts::of(plan.manifest);
         KeyspaceRestore& parent = each.emplace_back(
             calls, std::move(plan), options.as.empty() ? keyspace : options.as, is_cluster, teller);
@@ -426,8 +425,7 @@ struct WholeRestore {
         if (!found && found.error().code != Errc::kNotFound) {
             co_return std::unexpected(found.error());
         }
-        const bool is_saved = found && with(found->manifest.settings, {"parent", "prefix"}) ==
-                                           with(child.settings, {"parent", "prefix"});
+        const bool is_saved = found && is_backup_of(archive, found->manifest, child, parent.plan());
         Plan plan = is_saved ? *std::move(found)
                              : Plan{parent.plan().folder, {.settings = child.settings}, {}};
         taken.insert(child.name);
@@ -477,10 +475,12 @@ Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, Resto
                                      const Teller& teller) {
     const Manifest whole = CO_TRY(what_to_restore(archive, options));
     WholeRestore all{calls, archive, options, teller, !whole.shared.empty()};
+    all.named_at = all.is_cluster ? std::optional(whole.until) : std::nullopt;
     for (const std::string& keyspace : whole.keyspaces) {
         CO_TRY(co_await all.add(keyspace));
     }
     if (all.is_cluster) {
+        CO_TRY(options.moment ? Result<void>() : tell_of_later(archive, whole, all.taken, teller));
         CO_TRY(co_await add_shared(calls, whole.shared, teller));
     }
     const RestoreOutcome outcome = CO_TRY(co_await all.run());

@@ -160,6 +160,7 @@ private:
             return std::nullopt;
         }
         Result<Manifest> last = folder.read(backups.back());
+        earlier_ = last ? Facts::of(*last) : Facts{};
         if (last && !options_.takes_over) {
             owner_ = last->cursor.empty() ? Facts::of(*last).cluster : cluster_in(last->cursor);
         }
@@ -306,6 +307,8 @@ private:
             }
         }
         note_children(CO_TRY(co_await children_of(calls_, options_.keyspace)), until_before);
+        facts_.note_identity(manifest, earlier_);
+        earlier_ = facts_;
         manifest.settings = settings_;
         manifest.settings.push_back(facts_.as_setting());
         manifest.cursor = has_journal_ && !manifest.is_blurred ? manifest.cursor : "";
@@ -396,6 +399,7 @@ private:
     Settings settings_;
     bool has_old_node_ = false;  // Release 1.0 leaves escrow counters out, and does not say so.
     Facts facts_;                // Of the backup that is being written, or was written last.
+    Facts earlier_;              // Of the last one that is finished.
     PackKeeper packs_{archive_, options_.events_from};
     std::set<std::string> lacking_packs_;  // Those that `facts_` has named.
     std::string owner_;                    // The cluster of the last backup. Empty: any may go on.
