@@ -207,7 +207,9 @@ private:
             if (!ended) {
                 notify(bed_.on.failure, id, ended.error());
             }
-            if (world.reactor_count() > 1) {
+            // A real server ends when it fails. If it went on in the same process, a duplicate of a
+            // call that it has served could reach it again, which the network rules out.
+            if (world.reactor_count() > 1 || !ended) {
                 co_await end_reactor(world, ended.has_value());
             }
             co_await world.sleep_for(kRestartServerAfter);
