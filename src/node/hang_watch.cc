@@ -62,7 +62,13 @@ struct PermissionWatch {
         permitted_at = merges || leads_a_waiting_home(running) ? permitted_at : now;
         running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);
 
-        renews_since = running.directory.state().cluster().regions.size() > 1 ? renews_since : now;
+        // A node that misses changes of settings cannot serve the partitions that it leads. So it
+        // is also cut off in one region, if only the others hear the leader of the directory.
+        const base::NodeId leader = running.probes.leader_of(control::kDirectoryGroup);
+        const bool misses_leader = leader != base::NodeId{} && leader != running.world.node() &&
+                                   running.host.is_silent(world::control_address(leader));
+        const bool has_regions = running.directory.state().cluster().regions.size() > 1;
+        renews_since = has_regions || misses_leader ? renews_since : now;
         running.probes.set_condition(
             kCutOff, now - renews_since >= kCutOffAfter &&
                          !running.directory.copy().was_current_since(now - kCutOffAfter));
