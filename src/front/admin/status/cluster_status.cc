@@ -165,7 +165,10 @@ std::string cut_links(const ClusterStatus& status) {
                 status.is_up(other)) {
                 return capital(names_of({one, other})) +
                        " do not hear each other, though both are up: check the network between "
-                       "them.";
+                       "them." +
+                       (status.leaderless == 0 ? ""
+                                               : " There is no leader for " +
+                                                     many(status.leaderless, "partition") + ".");
             }
         }
     }

@@ -5,7 +5,7 @@
 
 #include "admin/status/safety.h"
 #include "base/format.h"
-#include "directory/branch.h"
+#include "control/reconcile/healing.h"
 #include "directory/global.h"
 
 namespace distkv::admin {
@@ -21,11 +21,8 @@ struct Advice {
 };
 
 bool lacks_majority(const ClusterStatus& status, base::GroupId group) {
-    const directory::Branch& branch = *status.directory.find(group);
-    const auto up = std::ranges::count_if(branch.replicas, [&](const auto& at) {
-        return at.second.is_wanted() && status.is_up(at.second.node);
-    });
-    return 2 * static_cast<std::size_t>(up) <= directory::wanted_voters(branch);
+    const control::Sight sight{[&status](base::NodeId node) { return status.is_up(node); }, {}};
+    return !control::has_live_majority(sight, *status.directory.find(group));
 }
 
 Advice advise_on_home(const Safety& safety, base::GroupId home) {

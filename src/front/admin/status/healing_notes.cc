@@ -6,6 +6,7 @@
 #include "admin/status/cluster_status.h"
 #include "base/format.h"
 #include "control/reconcile/healing.h"
+#include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/weight.h"
 #include "placement/planner.h"
@@ -44,8 +45,12 @@ void add_notes_on(const ClusterStatus& status, const control::Sight& sight, Node
         for (const auto& [id, replica] : branch.replicas) {
             if (replica.node == node && replica.is_wanted()) {
                 ++counts[of_region ? of_region : control::obstacle_to(state, sight, branch, node)];
-            } else if (replica.node == node && replica.votes()) {
-                ++counts[std::nullopt];  // Its successor is catching up.
+            } else if (replica.node == node && replica.votes()) {  // It is leaving.
+                if (!control::has_live_majority(sight, branch)) {
+                    ++counts[control::Obstacle::kNoMajority];
+                } else if (directory::is_adding(branch)) {
+                    ++counts[std::nullopt];  // Its successor is catching up.
+                }
             }
         }
     }

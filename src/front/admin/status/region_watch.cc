@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "admin/status/held_keys.h"
+#include "control/reconcile/healing.h"
+#include "directory/branch.h"
 #include "directory/next_change.h"
 #include "directory/places/pins.h"
 #include "directory/voters.h"
@@ -167,9 +169,12 @@ Safety RegionWatch::safety() const {
     const multiraft::GroupView* const voters = parts_.host.find(directory::kDirectoryGroup);
     const auto is_up = [this](NodeId node) { return parts_.probes.is_up(node); };
     return {parts_.copy.state(),
-            [this](base::GroupId group) {
-                return parts_.failovers.silence_of(*parts_.copy.state().find(group)) >=
-                       control::kFailoverSilence;
+            [this, is_up](base::GroupId group) {
+                // The watch doubts a changing group if any one of its nodes is silent.
+                const directory::Branch& branch = *parts_.copy.state().find(group);
+                return parts_.failovers.silence_of(branch) >= control::kFailoverSilence &&
+                       (!directory::is_changing(branch) ||
+                        !control::has_live_majority({is_up, {}}, branch));
             },
             [this](base::GroupId group) {
                 return parts_.probes.can_write(*parts_.copy.state().find(group));
