@@ -82,6 +82,18 @@ bool holds_any(const Branch& branch, NodeId node) {
     return any_of(branch, [node](const Replica& r) { return r.node == node; });
 }
 
+// No copy of the directory has yet let its node destroy it. The leader may have just removed it
+// from the group. Then it joins again as a learner, with all that it has promised.
+ReplicaId may_stay_on(const Cluster& cluster, const Branch& branch, NodeId node) {
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.node == node && !replica.is_wanted() && replica.role == Role::kVoter &&
+            !replica.lost && !replica.destroyed && cluster.feature_level >= model::kFeatureLevel2) {
+            return id;
+        }
+    }
+    return raft::kNobody;
+}
+
 NodeId node_of(const Branch& branch, ReplicaId replica) {
     const auto found = branch.replicas.find(replica);
     return found == branch.replicas.end() ? NodeId() : found->second.node;

@@ -110,14 +110,19 @@ bool may_change(const directory::State& state, const directory::Branch& branch) 
     return (!directory::is_changing(branch) || is_short) && !directory::has_lost_majority(branch);
 }
 
+bool ClusterView::must_leave_first(const directory::Branch& branch, NodeId node) const {
+    return directory::holds_any(branch, node) &&
+           directory::may_stay_on(state_.cluster(), branch, node) == raft::kNobody;
+}
+
 bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
     const directory::Branch& branch = *state_.find(group);
     const bool repairs = move.from && move.to && move.from == dead_newcomer(state_, branch) &&
                          !directory::has_lost_majority(branch);
     // Placement knows nothing of a silent node until that is declared dead. A replica that leaves
     // without a successor, as when the replication is lowered, may be needed for the majority.
-    const bool stops_group = !move.to && !has_live_majority(sight_, branch, *move.from);
-    return !stops_group && !(move.to && directory::holds_any(branch, *move.to)) &&
+    const bool stops_group = !move.to && !can_do_without(sight_, branch, *move.from);
+    return !stops_group && !(move.to && must_leave_first(branch, *move.to)) &&
            (repairs || may_change(state_, branch)) && !directory::must_span(state_, branch) &&
            !directory::has_outliers(state_, branch);
 }
@@ -151,7 +156,7 @@ bool ClusterView::must_wait(const directory::Branch& branch, const placement::Mo
     if (!move.to) {
         return directory::wanted_voters(branch) <= state_.replicas_wanted(branch);
     }
-    return directory::holds_any(branch, *move.to) || !can_take(state_, sight_, branch, *move.to);
+    return must_leave_first(branch, *move.to) || !can_take(state_, sight_, branch, *move.to);
 }
 
 std::vector<placement::Move> ClusterView::moves() const {
@@ -200,6 +205,12 @@ void avoid_silent_nodes(const Sight& sight, const std::vector<placement::Member>
         }
     }
     for (placement::Partition& part : keyspace.partitions) {
+        if (living < keyspace.replicas_wanted && part.replicas.empty()) {
+            // A new partition needs all who are up, and only the rest of its replicas are silent.
+            const std::size_t needed = std::min(silent.size(), keyspace.replicas_wanted - living);
+            part.leaving.insert(part.leaving.end(), silent.begin() + std::ptrdiff_t(needed),
+                                silent.end());
+        }
         if (living < keyspace.replicas_wanted || part.replicas.size() == keyspace.replicas_wanted) {
             continue;
         }

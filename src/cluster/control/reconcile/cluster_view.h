@@ -52,6 +52,8 @@ public:
 private:
     void add_members();
     void add_keyspaces(const Probes& probes);
+    // Whether the node's replica is in the way of a new one.
+    [[nodiscard]] bool must_leave_first(const directory::Branch& branch, base::NodeId node) const;
     [[nodiscard]] bool must_wait(const directory::Branch& branch,
                                  const placement::Move& move) const;
 
@@ -69,7 +71,7 @@ void avoid_unfit_nodes(const directory::State& state, const Sight& sight,
                        const std::vector<placement::Member>& members, placement::Partition& part);
 
 // A partition that gains replicas gets none on a silent node, and one that loses some loses those
-// first. If too few members are up, this does nothing.
+// first. If too few members are up, this only sees to it that a new partition gets all of them.
 void avoid_silent_nodes(const Sight& sight, const std::vector<placement::Member>& members,
                         placement::Keyspace& keyspace);
 

@@ -22,7 +22,27 @@ bool may_have_replicas(const Member& member) {
            !directory::holds_no_data(member);
 }
 
+// Whether some voter could lead, and commit with those that it reaches.
+bool can_write(const Sight& sight, const Branch& branch, NodeId without) {
+    const auto has_majority = [&](NodeId leader) {
+        Sight from_there = sight;
+        from_there.is_up = [&](NodeId node) {
+            return sight.is_up(node) && !sight.disk_of(node).value_or(DiskUse{}).is_short &&
+                   (node == leader || (!sight.misses(leader, node) && !sight.misses(node, leader)));
+        };
+        return from_there.is_up(leader) && has_live_majority(from_there, branch, without);
+    };
+    return std::ranges::any_of(std::views::values(branch.replicas), [&](const auto& replica) {
+        return replica.votes() && replica.node != without && has_majority(replica.node);
+    });
+}
+
 }  // namespace
+
+bool can_do_without(const Sight& sight, const Branch& branch, NodeId node) {
+    return has_live_majority(sight, branch, node) &&
+           (can_write(sight, branch, node) || !can_write(sight, branch, {}));
+}
 
 bool has_live_majority(const Sight& sight, const Branch& branch, NodeId without) {
     int lead = 0;
@@ -53,7 +73,13 @@ Sight sight_of(const State& state, const Probes& probes) {
         disk.is_short = probes.conditions_of(node).has(Condition::kDiskLow);
         return disk;
     };
-    return {is_up, disk_of};
+    const auto misses = [&probes](NodeId one, NodeId other) {
+        const AddressGossip::Last* const last = probes.gossip().last_of(one);
+        return last != nullptr &&
+               (probes.is_large() ? last->news.misses.contains(other)
+                                  : !std::ranges::binary_search(last->news.hears, other));
+    };
+    return {is_up, disk_of, misses};
 }
 
 std::optional<Obstacle> obstacle_in(const State& state, const Sight& sight,

@@ -21,6 +21,8 @@ namespace distkv::control {
 struct Sight {
     std::function<bool(base::NodeId)> is_up;  // Any node hears it, so no single cut link counts.
     std::function<std::optional<DiskUse>(base::NodeId)> disk_of;
+    // Whether the first node has said that it does not hear the second.
+    std::function<bool(base::NodeId, base::NodeId)> misses = [](auto, auto) { return false; };
 };
 // Both arguments must outlive the result.
 Sight sight_of(const directory::State& state, const Probes& probes);
@@ -28,6 +30,10 @@ Sight sight_of(const directory::State& state, const Probes& probes);
 // Whether most of the branch's voters are up. The one on the node `without` is left out.
 bool has_live_majority(const Sight& sight, const directory::Branch& branch,
                        base::NodeId without = {});
+
+// Whether the voter on that node may leave without a successor. The others must have a majority
+// that is up. If the group can write now, they must also hear each other, and have room.
+bool can_do_without(const Sight& sight, const directory::Branch& branch, base::NodeId node);
 
 // Why a replica is not made again. The first four hold for a whole region.
 enum class Obstacle : std::uint8_t {

@@ -151,8 +151,16 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
     if (!wanted.is_async && avoids_pairs(directory, create.policy, create.regions.size(), home)) {
         control::keep_one_member(there, probes);
     }
-    control::avoid_silent_nodes(control::sight_of(directory, probes), there.members, empty);
+    const control::Sight sight = control::sight_of(directory, probes);
+    control::avoid_silent_nodes(sight, there.members, empty);
     for (placement::Partition& each : placement::placed(there, std::move(empty)).partitions) {
+        const auto up = static_cast<std::size_t>(std::ranges::count_if(each.replicas, sight.is_up));
+        if (!each.replicas.empty() && 2 * up <= each.replicas.size() &&
+            check_keyspace_name(create.name)) {
+            return fail(Errc::kRetry,
+                        "too few of the nodes that would hold the keyspace are up, so it could "
+                        "take no writes; see `distkv cluster status`");
+        }
         create.placement.push_back(std::move(each.replicas));
     }
     return create;

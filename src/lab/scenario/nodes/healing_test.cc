@@ -271,6 +271,64 @@ TEST(Healing, ReplacesAReplicaThatWasStillJoining) {
     });
 }
 
+// The only node that is left for the replica is the one that it was to leave.
+TEST(Healing, TakesBackAMoveWhoseTargetHasDied) {
+    Ward ward(in_one_region(4));
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        ward.crash({3});
+        const auto& branches = here.state().contents().branches;
+        const auto [group, branch] = *std::ranges::find_if(
+            branches, [](const auto& at) { return !directory::holds_any(at.second, {3}); });
+        const raft::ReplicaId source = branch.replicas.begin()->first;
+        co_await ThreeNodes::submit(here.node, directory::Place{group, branch.change, {3}, source});
+        co_await set_healing(here, R"({"after_s":1})");
+        co_await wait_for(here, 20s);
+        ward.expect_whole();
+        EXPECT_TRUE(branches.at(group).replicas.at(source).is_wanted());
+    });
+}
+
+void expect_writes_while_lowering(base::NodeId cut_from_second) {
+    Ward ward(in_one_region(3));
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        ward.cut(cut_from_second, {2});
+        co_await wait_for(here, 10s);
+        EXPECT_EQ(co_await here.try_set("replication", "1", "default"), "OK");
+        co_await wait_for(here, 15s);
+        for (int key = 0; key < 40; ++key) {
+            EXPECT_EQ(co_await here.say(fmt::format("SET key{} 1", key)), "OK") << key;
+        }
+        ward.mend(cut_from_second, {2});
+        co_await wait_for(here, 10s);
+        co_await here.settle();
+        ward.expect_whole(1);
+    });
+}
+
+TEST(Healing, ALowerReplicationLeavesNoTwoVotersThatDoNotHearEachOther) {
+    expect_writes_while_lowering({3});
+}
+
+// Node 1 leads the directory at first.
+TEST(Healing, ANodeThatDoesNotHearTheDirectorysLeaderStillLearnsOfASetting) {
+    expect_writes_while_lowering({1});
+}
+
+TEST(Healing, ANewKeyspaceHasAMajorityThatIsUpOrIsRefused) {
+    Ward ward(in_one_region(4));
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        ward.crash({3});
+        co_await wait_for(here, 10s);
+        ward.crash({2});
+        co_await wait_for(here, 10s);
+        EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces", R"({"name":"shop","partitions":4})"),
+                  "OK");
+        EXPECT_EQ(co_await here.at(4, "SELECT shop,MSET a 1 b 2 c 3 d 4"), "OK");
+        EXPECT_SAYS(co_await here.call("POST", "/v1/keyspaces", R"({"name":"x","replication":4})"),
+                    "too few of the nodes that would hold the keyspace are up");
+    });
+}
+
 TEST(Healing, WaitsForTheLastNodeOfRelease1) {
     Ward ward(in_one_region(4));
     ward.stay_at_feature_level_1();
