@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <deque>
-#include <new>
 #include <utility>
 #include <vector>
 
@@ -16,6 +15,7 @@
 #include "base/mutant.h"
 #include "crdt/liveness.h"
 #include "storage/packed_state.h"
+#include "storage/part_version.h"
 
 namespace distkv::storage {
 
@@ -24,86 +24,10 @@ using crdt::Tag;
 
 namespace {
 
-// Beside its name and its cells a part costs its head, its places in the table and the ring, and an
-// allocation.
-constexpr std::size_t kPartBytes = 112;
-constexpr std::size_t kCacheLineBytes = 64;
-
 // A thousand pending EXPIREs of one large string would hold a thousand copies of it. So a version
 // above this size gives up its cells when a newer one comes, and the engine serves reads meanwhile.
 // A follower would copy it a thousand times. It forgets such a version instead of patching it.
 constexpr std::size_t kReplacedBytesMax = std::size_t{16} << 10;
-
-// The name and the cells follow this struct in memory, so that a lookup misses the processor's
-// cache twice, not three times.
-struct PartVersion {
-    // Each core that enters the cache gets a new number, and its elements have the same. They count
-    // only while it is here, so forgetting a core forgets the whole key.
-    std::uint64_t core = 0;
-    std::uint32_t in_ring = 0;
-    std::uint32_t space = 0;
-    std::uint32_t key_bytes = 0;
-    std::uint32_t element_bytes = 0;
-    std::uint32_t cells_bytes = 0;
-    std::uint16_t slot = 0;
-    Tag tag{};
-    bool asked_for : 1 = false;
-    bool is_loaded_late : 1 = false;  // A version was pending already, and does not build on it.
-
-    [[nodiscard]] const char* data() const { return reinterpret_cast<const char*>(this + 1); }
-    [[nodiscard]] PartName name() const {
-        return {{space}, {slot}, {data(), key_bytes}, tag, {data() + key_bytes, element_bytes}};
-    }
-    [[nodiscard]] ByteView cells() const {
-        return {data() + key_bytes + element_bytes, cells_bytes};
-    }
-    [[nodiscard]] std::size_t bytes() const {
-        return std::size_t{key_bytes} + element_bytes + cells_bytes;
-    }
-    [[nodiscard]] std::size_t cost() const { return kPartBytes + bytes(); }
-
-    // Asks the processor for as much as a typical version has. It must not read the real size.
-    void prefetch() const {
-        for (std::size_t line = 0; line < 4; ++line) {
-            __builtin_prefetch(reinterpret_cast<const char*>(this) + (line * kCacheLineBytes));
-        }
-    }
-
-    // Returns false if they do not have the same size. An old version lies in memory that has long
-    // been unused, and so do its neighbours. Freeing it, and allocating there again, is slower than
-    // this copy, after which the new version is freed instead.
-    bool take_cells_of(const PartVersion& newer) {
-        if (newer.cells_bytes != cells_bytes) {
-            return false;
-        }
-        newer.cells().copy(reinterpret_cast<char*>(this + 1) + key_bytes + element_bytes,
-                           cells_bytes);
-        is_loaded_late = newer.is_loaded_late;
-        return true;
-    }
-
-    struct Free {
-        void operator()(PartVersion* one) const {
-            ::operator delete(one, sizeof *one + one->bytes());
-        }
-    };
-};
-using OwnedVersion = std::unique_ptr<PartVersion, PartVersion::Free>;
-
-OwnedVersion make_version(const PartName& name, ByteView cells) {
-    const PartVersion head{.space = static_cast<std::uint32_t>(name.space.value),
-                           .key_bytes = static_cast<std::uint32_t>(name.key.size()),
-                           .element_bytes = static_cast<std::uint32_t>(name.element.size()),
-                           .cells_bytes = static_cast<std::uint32_t>(cells.size()),
-                           .slot = static_cast<std::uint16_t>(name.slot.value),
-                           .tag = name.tag};
-    OwnedVersion version(new (::operator new(sizeof head + head.bytes())) PartVersion(head));
-    char* next = reinterpret_cast<char*>(version.get() + 1);
-    for (const ByteView piece : {name.key, name.element, cells}) {
-        next += piece.copy(next, piece.size());
-    }
-    return version;
-}
 
 // In a primary keyspace, the entry that removes a value or an amount also supersedes the removal. A
 // replica that has the element in its pool drops it at once. One that loads the element before the
