@@ -74,10 +74,12 @@ void History::take(ReplicaId id, const Given& now, std::set<ReplicaId>& seen) {
     if (known.erased) {
         complain(name + " is back, though it was erased");
     }
-    if (known.gone && !now.gone) {
+    // Its node may destroy a gone replica once that is outside the group, or lost.
+    if (known.gone && !now.gone && !known.is_sound_voter) {
         complain(name + " is wanted again");
     }
     known.gone = now.gone;
+    known.is_sound_voter = now.is_sound_voter;
     if (is_new && id.value != given_.size()) {
         complain(name + " is not the next that could be given");
     }
@@ -93,7 +95,10 @@ void History::watch_replicas(const Contents& contents) {
     }
     for (const auto& [group, branch] : contents.branches) {
         for (const auto& [id, replica] : branch.replicas) {
-            all[id] = {.group = group, .node = replica.node, .gone = !replica.is_wanted()};
+            all[id] = {.group = group,
+                       .node = replica.node,
+                       .gone = !replica.is_wanted(),
+                       .is_sound_voter = replica.role == Role::kVoter && !replica.lost};
         }
     }
     for (const auto& [id, now] : all) {

@@ -36,6 +36,7 @@ private:
         GroupId group;
         NodeId node;
         bool gone = false;
+        bool is_sound_voter = false;
         bool erased = false;
     };
 
