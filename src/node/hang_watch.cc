@@ -62,13 +62,14 @@ struct PermissionWatch {
         permitted_at = merges || leads_a_waiting_home(running) ? permitted_at : now;
         running.probes.set_condition(kHomeWaits, now - permitted_at >= kHomeWaitsAfter);
 
-        // A node that misses changes of settings cannot serve the partitions that it leads. So it
-        // is also cut off in one region, if only the others hear the leader of the directory.
+        // A node that lacks a change of a setting cannot serve the partitions that it leads. So it
+        // is also cut off in one region, if only others hear the leader that has made the change.
+        const directory::State& copy = running.directory.state();
         const base::NodeId leader = running.probes.leader_of(control::kDirectoryGroup);
-        const bool misses_leader = leader != base::NodeId{} && leader != running.world.node() &&
-                                   running.host.is_silent(world::control_address(leader));
-        const bool has_regions = running.directory.state().cluster().regions.size() > 1;
-        renews_since = has_regions || misses_leader ? renews_since : now;
+        const bool misses_changes = leader != base::NodeId{} &&
+                                    running.probes.lacks_changes(copy) &&
+                                    running.host.is_silent(world::control_address(leader));
+        renews_since = copy.cluster().regions.size() > 1 || misses_changes ? renews_since : now;
         running.probes.set_condition(
             kCutOff, now - renews_since >= kCutOffAfter &&
                          !running.directory.copy().was_current_since(now - kCutOffAfter));

@@ -44,10 +44,13 @@ bool Probes::can_write(const directory::Branch& branch) const {
     return !directory::has_lost_majority(branch) && (!has_trouble || able_lead > 0);
 }
 
+bool Probes::lacks_changes(const directory::State& copy) const {
+    return std::ranges::any_of(
+        heard_, [&](const auto& at) { return at.second.revision > copy.revision(); });
+}
+
 bool Probes::is_left_behind(const directory::State& copy) const {
-    return conditions_.has(Condition::kDiskFull) &&
-           std::ranges::any_of(
-               heard_, [&](const auto& at) { return at.second.revision > copy.revision(); });
+    return conditions_.has(Condition::kDiskFull) && lacks_changes(copy);
 }
 
 }  // namespace distkv::control

@@ -58,7 +58,9 @@ public:
     // Whether a majority of the group's voters have room on their disks.
     [[nodiscard]] bool has_room(base::GroupId group, const AddressBook& addresses) const;
 
-    // Whether this node's disk is too full to store changes of the directory that others have.
+    // Whether other nodes have changes of the directory that this copy lacks.
+    [[nodiscard]] bool lacks_changes(const directory::State& copy) const;
+    // Whether this node's disk is too full to store those.
     [[nodiscard]] bool is_left_behind(const directory::State& copy) const;
 
     // Whether the node is here or was heard lately, and says so.
