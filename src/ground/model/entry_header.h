@@ -29,7 +29,8 @@ namespace distkv::model {
 
 // Identifies one proposal for ever, so that a retry across leaders takes effect once.
 struct ProposalId {
-    std::uint64_t coordinator = 0;  // The node that asks, plus 2^32 times its reactor.
+    // The node that asks, plus 2^32 times its reactor, plus 2^48 times its series of numbers.
+    std::uint64_t coordinator = 0;
     std::uint64_t incarnation = 0;  // Which start of that node.
     std::uint64_t sequence = 0;     // A stamp of its clock; 0 means no id.
 
