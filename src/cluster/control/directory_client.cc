@@ -95,8 +95,8 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         if (reply) {
             addresses_.learn(reply->seats);
         }
-        next = reply ? reply->ask_instead : leader();
-        if (!reply && reply.error().code == Errc::kUnknown) {
+        const NodeId asked = std::exchange(next, reply ? reply->ask_instead : leader());
+        if (!reply && reply.error().code == Errc::kUnknown && next == asked) {
             next = NodeId{};  // A node that does not answer may no longer lead.
         }
         co_await world_.sleep_for(kAgainAfter);
