@@ -23,7 +23,7 @@ Task<void> announce(world::World& world, std::function<std::string()> waits_for,
             world.log().warn("not_ready", {{"waits_for", why}});
             tell_at = now + kAnnounceAgainAfter;
         }
-        co_await world.sleep_for(kLookEvery);
+        co_await world.sleep_aligned(kLookEvery);
     }
     world.log().info("ready", {{"node", world.node()}, {"redis", at.resp}, {"http", at.http}});
 }

@@ -81,7 +81,7 @@ struct PermissionWatch {
 Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
     PermissionWatch permission{running};
     bool was_removed = false;
-    for (bool hung = false;; co_await running.world.sleep_for(kWatchDiskEvery)) {
+    for (bool hung = false;; co_await running.world.sleep_aligned(kWatchDiskEvery)) {
         permission.look();
         // A connection looks its keyspace up only once, so only a new one hears of the removal.
         if (running.probes.is_removed() && !std::exchange(was_removed, true)) {

@@ -40,7 +40,7 @@ Task<void> RoomWatch::run() {
             room_ = room;
             tell_(room);
         }
-        co_await world_.sleep_for(kEvery);
+        co_await world_.sleep_aligned(kEvery);
     }
 }
 

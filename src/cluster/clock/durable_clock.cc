@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLookEvery = 200ms;  // Well below half of the ceiling's window.
+constexpr time::Duration kLookEvery = 300ms;  // Well below half of the ceiling's window.
 constexpr time::Duration kDiskRetryAfter = 50ms;
 constexpr std::uint64_t kIncarnations = (std::uint64_t{1} << 56) - 1;  // Eight bytes as a varint.
 constexpr int kReadAttempts = 4;
@@ -105,7 +105,7 @@ Task<void> DurableClock::keep() {
         }
         // Woken or timed out, check again.
         static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), world_.mono_now() + kLookEvery, wait_until_wanted()));
+            world_.scheduler(), world_.next_multiple(kLookEvery), wait_until_wanted()));
     }
     static_cast<void>(co_await raise({clock_.last().word + 1}));
     rest_ = Rest::kFound;

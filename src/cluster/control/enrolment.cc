@@ -84,7 +84,7 @@ bool Enrolment::is_known() const {
 
 Task<void> Enrolment::await_loss() {
     while (!is_lost()) {
-        co_await world_.sleep_for(kLookForLossEvery);
+        co_await world_.sleep_aligned(kLookForLossEvery);
     }
     options_.founds.reset();
 }

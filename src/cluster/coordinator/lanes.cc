@@ -134,7 +134,7 @@ void Lanes::let_go(std::list<Guest>::iterator guest) {
 // Each sender has its own timer. This only frees what it has left behind, so it need not be
 // punctual.
 Task<void> Lanes::end_late_guests() {
-    for (;; co_await world_.sleep_for(kLookForLateEvery)) {
+    for (;; co_await world_.sleep_aligned(kLookForLateEvery)) {
         const time::MonoTime now = world_.mono_now();
         for (auto next = guests_.begin(); next != guests_.end();) {
             if (const auto guest = next++; guest->trip->due <= now) {

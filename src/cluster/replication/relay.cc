@@ -240,7 +240,7 @@ std::map<world::Address, std::vector<CatchUpRequest>> Relay::silent_ones() {
 
 Task<void> Relay::run() {
     for (;;) {
-        co_await parts_.world.sleep_for(kEvery);
+        co_await parts_.world.sleep_aligned(kEvery);
         ++turn_;
         keep_logs();
         ask_all();

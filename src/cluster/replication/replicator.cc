@@ -67,13 +67,15 @@ Task<void> Replicator::run() {
         if (targets_.empty()) {
             // A branch here may become the home at any time, and its writes wait for replication.
             const bool may_come = parts_.directory().cluster().regions.size() > 1;
-            co_await parts_.world.sleep_for(may_come ? kQuiet : kIdlePoll);
+            co_await parts_.world.sleep_aligned(may_come ? kQuiet : kIdlePoll);
             continue;
         }
         if (!is_busy) {
-            // Either answer means: look again.
-            static_cast<void>(co_await world::with_deadline(
-                parts_.world.scheduler(), parts_.world.mono_now() + kQuiet, something_new()));
+            const Result<void> is_new = co_await world::with_deadline(
+                parts_.world.scheduler(), parts_.world.next_multiple(kQuiet), something_new());
+            if (!is_new) {
+                continue;  // There is nothing to gather.
+            }
         }
         const bool hurries =
             std::ranges::any_of(targets_, [](const auto& at) { return at.second.is_standby; });
@@ -192,11 +194,15 @@ Task<bool> Replicator::round() {
         // Read before anything else: "that is all" must be true of a later moment.
         const Moment said = window.said;
         for (Packed& packed : co_await pack(at, followers)) {
-            is_busy = true;
+            // After a parcel without entries, an idle home would look for more in vain.
+            const auto has_entries = [](const Part& part) { return !part.what.entries.empty(); };
+            if (std::ranges::any_of(packed.parcel.parts, has_entries)) {
+                is_busy = true;
+                window.sent_at = now;
+            }
             packed.parcel.echo = said;
             ++window.in_flight;
             window.bytes += packed.bytes;
-            window.sent_at = now;
             under_way_.spawn("parcel", deliver(at, std::move(packed)));
         }
     }
@@ -220,7 +226,8 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
         const bool says_something = target->second.asks || part->what.until > part->what.after ||
                                     part->acknowledged > target->second.acknowledged;
         const time::MonoTime now = parts_.world.mono_now();
-        if (!says_something && now < target->second.said_at + kQuiet) {
+        if (!says_something &&
+            now.time_since_epoch() / kQuiet == target->second.said_at.time_since_epoch() / kQuiet) {
             continue;
         }
         // A branch that lags by more could not use a promise, and would only slow the home down.

@@ -22,7 +22,7 @@ constexpr time::Duration kFinishTimeout = std::chrono::seconds(3);  // A later r
 
 Task<void> Finisher::run() {
     for (;;) {
-        co_await parts_.world.sleep_for(kRoundEvery);
+        co_await parts_.world.sleep_aligned(kRoundEvery);
         ++round_;
         for (const GroupId group : parts_.partitions.replicas.host().groups()) {
             parts_.partitions.participant.drop_lapsed(group);

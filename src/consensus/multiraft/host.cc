@@ -37,7 +37,7 @@ struct Host::Parts : Context {
 
     Task<void> pulse() {
         for (;;) {
-            co_await world.sleep_for(sleep.pulse_interval());
+            co_await world.sleep_aligned(sleep.pulse_interval());
             replicas.restart_damaged();
             elections.report();
             sleep.pulse();

@@ -65,7 +65,7 @@ struct Neighbour {
     RoundTrips round_trips;
     bool silent = true;        // It answers no pulses, so it cannot be asked for votes.
     std::uint64_t pulses = 0;  // The number of pulses sent.
-    time::MonoTime pulsed{};   // When the last one was sent.
+    time::MonoTime pulsed{};   // When the last one was due.
     Pulses wanted = Pulses::kFast;
     std::uint64_t pulses_before = 0;  // `pulses` when none were wanted last.
     time::MonoTime awaited_since{};   // Where pulses pause: when the first unanswered one was sent.

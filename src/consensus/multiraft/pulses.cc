@@ -113,6 +113,7 @@ void Sleep::pulse() {
     if (watched_ && host_.world.mono_now() >= choose_again_) {
         choose_neighbours();
     }
+    const time::Duration interval = pulse_interval();
     for (auto& [address, there] : neighbours_) {
         const time::MonoTime now = host_.world.mono_now();
         if (there.wanted == Pulses::kNone) {
@@ -125,7 +126,7 @@ void Sleep::pulse() {
             if (watched_ && there.answered >= there.awaited_since) {
                 there.awaited_since = now;
             }
-            there.pulsed = now;
+            there.pulsed = now - now.time_since_epoch() % interval;  // When it was due.
             send_pulse(address, there);
         }
         // A pause between pulses is no silence, but only an answer ends one.

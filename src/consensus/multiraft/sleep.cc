@@ -65,6 +65,11 @@ time::Timeouts Sleep::timeouts_of(const Group& group) {
         asked.insert(id);
         cover(timeouts);
     }
+    // Reads keep this group awake all the time. Its followers hear of commits at once, so they need
+    // heartbeats only as a sleeping group needs pulses: four for each election timeout, not ten.
+    if (group.id == host_.options.urgent_group) {
+        longest.heartbeat = longest.heartbeat * 5 / 2;
+    }
     return longest;
 }
 

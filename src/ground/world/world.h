@@ -92,6 +92,16 @@ public:
     [[nodiscard]] Sleep sleep_until(time::MonoTime due) { return {scheduler_, due, {}}; }
     [[nodiscard]] Sleep sleep_for(time::Duration span) { return sleep_until(mono_now() + span); }
 
+    // For periodic work. Waking a thread and sending a packet are most of what an idle node does.
+    // Loops that wake at the next multiple of their period wake together, and share their packets.
+    [[nodiscard]] time::MonoTime next_multiple(time::Duration period) {
+        const time::MonoTime now = mono_now();
+        return now + (period - now.time_since_epoch() % period);
+    }
+    [[nodiscard]] Sleep sleep_aligned(time::Duration period) {
+        return sleep_until(next_multiple(period));
+    }
+
     // Lets other ready tasks, and the outside, have a turn.
     [[nodiscard]] Sleep yield() { return sleep_until(mono_now()); }
 

@@ -102,7 +102,7 @@ private:
 Task<void> keep_places(Running& node, admin::RegionWatch& watch) {
     for (PlaceKeeper keeper(node, watch);;) {
         if (keeper.look()) {
-            co_await node.world.sleep_for(kLookAtPlacesEvery);
+            co_await node.world.sleep_aligned(kLookAtPlacesEvery);
         } else {
             co_await node.directory.copy().changed();
         }

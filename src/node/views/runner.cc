@@ -444,7 +444,7 @@ Task<void> run_views(Running& node) {
         node.view_marks.erase(id);
     };
     world::Scope runners(node.world.scheduler());
-    for (;; co_await node.world.sleep_for(2 * kViewMovesEvery)) {
+    for (;; co_await node.world.sleep_aligned(2 * kViewMovesEvery)) {
         for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
             if (keyspace.view.empty() || node.view_marks.contains(id) || !leads_view(node, id)) {
                 continue;

@@ -122,7 +122,7 @@ std::vector<GroupId> Failovers::homes_in_doubt() {
 }
 
 Task<void> Failovers::run() {
-    for (;; co_await parts_.world.sleep_for(kWatchEvery)) {
+    for (;; co_await parts_.world.sleep_aligned(kWatchEvery)) {
         if (parts_.directory.leads_in_term() != 0 && !parts_.clock.asks() &&
             !homes_in_doubt().empty()) {
             co_await decide(co_await ask_survivors());

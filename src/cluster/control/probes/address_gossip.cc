@@ -42,7 +42,7 @@ Task<void> AddressGossip::run() {
                 under_way_.spawn("news", exchange(node));
             }
         }
-        co_await world_.sleep_for(kLookEvery);
+        co_await world_.sleep_aligned(kLookEvery);
     }
 }
 

@@ -104,7 +104,7 @@ Task<void> Reconciler::run() {
         reconcile_led_groups();
         co_await do_duties();
         static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), world_.mono_now() + kReconcileEvery, changed()));
+            world_.scheduler(), world_.next_multiple(kReconcileEvery), changed()));
     }
 }
 

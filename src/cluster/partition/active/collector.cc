@@ -326,7 +326,7 @@ Task<Result<void>> Collector::remove_strays(GroupId id) {
 // Each branch takes its counters in turn. One that cannot commit holds up no other.
 Task<void> Collector::tend_counters() {
     world::Scope tending(world_.scheduler());
-    for (;; co_await world_.sleep_for(kTendEvery)) {
+    for (;; co_await world_.sleep_aligned(kTendEvery)) {
         for (const auto& [id, machine] : replicas_.store().machines()) {
             Leading* const leading = replicas_.last_led(id);
             if (leading != nullptr && !leading->active.treasury.open.empty() &&

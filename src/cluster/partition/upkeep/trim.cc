@@ -154,7 +154,7 @@ void StoreMachine::past_was_written() {
 
 Task<void> Upkeep::trim() {
     for (;;) {
-        co_await world_.sleep_for(kTrimEvery);
+        co_await world_.sleep_aligned(kTrimEvery);
         reads_.forget_old_events();
         for (const GroupId group : host_.groups()) {
             // Errors are ignored: the next round resumes where this one stopped.
