@@ -103,9 +103,10 @@ Task<void> DurableClock::keep() {
             static_cast<void>(co_await raise(clock_.wanted_ceiling(wall)));
             continue;
         }
-        // Woken or timed out, check again.
+        // Woken or timed out, check again. This loop is not aligned with the others: their stamps
+        // would fall just below each ceiling, and leave no room there for a time without a disk.
         static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), world_.next_multiple(kLookEvery), wait_until_wanted()));
+            world_.scheduler(), world_.mono_now() + kLookEvery, wait_until_wanted()));
     }
     static_cast<void>(co_await raise({clock_.last().word + 1}));
     rest_ = Rest::kFound;
