@@ -212,7 +212,8 @@ void Sleep::take(Address from, Rouse& item) {
 }
 
 // Wakes the groups that rely on a host that has been silent for an election timeout, beside the
-// pause between slow pulses.
+// pause between slow pulses. That is the timeout for this host's distance. A group's own may just
+// have grown to cover a farther voter, and a follower would wait for it twice, asleep and awake.
 void Sleep::wake_if_silent(Neighbour& there) {
     const time::MonoTime now = host_.world.mono_now() - (watched_ ? kSlowPulse : 0ms);
     const auto silent_since = [&](const std::set<Sleeper>& sleepers, time::MonoTime heard) {
@@ -222,7 +223,7 @@ void Sleep::wake_if_silent(Neighbour& there) {
         }
         for (const Sleeper& sleeper : sleepers) {
             Group* group = &group_of(sleeper);
-            if (now - std::max(heard, group->sleep.since) > group->timeouts.election_min) {
+            if (now - std::max(heard, group->sleep.since) > there.timeouts.election_min) {
                 alone.push_back(group);
             }
         }
