@@ -434,25 +434,30 @@ TEST(ThreeNodes, WritesGoOnHoweverFarNodesAreApart) {
 
 // The bound holds for all partitions of a node together. Otherwise it would grow with their number.
 TEST(ThreeNodes, AStartAppliesAgainWhatIsNewAndNoMore) {
-    constexpr time::Duration kLook = 50ms;
+    const auto applied_until = [](const multiraft::Host& host) {
+        std::uint64_t sum = 0;
+        for (const base::GroupId group : host.groups()) {
+            sum += host.find(group)->applied.at.index;
+        }
+        return sum;
+    };
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         ThreeNodes cluster(seed, kTrouble + 5s);
-        std::vector<std::uint64_t> applied;  // Sampled since the restart.
-        cluster.at(kTrouble, [](ThreeNodes& its) {
+        std::uint64_t before = 0;
+        cluster.at(kTrouble, [&](ThreeNodes& its) {
             EXPECT_GT(its.running(1)->host.counts().entries_applied, 6 * kFlushEntries);
+            before = applied_until(its.running(1)->host);
             its.planet().node({1}).crash();
             its.planet().node({1}).start();
         });
-        for (time::Duration after = kLook; after < 5s; after += kLook) {
-            cluster.at(kTrouble + after, [&applied](ThreeNodes& its) {
-                if (const node::Running* back = its.running(1)) {
-                    applied.push_back(back->host.counts().entries_applied);
-                }
-            });
-        }
+        cluster.at(kTrouble + 4s, [&](ThreeNodes& its) {
+            const multiraft::Host& host = its.running(1)->host;
+            ASSERT_GT(applied_until(host), before) << "seed " << seed;
+            const std::uint64_t later = applied_until(host) - before;
+            ASSERT_GE(host.counts().entries_applied, later) << "no snapshot, seed " << seed;
+            EXPECT_LE(host.counts().entries_applied - later, 3 * kFlushEntries) << "seed " << seed;
+        });
         cluster.run();
-        ASSERT_GT(applied.size(), 10U) << "seed " << seed;
-        EXPECT_LE(applied.at(1), 3 * kFlushEntries) << "seed " << seed;
     }
 }
 
