@@ -160,9 +160,7 @@ TEST(Coordinator, ASlowWriteIsAnsweredAfterThousandsOfLaterOnes) {
         const std::string swap = "GETSET {a}b " + std::string(bytes, 'x');
         EXPECT_EQ(cluster.say(swap), "-");
         cluster.cut(kOutsider, cluster.home_of("a"));
-        const peer::CallCounts& calls = cluster.at(kOutsider).calls.counts();
         const auto slow = cluster.send("INCR a");
-        cluster.pass_until([&calls, before = calls.asked] { return calls.asked > before; });
         cluster.pass(10ms);
         cluster.mend(kOutsider, cluster.home_of("a"));
         const std::size_t remembered = std::min(limits.answers_max, limits.bytes_max / bytes);

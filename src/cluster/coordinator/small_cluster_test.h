@@ -135,6 +135,13 @@ public:
         };
         const auto end = std::make_shared<std::optional<T>>();
         at(where).clients.spawn("client", keep(std::move(task), end));
+        // No event has woken the reactor, so the task would wait for its next timer.
+        planet_.stage().events.schedule_in({}, [&node = planet_.node(where.node)] {
+            if (!node.paused()) {
+                node.pause();
+                node.resume();
+            }
+        });
         return end;
     }
     template <class T>

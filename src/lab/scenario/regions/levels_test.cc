@@ -160,8 +160,10 @@ TEST(Levels, ACausalPipelineKeepsItsOrderAcrossPartitions) {
         visitor.planet.set_delay({1}, {2}, 40ms);
         for (const std::string level : {"causal", "session"}) {
             const std::array keys{visitor.key_led_by(1), visitor.key_led_by(2)};
+            // The network cuts a stream anywhere. While BLPOP blocks, both writes arrive.
             co_await visitor.last(
-                2, fmt::format("CONSISTENCY {}, SET {} v, SET {} v", level, keys[0], keys[1]));
+                2, fmt::format("CONSISTENCY {}, BLPOP nothing 0.2, SET {} v, SET {} v", level,
+                               keys[0], keys[1]));
             const auto stamp_at = [&](std::uint64_t node) {
                 const base::GroupId group = visitor.home_of(keys.at(node - 1));
                 return visitor.planet.running(node)->store.find(group)->now().seen.newest();
