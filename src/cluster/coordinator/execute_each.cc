@@ -307,7 +307,11 @@ struct Coordinator::Split {
         context.level = need.takes_anything() ? model::Level::kPrefix : model::Level::kCausal;
         context.on_lag = model::OnLag::kFail;
         co_await read_at_one_moment();
-        if (done.front() && oldest <= need.age_max) {
+        // A part that was read again hides writes. Their stamps do not tell how old they are, since
+        // a partition may stamp ahead of the others, as it does after its home has moved.
+        const bool may_be_older =
+            context.moment != time::Hlc{} && need.age_max != consistency::kAnyAge;
+        if (done.front() && oldest <= need.age_max && !may_be_older) {
             co_return;
         }
         context = asked;  // The client never sees those answers.
