@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import os
 import random
+import signal
 import ssl
 import sys
 import threading
@@ -193,15 +194,16 @@ def load(workers, duration, what):
             if stop.wait(random.uniform(0.1, 0.3)):
                 return
 
+    # A KeyboardInterrupt could leave `wait` while that holds a worker's lock, and then the worker
+    # would never end. So the first Ctrl-C only sets `stop`.
+    usual = signal.signal(signal.SIGINT, lambda *_: stop.set())
     with concurrent.futures.ThreadPoolExecutor(len(workers)) as pool:
         running = [pool.submit(work, number) for number in range(len(workers))]
-        try:
-            for second in range(1, duration + 1):
-                if concurrent.futures.wait(running, 1, "FIRST_EXCEPTION").done:
-                    break
-                say(f"{second:3} s: {sum(counts)} {what}, {len(workers)} clients")
-        except KeyboardInterrupt:
-            pass
+        for second in range(1, duration + 1):
+            if concurrent.futures.wait(running, 1, "FIRST_EXCEPTION").done or stop.is_set():
+                break
+            say(f"{second:3} s: {sum(counts)} {what}, {len(workers)} clients")
+        signal.signal(signal.SIGINT, usual)
         stop.set()
     for each in running:
         each.result()

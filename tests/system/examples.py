@@ -119,12 +119,18 @@ class Run:
         self.name = f"wrong {name}" if is_wrong else name
         words = ([__file__, "wrong", name] if is_wrong else
                  [ROOT / "examples" / name / f"{name}.py", "--seconds", str(UNTIL_CTRL_C)])
-        settings = {"DISTKV_AT": at, "PATH": f"{PROGRAM.parent}:{os.environ['PATH']}"}
+        settings = {"DISTKV_AT": at, "PATH": f"{PROGRAM.parent}:{os.environ['PATH']}",
+                    "PYTHONFAULTHANDLER": "1"}
         self.log = stack.enter_context(tempfile.NamedTemporaryFile())
         self.process = subprocess.Popen(words, stdout=self.log, stderr=self.log,
                                         env={**os.environ, **settings, **variables})
         stack.callback(lambda: print(f"---- {self.name}\n{self.said()}", end=""))
-        stack.callback(self.process.kill)
+        stack.callback(self.abort)
+
+    def abort(self):
+        """An example that still runs then prints where each of its threads waits."""
+        self.process.send_signal(signal.SIGABRT)
+        self.process.wait()
 
     def said(self):
         return pathlib.Path(self.log.name).read_text()
