@@ -144,7 +144,7 @@ Task<std::optional<directory::Split>> Reconciler::await_whole_log(GroupId group,
                                                                   std::uint64_t term) {
     const auto has_all = [this](GroupId follower) {
         const auto place = place_of_(follower);
-        return (place && place->taken >= place->committed) || MUTANT(control_splits_too_early);
+        return place && place->taken >= place->committed;
     };
     // The time of both halves begins at what the home has promised, which may be half a second
     // ahead. Keys and locks would then expire early, so the split waits for that moment. Only a
@@ -165,8 +165,9 @@ Task<std::optional<directory::Split>> Reconciler::await_whole_log(GroupId group,
             break;
         }
         if (const Result<time::Hlc> promised = partitions_.writes.promised(group);
-            promised && !passes_soon(*promised, due) &&
-            std::ranges::all_of(branches_and_twins(state, group), has_all)) {
+            promised && ((!passes_soon(*promised, due) &&
+                          std::ranges::all_of(branches_and_twins(state, group), has_all)) ||
+                         MUTANT(control_splits_too_early))) {
             CHECK(record.state.sealed, "a home stops writing before it splits");
             co_return directory::Split{.group = group,
                                        .epoch = record.state.epoch,
