@@ -46,12 +46,11 @@ ClusterRun run_of(std::uint64_t seed, bool calm) {
 
 TEST(ClusterRunLong, ACalmClusterGrowsAndShrinks) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-        const ClusterReport report = run_cluster(run_of(seed, true));
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
+        ClusterReport report = expect_correct(run_of(seed, true));
         EXPECT_GT(report.figures.at("acknowledged"), 1000U) << "seed " << seed;
         if (report.figures.at("dead nodes removed") == 0) {
-            EXPECT_EQ(report.operations.unknown, 0U) << "seed " << seed;
+            EXPECT_EQ(report.operations.unknown, report.figures["cut off by a removal"])
+                << "seed " << seed;
         }
     }
 }

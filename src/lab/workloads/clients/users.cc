@@ -62,6 +62,16 @@ private:
         after_healing_ += bed_.planet.stage().now() > bed_.planet.heals_at() ? 1 : 0;
     }
 
+    // A node closes its connections when it is removed, and a request may be on its way just then.
+    void note_cut_off(const std::string& endpoint) {
+        const base::NodeId leaver = bed_.layout.leaver;
+        const auto running = bed_.reactors.find(world::control_address(leaver));
+        if (running != bed_.reactors.end() && running->second->probes.is_removed() &&
+            endpoint == bed_.layout.endpoints.at(leaver.value - 1)) {
+            ++bed_.counter("cut off by a removal");
+        }
+    }
+
     KvHistory::Lag lag_{};
     std::uint64_t& acknowledged_ = bed_.counter("acknowledged");
     std::uint64_t& after_healing_ = bed_.counter("after the healing");
@@ -73,6 +83,7 @@ private:
                     .is_quiet = [this] { return bed_.is_quiet(); },
                     .answered = [this] { note_answer(); },
                     .ended = [this] { bed_.report.operations = users_.operations(); },
+                    .cut_off = [this](const std::string& endpoint) { note_cut_off(endpoint); },
                     .looks_nearby = run_.branches,
                     .homes_fail = run_.disasters,
                     .pipelines_increments = run_.applications}};

@@ -94,10 +94,9 @@ Task<void> KvUsers::use_something(Client& client) {
 }
 
 Task<void> KvUsers::connect(Client& client) {
-    const std::string& endpoint =
-        options_.endpoints[client.world.rng().below(options_.endpoints.size())];
+    client.endpoint = options_.endpoints[client.world.rng().below(options_.endpoints.size())];
     const bool connected =
-        (co_await client.connection.connect(endpoint, kUserConnectTimeout)).has_value();
+        (co_await client.connection.connect(client.endpoint, kUserConnectTimeout)).has_value();
     if (connected && options_.database != 0 &&
         !co_await client.connection.ask({"SELECT", decimal(options_.database)}, kUserTimeout)) {
         client.connection.hang_up();  // It would use the wrong database.
@@ -115,18 +114,20 @@ Task<Result<RespValue>> KvUsers::ask(Client& client, Words words) {
         co_return base::fail(Errc::kRetry, "not connected");
     }
     auto outcome = co_await client.connection.ask(std::move(words), kUserTimeout);
-    note(outcome);
+    note(client, outcome);
     if (!outcome && outcome.error().detail.contains("removed from its cluster")) {
         client.connection.hang_up();  // That node will never serve again.
     }
     co_return outcome;
 }
 
-void KvUsers::note(const Result<RespValue>& outcome) {
+void KvUsers::note(const Client& client, const Result<RespValue>& outcome) {
     const bool unknown = !outcome && outcome.error().code == Errc::kUnknown;
     ++(unknown ? operations_.unknown : operations_.definite);
     if (outcome) {
         options_.answered();
+    } else if (unknown && outcome.error().detail == "the server closed the connection") {
+        options_.cut_off(client.endpoint);
     }
     options_.ended();
 }
@@ -205,7 +206,7 @@ Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
     const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + decimal(key)});
     std::int64_t last_sum = 0;
     for (const auto& reply : co_await client.connection.ask_all(requests, kUserTimeout)) {
-        note(reply);
+        note(client, reply);
         auto& increment = history_.increments[key].at(place++);
         increment.is_refused = !reply && reply.error().code != Errc::kUnknown;
         if (reply && reply->kind == RespValue::Kind::kInteger) {
@@ -246,7 +247,7 @@ Task<void> KvUsers::use_own_keys(Client& client) {
                                                              {"DEL", other}},
                                                             kUserTimeout);
     for (const auto& reply : replies) {
-        note(reply);
+        note(client, reply);
     }
     if (!std::ranges::all_of(replies, [](const auto& reply) { return reply.has_value(); })) {
         co_return;
@@ -271,7 +272,7 @@ Task<void> KvUsers::look_nearby(Client& client) {
                                             {"READWRITE"}},
                                            kUserTimeout);
     for (const auto& reply : replies) {
-        note(reply);
+        note(client, reply);
     }
     if (const auto value = replies[1] ? number_in(*replies[1]) : std::nullopt) {
         history_.looks.push_back({.key = key, .read = *value, .returned = options_.now()});

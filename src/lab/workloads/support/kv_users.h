@@ -24,7 +24,9 @@ public:
         std::function<bool()> is_quiet;     // Clients send nothing while this returns true.
         std::function<void()> answered = [] {};
         std::function<void()> ended = [] {};  // After each request, however it ended.
-        bool looks_nearby = false;            // Some reads go to a near replica, however stale.
+        // The server at that endpoint has closed the connection before its answer.
+        std::function<void(const std::string&)> cut_off = [](const std::string&) {};
+        bool looks_nearby = false;  // Some reads go to a near replica, however stale.
         bool homes_fail = false;
         bool pipelines_increments = false;
     };
@@ -44,6 +46,7 @@ private:
         world::World& world;
         RespClient connection;
         std::uint64_t number;
+        std::string endpoint = {};
     };
     using Words = std::vector<std::string>;
 
@@ -57,7 +60,7 @@ private:
     Task<void> use_own_keys(Client& client);
     Task<void> look_nearby(Client& client);
     Task<Result<wire::RespValue>> ask(Client& client, Words words);
-    void note(const Result<wire::RespValue>& outcome);
+    void note(const Client& client, const Result<wire::RespValue>& outcome);
 
     Options options_;
     KvHistory history_;
