@@ -11,7 +11,14 @@ namespace {
 
 class Modes final : public Workload {
 public:
-    using Workload::Workload;
+    // An outbox of a few hundred bytes outlasts the healing, and drops a part of each burst. The
+    // last change of mode may then time out again and again, and end too late for its dead cells
+    // to be collected within the run. So such outboxes end when the changes do.
+    explicit Modes(Testbed& bed) : Workload(bed) {
+        bed.after(merges_end_at(run_), [&bed] {
+            bed.planet.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
+        });
+    }
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("modes", change(running));
