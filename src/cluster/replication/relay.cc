@@ -107,7 +107,8 @@ Task<Result<Bytes>> Relay::serve(Bytes question) {
             const auto fresh = parts_.partitions.replicas.freshness_of(mine);
             Result<Part> part =
                 co_await entries_after(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
-            if (!part) {
+            // The question may be older than a pin that has since shut out the asking region.
+            if (!part || !parts_.directory().followers_of(one.source).contains(one.group)) {
                 continue;
             }
             bytes += bytes_of(*part);
