@@ -587,6 +587,16 @@ def renamed(stack, folder):
     expect_same("a renamed child comes once", dump(node, "p"), dump(new, "p"))
     expect_same("a renamed parent has its child", dump(node, "r"), dump(new, "q"))
 
+    # Now Bob's name passes to Alice's keyspace, which the run of the cluster fails to save.
+    for words in "rename a b", "rename old a", "set a access=closed":
+        distkv(at(node), f"keyspace {words}")
+    expect("that run fails", "error" in tried(f"backup run {folder}", node))
+    (third,) = start_nodes(stack, 1)
+    done(f"restore {folder}", third)
+    client = Redis(third.resp)
+    client.ask(["AUTH", "alice", "pw"])
+    expect("Alice does not get Bob's keys", client.ask(["GET", "secret"]) != "bob")
+
 
 def child_elsewhere(stack, folder):
     """The place of the parent is outside the pin of a child."""

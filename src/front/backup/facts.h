@@ -2,16 +2,27 @@
 // release 1.0 can still read the manifest: its restore says that it does without that setting.
 #pragma once
 
+#include <ranges>
 #include <string>
 #include <vector>
 
 #include "admin/calls.h"
+#include "backup/archive.h"
 #include "backup/manifest.h"
 #include "service/feed.h"
 
 namespace distkv::backup {
 
 inline constexpr std::string_view kFactsSetting = "backup";
+
+inline std::string cluster_in(const std::string& cursor) {
+    const auto parsed = service::FeedCursor::parse(cursor);
+    return parsed ? to_string(parsed->cluster) : "";
+}
+inline std::uint64_t keyspace_in(const std::string& cursor) {
+    const auto parsed = service::FeedCursor::parse(cursor);
+    return parsed ? parsed->keyspace.value : 0;
+}
 
 struct Facts {
     struct Child {
@@ -30,7 +41,7 @@ struct Facts {
     std::string cluster = {};       // The id of the one that it was read from.
     bool is_outdated = false;       // Its children have changed, or release 1.0 has made its base.
     bool is_from_old_node = false;  // A node of release 1.0 has served its base.
-    std::uint64_t id = 0;           // The keyspace's, in that cluster. Release 1.0 has left it out.
+    std::uint64_t id = 0;           // The keyspace's, in that cluster. 0: it is not known.
     // If the name has meant another keyspace before: the moment of this one's first backup.
     std::uint64_t named_us = 0;
 
@@ -44,17 +55,30 @@ struct Facts {
                 admin::maybe({"named_us", named_us})};
     }
 
-    // A manifest of release 1.0 has none.
+    // A manifest of release 1.0 has none. If it has a cursor, that tells whose it is.
     static Facts of(const Manifest& manifest) {
         return admin::from_json<Facts>(admin::value_in(manifest.settings, kFactsSetting))
-            .value_or(Facts{.is_outdated = !manifest.settings.empty()});
+            .value_or(Facts{.cluster = cluster_in(manifest.cursor),
+                            .is_outdated = !manifest.settings.empty(),
+                            .id = keyspace_in(manifest.cursor)});
+    }
+    // A damaged manifest must not make the folder forget whose its backups are.
+    static Facts last_in(const Folder& folder) {
+        for (const std::string& name : folder.backups() | std::views::reverse) {
+            if (const Result<Manifest> manifest = folder.read(name)) {
+                return of(*manifest);
+            }
+        }
+        return {};
     }
     // `earlier` are the facts of the folder's last backup. A cluster that has replaced another has
-    // ids of its own for the same keyspaces.
+    // ids of its own for the same keyspaces. A backup that does not say whose it is counts as another
+    // keyspace's: a restore had better be old than give users keys that are not theirs.
     void note_identity(const Manifest& manifest, const Facts& earlier) {
-        const auto cursor = service::FeedCursor::parse(manifest.cursor);
-        id = cursor ? cursor->keyspace.value : 0;
-        const bool is_another = earlier.cluster == cluster && earlier.id != 0 && earlier.id != id;
+        id = keyspace_in(manifest.cursor);
+        const bool is_another = earlier.cluster.empty()
+                                    ? earlier.is_outdated
+                                    : earlier.cluster == cluster && earlier.id != id;
         named_us = is_another ? manifest.from.micros() : earlier.named_us;
     }
     [[nodiscard]] std::string as_setting() const {

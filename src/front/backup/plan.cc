@@ -130,6 +130,15 @@ bool is_backup_of(const Archive& archive, const Manifest& manifest, const Facts:
     return ours.id != 0 && ours.id == theirs.id && ours.cluster == theirs.cluster;
 }
 
+bool has_only_later(const Archive& archive, const std::string& keyspace, time::Hlc named_at) {
+    const Result<Folder> folder = Folder::open(archive, keyspace);
+    if (!folder || folder->backups().empty()) {
+        return false;
+    }
+    const Result<Manifest> first = folder->read(folder->backups().front());
+    return first && Facts::of(*first).named_us > named_at.micros();
+}
+
 Result<void> tell_of_later(const Archive& archive, const Manifest& cluster,
                            const std::set<std::string>& taken, const Teller& teller) {
     for (const Folder& folder : TRY(folders_of(archive, {}))) {
@@ -138,8 +147,8 @@ Result<void> tell_of_later(const Archive& archive, const Manifest& cluster,
             (!taken.contains(folder.keyspace()) ||
              Facts::of(*last).named_us > cluster.until.micros())) {
             teller.note(fmt::format(
-                "A keyspace has got the name {0} after the last backup of the whole cluster. It "
-                "is left out; to have it too: distkv restore PLACE --keyspace {0} --as NAME",
+                "A keyspace may have got the name {0} after the last backup of the whole cluster. "
+                "It is left out; to have it too: distkv restore PLACE --keyspace {0} --as NAME",
                 folder.keyspace()));
         }
     }

@@ -51,6 +51,9 @@ struct Plan {
 bool is_backup_of(const Archive& archive, const Manifest& manifest, const Facts::Child& child,
                   const Plan& parent);
 
+// Whether all backups under that name are of a keyspace that has got it only after that moment.
+bool has_only_later(const Archive& archive, const std::string& keyspace, time::Hlc named_at);
+
 // Names the keyspaces that have got their names after the backup of a whole cluster. Its restore
 // leaves them out. `taken` has the names that it restores.
 Result<void> tell_of_later(const Archive& archive, const Manifest& cluster,

@@ -383,6 +383,9 @@ struct WholeRestore {
         if (!taken.insert(keyspace).second) {
             co_return Result<void>();  // Its parent has brought it.
         }
+        if (is_cluster && !options.moment && has_only_later(archive, keyspace, *named_at)) {
+            co_return Result<void>();  // tell_of_later() names it.
+        }
         Plan plan = CO_TRY(plan_for(keyspace));
         // The parent's backup may be newer than the cluster's, and know the child by another name.
         const auto is_heir = [&](const auto& one) { return one.plan().overlaps(plan); };

@@ -39,11 +39,6 @@ constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names 
 constexpr std::uint64_t kJournalBytesFree = std::uint64_t{1} << 20;
 constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny ones count too.
 
-std::string cluster_in(const std::string& cursor) {
-    const auto parsed = service::FeedCursor::parse(cursor);
-    return parsed ? to_string(parsed->cluster) : "";
-}
-
 // The run of one keyspace.
 class KeyspaceRun {
 public:
@@ -160,10 +155,8 @@ private:
             return std::nullopt;
         }
         Result<Manifest> last = folder.read(backups.back());
-        earlier_ = last ? Facts::of(*last) : Facts{};
-        if (last && !options_.takes_over) {
-            owner_ = last->cursor.empty() ? Facts::of(*last).cluster : cluster_in(last->cursor);
-        }
+        earlier_ = Facts::last_in(folder);
+        owner_ = options_.takes_over ? "" : earlier_.cluster;
         const Result<void> whole =
             last ? folder.check_has_files(*last) : std::unexpected(last.error());
         if (!whole && whole.error().code == Errc::kCorrupt) {
@@ -473,7 +466,11 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
         }
         options.keyspace = keyspace.name;
         CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
-        if (fits && !CO_TRY(Folder::open(archive, keyspace.name)).backups().empty()) {
+        // If that has failed, the backups under its name may be those of a former keyspace. A node
+        // of release 1.0 gives no id, and a cluster that takes over has other ids than its backups.
+        const Folder its = CO_TRY(Folder::open(archive, keyspace.name));
+        if (fits && !its.backups().empty() &&
+            (!keyspace.id || options.takes_over || Facts::last_in(its).id == keyspace.id)) {
             manifest.keyspaces.push_back(keyspace.name);
         }
     }

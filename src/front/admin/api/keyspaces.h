@@ -61,8 +61,10 @@ struct KeyspaceInfo {
     std::optional<std::string> growth = {};
     std::optional<std::string> splitting = {};
     std::optional<std::string> no_split = {};
+    std::optional<std::uint64_t> id = {};
     Fields fields() {
         return {{"name", name},
+                maybe({"id", id, "It stays through a rename, and no other keyspace ever gets it."}),
                 {"state", state, "opening, active or dropping."},
                 {"mode", mode},
                 {"changing", changing, "The partitions that do not have that mode yet."},

@@ -59,7 +59,8 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
                       .pinning = directory::unconfirmed_nodes(state, keyspace),
                       .sun_paused = keyspace.sun.is_paused,
                       .splitting = control::progress_of_splits(state, parts.probes, id),
-                      .no_split = control::why_no_split(state, id)};
+                      .no_split = control::why_no_split(state, id),
+                      .id = id.value};
     if (keyspace.growth != directory::Growth::kFixed) {
         info.growth = name_of(keyspace.growth);
     }
