@@ -325,6 +325,7 @@ Task<void> leave(Running& running, Together& together, Front& front,
     world.log().info("leaving", {{"node", world.node()}});
     running.probes.set_condition(control::Condition::kStopping, true);
     co_await redirect_clients_before_stop(running);
+    co_await running.partitions.replicas.wind_down(running.host.groups());
     const time::MonoTime due = world.mono_now() + shutdown_grace;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();

@@ -140,7 +140,8 @@ class LeaderClock {
 
     time::Hlc base_;  // expiry_time() counts on from this value, which it had at `base_at_`.
     time::MonoTime base_at_{};
-    time::Hlc ceiling_wanted_;  // The last ceiling that was requested in advance.
+    time::Hlc ceiling_wanted_;           // The last ceiling that was requested in advance.
+    time::MonoTime winds_down_until_{};  // See LocalReplicas::wind_down().
 };
 
 // What a branch has answered to a parcel of its home.

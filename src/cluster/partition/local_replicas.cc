@@ -16,6 +16,8 @@ using base::GroupId;
 
 namespace {
 
+// Long enough to reach the handover or the seal. If neither comes, ceilings are as before.
+constexpr time::Duration kWindsDownFor = std::chrono::seconds(3);
 // A lock that lapses, or is lost with its leader, wakes no request. So each request looks again.
 constexpr time::Duration kLookAtLockEvery = std::chrono::milliseconds(100);
 constexpr time::Duration kComparesWithPeersFor = std::chrono::seconds(3);
@@ -222,20 +224,50 @@ time::Hlc LocalReplicas::ahead_until(GroupId id) const {
 }
 
 // Returns how long before it is needed a ceiling is requested. A global group takes a round trip to
-// get one, and its time would stand still meanwhile.
+// get one, and its time would stand still meanwhile. So would that of a group that winds down, if
+// it asked for nothing in advance. It asks for about as much as its handover will take.
 time::Duration LocalReplicas::ceiling_lead(GroupId id) const {
-    const time::Duration least = options_.ceiling_window / 4;
+    const time::Duration most = options_.ceiling_window;
     const Result<LocalReplica> replica = here(id);
+    if (replica && winds_down(id)) {
+        return std::clamp(replica->group.timeouts.rtt_p99, most / 40, most / 2);
+    }
     return replica && replica->machine.now().state.is_global
-               ? std::clamp(2 * replica->group.timeouts.rtt_p99, least, options_.ceiling_window)
-               : least;
+               ? std::clamp(2 * replica->group.timeouts.rtt_p99, most / 4, most)
+               : most / 4;
 }
 
 // The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
 // `moment`: it may be ahead through a former leader's ceiling, and would grow with each leader.
 time::Hlc LocalReplicas::ceiling_for(GroupId id, time::Hlc moment) {
-    const time::Duration window = std::max(options_.ceiling_window, 2 * ceiling_lead(id));
+    const time::Duration least = winds_down(id) ? time::Duration{} : options_.ceiling_window;
+    const time::Duration window = std::max(least, 2 * ceiling_lead(id));
     return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(window), moment);
+}
+
+Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids) {
+    time::Duration wait{};
+    for (const GroupId id : ids) {
+        if (const Result<Leading*> leading = lead_now(id)) {
+            LeaderClock& own = (*leading)->clock;
+            own.winds_down_until_ = world_.mono_now() + kWindsDownFor;
+            const time::Hlc promised =
+                std::max(own.ceiling_wanted_, host_.find(id)->core.ceiling());
+            const time::Duration lead = promised.physical() - clock_.stamping_wall();
+            wait = lead <= 2 * options_.ceiling_window ? std::max(wait, lead) : wait;
+        }
+    }
+    if (wait > time::Duration{}) {
+        co_await world_.sleep_for(wait);
+    }
+}
+
+// A home is sealed until its successor is decided, however long that takes.
+bool LocalReplicas::winds_down(GroupId id) const {
+    const Leading* const leading = leading_.find(id);
+    const Result<LocalReplica> replica = here(id);
+    return (leading != nullptr && world_.mono_now() < leading->clock.winds_down_until_) ||
+           (replica && replica->machine.now().state.sealed);
 }
 
 // Returns whether every later leader will find the key expired too: none falls behind the ceiling.
@@ -330,7 +362,11 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
         static_cast<void>(co_await host_.outcome(id, applied->at));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedWrite});
     } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
-        host_.want_ceiling(id, ceiling_for(id, ceiling->moment));
+        const time::Hlc wanted = ceiling_for(id, ceiling->moment);
+        if (Leading* const leading = leading_.find(id)) {
+            leading->clock.ceiling_wanted_ = std::max(leading->clock.ceiling_wanted_, wanted);
+        }
+        host_.want_ceiling(id, wanted);
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedCeiling});
     } else if (auto* lock = std::get_if<AwaitLock>(&attempt.result)) {

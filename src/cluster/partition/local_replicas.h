@@ -110,6 +110,12 @@ public:
                                       time::Hlc since);
     // Requests the next ceiling if `moment` is close to the present one, so that no read waits.
     void renew_ceiling(base::GroupId id, Leading& leading, time::Hlc ceiling, time::Hlc moment);
+    // Call before those of these groups that are led here get another leader or home by plan. That
+    // one will begin at the ceiling, so keys and locks would expire early by as much as the ceiling
+    // is ahead. This asks for much less in advance, and returns when the clock has reached
+    // the present ones. Clients are served meanwhile. A ceiling that only a wrong clock explains is
+    // not waited for.
+    Task<void> wind_down(std::vector<base::GroupId> ids);
 
     // Whether any key of the group is locked, or has an intent.
     [[nodiscard]] static bool has_locks(const Leading& leading, const Record& record) {
@@ -171,6 +177,7 @@ private:
     [[nodiscard]] time::Duration ceiling_lead(base::GroupId id) const;
 
     void compare_with_peers(base::GroupId id, ActiveLead& lead, const Record& record);
+    [[nodiscard]] bool winds_down(base::GroupId id) const;
     void begin_tenure(Leading& leading, const LocalReplica& here);
     Task<Result<void>> load_rows_once(base::GroupId id, std::vector<storage::Range> rows);
 

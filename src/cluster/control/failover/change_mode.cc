@@ -20,6 +20,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kNearlyLevel = 1s;  // No partition is sealed while a branch lags more.
+constexpr time::Duration kPromisesPassWithin = 700ms;
 constexpr time::Duration kSealedForMode = 2s;
 constexpr time::Duration kHomeGivesUpFirst = 500ms;
 constexpr time::Duration kLookAtBranches = 10ms;
@@ -58,7 +59,9 @@ Task<Result<void>> Reconciler::seal_for_new_mode(GroupId group, std::uint64_t te
         co_return Result<void>();
     }
     led_groups_[group].move_again = world_.mono_now() + kChangeModeAgainAfter;
-    static_cast<void>(CO_TRY(co_await submit(directory::SealPartition{group, now->epoch})));
+    const directory::SealPartition seal{group, now->epoch};
+    co_await partitions_.replicas.wind_down({group});
+    static_cast<void>(CO_TRY(co_await submit(seal)));
     CO_TRY(co_await configure(group));
     co_return co_await change_mode(group, term);
 }
@@ -106,6 +109,11 @@ Task<Result<void>> Reconciler::change_mode(GroupId group, std::uint64_t term) {
         }
         if (auto next = home_state(group, term) != nullptr ? new_mode_of(group) : std::nullopt;
             next && branch->mode != client_.state().find(branch->keyspace)->branch_mode()) {
+            // Only the home has wound down. Its peers have promised time up to their own seals.
+            if (branch->rules().has_peers && world_.mono_now() - began < kPromisesPassWithin &&
+                next->after.physical() > clock_.stamping_wall() + kLookAtBranches) {
+                continue;
+            }
             static_cast<void>(CO_TRY(co_await submit(*std::move(next))));
             led_groups_[group].move_again = {};
             world_.log().info("mode_changed", {{"group", group}});

@@ -311,7 +311,9 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
             !client_.copy().was_current_since(world_.mono_now() - kRecentAnswer)) {
             CO_TRY(co_await client_.catch_up());
         }
-        if (client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
+        co_await partitions_.replicas.wind_down({group});
+        if (home_state(group, term) == nullptr || *home_state(group, term) != now ||
+            client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
             co_return Result<void>();
         }
         GroupState sealed = now;

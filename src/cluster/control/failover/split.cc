@@ -65,6 +65,7 @@ Task<Result<void>> Reconciler::split(GroupId group, std::uint64_t term) {
         }
         // Only the directory can lift a seal, so check that it is within reach.
         CO_TRY(co_await client_.catch_up());
+        co_await partitions_.replicas.wind_down({group});
         trouble = is_splitting() ? co_await seal_for_split(group, term) : trouble;
     }
     const time::MonoTime sealed_at = world_.mono_now();
@@ -146,13 +147,6 @@ Task<std::optional<directory::Split>> Reconciler::await_whole_log(GroupId group,
         const auto place = place_of_(follower);
         return place && place->taken >= place->committed;
     };
-    // The time of both halves begins at what the home has promised, which may be half a second
-    // ahead. Keys and locks would then expire early, so the split waits for that moment. Only a
-    // wrong clock explains a promise that is much further ahead, and no wait would help then.
-    const auto passes_soon = [this](time::Hlc promised, time::MonoTime due) {
-        const time::Duration lead = promised.physical() - clock_.stamping_wall();
-        return lead > kLookAtTwins && lead < (due - world_.mono_now()) * 3 / 4;
-    };
     for (const time::MonoTime due = world_.mono_now() + kSealedForSplit;
          home_state(group, term) != nullptr && world_.mono_now() < due;
          co_await world_.sleep_for(kLookAtTwins)) {
@@ -165,8 +159,7 @@ Task<std::optional<directory::Split>> Reconciler::await_whole_log(GroupId group,
             break;
         }
         if (const Result<time::Hlc> promised = partitions_.writes.promised(group);
-            promised && ((!passes_soon(*promised, due) &&
-                          std::ranges::all_of(branches_and_twins(state, group), has_all)) ||
+            promised && (std::ranges::all_of(branches_and_twins(state, group), has_all) ||
                          MUTANT(control_splits_too_early))) {
             CHECK(record.state.sealed, "a home stops writing before it splits");
             co_return directory::Split{.group = group,

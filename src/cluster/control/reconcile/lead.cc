@@ -177,8 +177,11 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     if (here == nullptr) {
         co_return Result<void>();
     }
-    if (CO_TRY(co_await hand_to_better(group))) {
-        co_return Result<void>();
+    if (successor_of(*here) != raft::kNobody) {
+        co_await partitions_.replicas.wind_down({group});
+        if (led(group, term) != nullptr && CO_TRY(co_await hand_to_better(group))) {
+            co_return Result<void>();
+        }
     }
     here = led(group, term);
     if (here == nullptr) {
@@ -365,12 +368,15 @@ Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
     return now;
 }
 
+ReplicaId Reconciler::successor_of(const multiraft::GroupView& group) {
+    return group.core.membership().is_joint() ? raft::kNobody : better_leader(leadership(group));
+}
+
 // Returns whether a transfer to another leader has begun.
 Task<Result<bool>> Reconciler::hand_to_better(GroupId group) {
     const multiraft::GroupView& here = *host_.find(group);
     CHECK(here.is_leader());
-    const ReplicaId better =
-        here.core.membership().is_joint() ? raft::kNobody : better_leader(leadership(here));
+    const ReplicaId better = successor_of(here);
     if (better == raft::kNobody) {
         co_return false;
     }

@@ -109,6 +109,7 @@ private:
     Task<Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
     Task<Result<void>> report(base::GroupId group, std::uint64_t term);
     [[nodiscard]] const multiraft::GroupView* led(base::GroupId group, std::uint64_t term) const;
+    raft::ReplicaId successor_of(const multiraft::GroupView& group);
     Task<Result<bool>> hand_to_better(base::GroupId group);
     [[nodiscard]] Leadership leadership(const multiraft::GroupView& group) const;
     [[nodiscard]] bool may_take_over(const multiraft::GroupView& group, raft::ReplicaId id) const;

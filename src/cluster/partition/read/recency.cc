@@ -54,9 +54,8 @@ Recency::Closing Recency::close(GroupId id) {
                          MUTANT(partition_closes_too_early);
     const raft::Core& core = replicas_.host().find(id)->core;
     const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
-    // A global group would stand still for a round trip after its last write. A split waits until
-    // the ceiling has passed, so that must not rise under its seal.
-    if ((is_idle || record.state.is_global) && !(record.state.sealed && record.state.has_twins)) {
+    // A global group would stand still for a round trip after its last write.
+    if (is_idle || record.state.is_global) {
         replicas_.renew_ceiling(id, leading, core.ceiling(), now);
     }
     if (is_idle) {
