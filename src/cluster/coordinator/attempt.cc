@@ -35,12 +35,6 @@ bool may_do_without_home(const Asked& asked) {
            (request == nullptr || !request->writes());
 }
 
-// The number of keys may leave a pin.
-bool only_counts(const Asked& asked) {
-    const auto* const scan = std::get_if<model::Scan>(&asked);
-    return scan != nullptr && scan->keys_min == 0;
-}
-
 // Returns the answer if it has the type and the size that the query calls for.
 template <class Query>
 std::optional<Answered> match(const Query& query, Answer& answer) {
@@ -154,12 +148,16 @@ void Errand::time_out() {
     take_local({});
 }
 
-// A reactor that does not answer may have lost its leaderships to other nodes.
+// A reactor that does not answer may have lost its leaderships to other nodes. One that does not
+// find the group may have given its replica away, and no answer would ever correct the guess.
 void Errand::take_local(NodeId leader) {
-    if (!trip_->answer && trip_->answer.error().code == Errc::kRedirect) {
-        owner_.redirect_guess(where_.group, node_, leader);
-    } else if (!trip_->answer && trip_->answer.error().code == Errc::kUnknown) {
-        owner_.forget_guess(where_.group, node_);
+    if (!trip_->answer) {
+        const Errc code = trip_->answer.error().code;
+        if (code == Errc::kRedirect) {
+            owner_.redirect_guess(where_.group, node_, leader);
+        } else if (code == Errc::kUnknown || code == Errc::kNotFound) {
+            owner_.forget_guess(where_.group, node_);
+        }
     }
     take(std::move(trip_->answer));
 }
@@ -171,9 +169,9 @@ Task<void> Errand::call(world::Address to, time::Duration timeout) {
         owner_.forget_guess(where_.group, node_);
         co_return take(base::fail(Errc::kRetry, fmt::format("node {} is out of reach", node_)));
     }
-    take(read_answer(co_await owner_.parts_.calls.ask(
-        to, peer::Service::kPartitions, encode(where_.group, asked), timeout,
-        {&where_.group, only_counts(asked) ? 0U : 1U})));
+    take(read_answer(co_await owner_.parts_.calls.ask(to, peer::Service::kPartitions,
+                                                      encode(where_.group, asked), timeout,
+                                                      about(where_.group, asked))));
 }
 
 Result<Answered> Errand::read_answer(const Result<Bytes>& bytes) {

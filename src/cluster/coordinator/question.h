@@ -114,6 +114,12 @@ using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::Pas
 Bytes encode(base::GroupId group, const Asked& asked);
 // `explanation` is as in model::decode_request().
 Result<Question> decode_question(ByteView bytes, model::Explanation* explanation = nullptr);
+
+// Returns the groups whose keys the call may carry. The number of keys may leave a pin.
+inline std::span<const base::GroupId> about(const base::GroupId& group, const Asked& asked) {
+    const auto* const scan = std::get_if<model::Scan>(&asked);
+    return {&group, scan != nullptr && scan->keys_min == 0 ? 0U : 1U};
+}
 Bytes encode(const Answer& answer);
 Result<Answer> decode_answer(ByteView bytes);
 

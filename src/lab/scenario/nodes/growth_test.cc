@@ -135,5 +135,28 @@ TEST(Splits, ComeByThemselvesUntilNoPartitionIsLarge) {
     });
 }
 
+// A node that is asked before the first election guesses at the leader, and may guess itself. While
+// it has a replica, nothing corrects that, because the replica knows better.
+TEST(Growth, ANodeThatHasGivenAwayItsReplicasDoesNotGoOnAskingItself) {
+    ThreeNodes planet(1, 200s, {"us-east", "us-east", "us-east", "us-east"}, true);
+    tell_grower(planet, [](Grower& here) -> Task<void> {
+        const auto budget = [&] { return time::Budget::starting(here.node.world.mono_now(), 5s); };
+        world::Scope scope(here.node.world.scheduler());
+        scope.spawn("open", here.open(R"(,"regions":["us-east"])", "16"));
+        co_await here.until([&] { return here.state().keyspace_named("shop").has_value(); });
+        for (const base::GroupId group : here.state().branches_in(here.id())) {
+            static_cast<void>(co_await here.node.coordinator.count_keys_of(group, budget()));
+        }
+        co_await scope.join();
+        EXPECT_EQ(co_await here.call("POST", "/v1/cluster/nodes/1/drain", ""), "OK");
+        for (const base::GroupId group : here.state().branches_in(here.id())) {
+            co_await here.until([&] { return here.node.host.find(group) == nullptr; });
+        }
+        const auto counted =
+            co_await here.node.coordinator.count_keys({.keyspace = here.id(), .budget = budget()});
+        EXPECT_EQ(counted ? "" : counted.error().detail, "");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
