@@ -45,10 +45,9 @@ DirectoryClient::DirectoryClient(world::World& world, multiraft::Host& host, pee
       copy_(copy),
       addresses_(addresses),
       probed_(std::move(probed)) {
-    calls_.serve(peer::Service::kDirectory,
-                 [this](world::Address from, Bytes question, time::Budget) {
-                     return serve(from.node, std::move(question));
-                 });
+    calls_.serve(peer::Service::kDirectory, [this](peer::Call& call, Bytes question) {
+        return serve(call.from.node, std::move(question));
+    });
 }
 
 std::uint64_t DirectoryClient::leads_in_term() const {

@@ -14,17 +14,17 @@ Coordinator::Coordinator(Parts parts)
       polls_(parts_.world, parts_.calls, parts_.partitions.recency, [this](GroupId group) {
           return world::replica_address(parts_.directory(), group, leader_of(group));
       }) {
-    parts_.calls.serve(peer::Service::kPartitions,
-                       [this](world::Address, Bytes question, time::Budget) {
-                           return serve(std::move(question));
-                       });
+    parts_.calls.serve(peer::Service::kPartitions, [this](peer::Call& call, Bytes question) {
+        return serve(call, std::move(question));
+    });
 }
 
 // Answers a question from another node's coordinator.
-Task<Result<Bytes>> Coordinator::serve(Bytes bytes) {
+Task<Result<Bytes>> Coordinator::serve(peer::Call& call, Bytes bytes) {
     model::Explanation how;
     Question question = CO_TRY(decode_question(bytes, &how));
     const GroupId group = question.group;
+    CO_TRY(parts_.calls.will_carry(call, about(group, question.asked)));
     const time::MonoTime began = parts_.world.pass_began();
     Result<Answered> answer = co_await ask_here(parts_.partitions, group, question.asked);
     auto* const reply = answer ? std::get_if<model::Reply>(&*answer) : nullptr;

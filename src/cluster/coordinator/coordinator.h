@@ -155,7 +155,7 @@ private:
     friend class Errands;
 
     // coordinator.cc
-    Task<Result<Bytes>> serve(Bytes question);
+    Task<Result<Bytes>> serve(peer::Call& call, Bytes question);
     [[nodiscard]] base::NodeId leader_of(base::GroupId group) const;
 
     // route.cc

@@ -49,9 +49,8 @@ Result<Vouchers> decode_vouchers(ByteView bytes) {
 Polls::Polls(world::World& world, peer::Calls& calls, partition::Recency& recency,
              LeaderOf leader_of)
     : world_(world), calls_(calls), recency_(recency), leader_of_(std::move(leader_of)) {
-    calls_.serve(peer::Service::kPolls, [this](world::Address, Bytes poll, time::Budget) {
-        return serve(std::move(poll));
-    });
+    calls_.serve(peer::Service::kPolls,
+                 [this](peer::Call&, Bytes poll) { return serve(std::move(poll)); });
     recency_.set_poller([this] { tasks_.spawn("polls", run()); });
 }
 

@@ -91,7 +91,7 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
         world::Switchboard switchboard(world);
         peer::Calls calls(world, switchboard);
         calls.serve(peer::Service::kPartitions,
-                    [&](world::Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {
+                    [&](peer::Call&, Bytes question) -> Task<Result<Bytes>> {
                         if (questions != nullptr) {
                             questions->push_back(std::move(question));
                         }

@@ -104,11 +104,11 @@ Task<Result<Bytes>> ask_for_history(const Parts& parts, GroupId home) {
 
 void serve_fates(const Parts& parts) {
     parts.calls.serve(peer::Service::kFates,
-                      [&partitions = parts.partitions](world::Address, Bytes asked, time::Budget) {
+                      [&partitions = parts.partitions](peer::Call&, Bytes asked) {
                           return answer_fates(partitions, std::move(asked));
                       });
     parts.calls.serve(peer::Service::kKept,
-                      [&partitions = parts.partitions](world::Address, Bytes asked, time::Budget) {
+                      [&partitions = parts.partitions](peer::Call&, Bytes asked) {
                           return answer_kept(partitions.replicas, std::move(asked));
                       });
 }

@@ -49,12 +49,10 @@ Calls::Calls(world::World& world, world::Switchboard& switchboard)
       serving_(std::in_place, world.scheduler()) {
     switchboard.connect(world::FrameFormat::kCalls,
                         [this](const world::Frame& frame) { receive(frame); });
-    serve(Service::kPassOn, [this](Address from, Bytes body, time::Budget budget) {
-        return pass_on(from, std::move(body), budget);
-    });
-    serve(Service::kForAnother, [this](Address, Bytes body, time::Budget budget) {
-        return serve_another(std::move(body), budget);
-    });
+    serve(Service::kPassOn,
+          [this](Call& call, Bytes body) { return pass_on(call, std::move(body)); });
+    serve(Service::kForAnother,
+          [this](Call& call, Bytes body) { return serve_another(call, std::move(body)); });
 }
 
 void Calls::serve(Service service, Handler handler) {
@@ -100,23 +98,47 @@ Task<Result<Bytes>> Calls::ask_guarded(RelayedCall call, time::Duration timeout,
 }
 
 // The relay takes no detour of its own, or a question could circle for ever.
-Task<Result<Bytes>> Calls::pass_on(Address from, Bytes body, time::Budget budget) {
+Task<Result<Bytes>> Calls::pass_on(const Call& call, Bytes body) {
     RelayedCall relayed = CO_TRY(decode_relayed_call(body));
-    const Address to = std::exchange(relayed.other, from);
+    const Address to = std::exchange(relayed.other, call.from);
     if (has_detour(to)) {
         co_return base::fail(Errc::kRedirect, "no route to node " + to_string(to.node));
     }
     co_return co_await ask_directly(to, Service::kForAnother, encode(relayed),
-                                    budget.left(world_.mono_now()));
+                                    call.budget.left(world_.mono_now()));
 }
 
-Task<Result<Bytes>> Calls::serve_another(Bytes body, time::Budget budget) {
+Task<Result<Bytes>> Calls::serve_another(Call& call, Bytes body) {
     RelayedCall relayed = CO_TRY(decode_relayed_call(body));
     const Handler& handler = handlers_.at(static_cast<std::size_t>(relayed.service));
     if (!handler) {
         co_return base::fail(Errc::kRetry, "this node has no such service");
     }
-    co_return co_await handler(relayed.other, std::move(relayed.body), budget);
+    call.service = relayed.service;
+    call.from = relayed.other;
+    co_return co_await handler(call, std::move(relayed.body));
+}
+
+Result<void> Calls::will_carry(Call& call, About about) const {
+    call.about.assign(about.begin(), about.end());
+    const Result<void> allowed = check_way_back(call, Errc::kRetry);
+    if (!allowed) {
+        call.about.clear();  // The answer is this refusal, which anyone may see.
+    }
+    return allowed;
+}
+
+Result<void> Calls::check_way_back(const Call& call, Errc code) const {
+    if (!guard_.applies(call.about)) {
+        return {};
+    }
+    for (const base::NodeId node : {call.from.node, call.via}) {
+        if (!guard_.check(node, call.about)) {
+            guard_.note(node, call.service, call.about, {.refused = 1});
+            return base::fail(code, "node " + to_string(node) + " is outside the pin");
+        }
+    }
+    return {};
 }
 
 Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
@@ -199,9 +221,16 @@ void Calls::take(Address from, Question& question) {
 
 Task<void> Calls::answer(Address from, Question question) {
     const Handler& handler = handlers_.at(static_cast<std::size_t>(question.service));
-    const time::Budget budget = time::Budget::starting(world_.mono_now(), question.timeout);
-    auto outcome = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
-                                                 handler(from, std::move(question.body), budget));
+    Call call{.service = question.service,
+              .from = from,
+              .via = from.node,
+              .budget = time::Budget::starting(world_.mono_now(), question.timeout)};
+    auto outcome = co_await world::with_deadline(world_.scheduler(), call.budget.deadline(),
+                                                 handler(call, std::move(question.body)));
+    // An error is held back too, since it may name a key.
+    if (const Result<void> allowed = check_way_back(call, Errc::kUnknown); !allowed) {
+        outcome = std::unexpected(allowed.error());
+    }
     send(from, {question.number, std::move(outcome)});
 }
 

@@ -8,7 +8,8 @@
 //     here ── kPassOn ──► third ── kForAnother ──► target: serves it as if asked from here
 //
 // A call that may carry keys or values says whose they are. A guard may then keep it from any of
-// the three nodes.
+// the three nodes. The target says so too, and its guard judges the answer again as it leaves,
+// because the rules may have changed while the question travelled or waited.
 #pragma once
 
 #include <array>
@@ -56,11 +57,19 @@ struct Guard {
     std::function<void(base::NodeId other, Service, About, const Traffic&)> note = {};
 };
 
+// A call as the node that serves it sees it.
+struct Call {
+    Service service;
+    world::Address from;
+    base::NodeId via;  // The node to which the answer goes first: `from`, or one that relays.
+    time::Budget budget;
+    std::vector<base::GroupId> about = {};  // See Calls::will_carry().
+};
+
 class Calls {
 public:
     // A handler is cancelled at the asker's timeout. An error's code and detail go to the asker.
-    using Handler = std::function<Task<Result<Bytes>>(world::Address from, Bytes question,
-                                                      time::Budget budget)>;
+    using Handler = std::function<Task<Result<Bytes>>(Call& call, Bytes question)>;
 
     Calls(world::World& world, world::Switchboard& switchboard);
 
@@ -82,6 +91,10 @@ public:
 
     // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);
+    // A handler whose answer may carry keys or values calls this before it does anything. It fails
+    // with kRetry if the guard keeps them from the asker or the relay. If the guard does so only
+    // when the answer is ready, the asker hears kUnknown instead of it.
+    Result<void> will_carry(Call& call, About about) const;
 
     // Fails with kUnknown if no answer comes within `timeout`, with kRetry if the question has not
     // left this node, and with kRedirect if the target is unreachable or about to stop, and has
@@ -124,8 +137,9 @@ private:
     Task<Result<Bytes>> ask_through(base::ReactorId exit, RelayedCall call, time::Duration timeout);
     Task<Result<Bytes>> ask_guarded(RelayedCall call, time::Duration timeout,
                                     std::vector<base::GroupId> about);
-    Task<Result<Bytes>> pass_on(world::Address from, Bytes body, time::Budget budget);
-    Task<Result<Bytes>> serve_another(Bytes body, time::Budget budget);
+    Task<Result<Bytes>> pass_on(const Call& call, Bytes body);
+    Task<Result<Bytes>> serve_another(Call& call, Bytes body);
+    [[nodiscard]] Result<void> check_way_back(const Call& call, Errc code) const;
 
     void receive(const world::Frame& frame);
     void take(world::Address from, Question& question);

@@ -57,7 +57,7 @@ struct Pair {
     }
 };
 
-Task<Result<Bytes>> echo(Address, Bytes question, time::Budget) {
+Task<Result<Bytes>> echo(Call&, Bytes question) {
     co_return "heard " + question;
 }
 
@@ -79,9 +79,9 @@ std::size_t connections_used(bool shares) {
         world::Switchboard switchboard(world);
         Calls calls(world, switchboard);
         calls.set_shares_connections(shares);
-        calls.serve(Service::kPartitions, [&](Address from, Bytes question, time::Budget budget) {
-            pairs.insert({from, world.address()});
-            return echo(from, std::move(question), budget);
+        calls.serve(Service::kPartitions, [&](Call& call, Bytes question) {
+            pairs.insert({call.from, world.address()});
+            return echo(call, std::move(question));
         });
         world::Scope scope(world.scheduler());
         scope.spawn("frames", switchboard.run());
@@ -110,7 +110,7 @@ TEST(Calls, InALargeClusterOneLeavesThroughTheReactorWithItsTargetsNumber) {
 }
 
 TEST(Calls, AnErrorIsAnAnswer) {
-    Pair pair{.handler = [](Address, Bytes, time::Budget) -> Task<Result<Bytes>> {
+    Pair pair{.handler = [](Call&, Bytes) -> Task<Result<Bytes>> {
         co_return base::fail(Errc::kRedirect, "replica 3 leads");
     }};
     pair.run([](World&, Calls& calls) -> Task<void> {
@@ -121,8 +121,8 @@ TEST(Calls, AnErrorIsAnAnswer) {
 
 TEST(Calls, WhoeverHearsNothingKnowsNothing) {
     bool ended_by_budget = true;
-    Pair pair{.handler = [&](Address, Bytes, time::Budget budget) -> Task<Result<Bytes>> {
-        EXPECT_FALSE(budget.deadline() == time::MonoTime{});
+    Pair pair{.handler = [&](Call& call, Bytes) -> Task<Result<Bytes>> {
+        EXPECT_FALSE(call.budget.deadline() == time::MonoTime{});
         co_await std::suspend_always{};
         ended_by_budget = false;
         co_return "never";
@@ -141,7 +141,7 @@ TEST(Calls, WhoeverHearsNothingKnowsNothing) {
 }
 
 TEST(Calls, NobodyWaitsForANodeThatFellSilent) {
-    Pair pair{.handler = [](Address, Bytes, time::Budget) -> Task<Result<Bytes>> {
+    Pair pair{.handler = [](Call&, Bytes) -> Task<Result<Bytes>> {
         co_await std::suspend_always{};
         co_return "never";
     }};
@@ -172,11 +172,10 @@ GoneRound ask_round(bool third_hears) {
     const auto main = [&](World& world) -> Task<void> {
         world::Switchboard switchboard(world);
         Calls calls(world, switchboard);
-        calls.serve(Service::kPartitions,
-                    [&](Address from, Bytes question, time::Budget) -> Task<Result<Bytes>> {
-                        ++gone.served;
-                        co_return "node " + to_string(from.node) + " asked " + question;
-                    });
+        calls.serve(Service::kPartitions, [&](Call& call, Bytes question) -> Task<Result<Bytes>> {
+            ++gone.served;
+            co_return "node " + to_string(call.from.node) + " asked " + question;
+        });
         calls.set_detour([&](Address to, const Calls::MayRelay&) -> std::optional<Address> {
             const bool here = world.node() == kAsker.node && to == kAsked;
             const bool there = world.node() == kThird.node && to == kAsked && !third_hears;
@@ -248,10 +247,61 @@ TEST(Calls, AnswersAreNeverMixedUp) {
     EXPECT_GT(answers.all, 2000);
 }
 
+// Node 1 asks node 2 through node 3. The answer takes a second. At `pinned_at`, node 2 alone learns
+// that `outside` may not see the keys. Returns the outcome, and whether the work was begun.
+std::pair<Result<Bytes>, bool> ask_around_a_pin(base::NodeId outside, time::Duration pinned_at) {
+    std::pair<Result<Bytes>, bool> seen;
+    const auto main = [&](World& world) -> Task<void> {
+        world::Switchboard switchboard(world);
+        Calls calls(world, switchboard);
+        const time::MonoTime pinned = world.mono_now() + pinned_at;
+        calls.set_guard(
+            {.applies = [&](About about) { return !about.empty() && world.mono_now() >= pinned; },
+             .check = [&](base::NodeId node, About) -> Result<void> {
+                 return node == outside ? base::fail(Errc::kInvalid, "PINNED") : Result<void>();
+             },
+             .note = [](base::NodeId, Service, About, const Traffic&) {}});
+        calls.serve(Service::kPartitions, [&](Call& call, Bytes) -> Task<Result<Bytes>> {
+            const base::GroupId group{7};
+            CO_TRY(calls.will_carry(call, {&group, 1}));
+            seen.second = true;
+            co_await world.sleep_for(1s);
+            co_return "secret";
+        });
+        world::Scope scope(world.scheduler());
+        scope.spawn("frames", switchboard.run());
+        if (world.node() == kAsker.node) {
+            calls.set_detour([](Address, const Calls::MayRelay&) { return Address{{3}, {0}}; });
+            co_await world.sleep_for(2s);
+            seen.first = co_await calls.ask(kAsked, Service::kPartitions, "", 3s);
+        }
+        co_await world.sleep_for(1h);
+    };
+    sim::Planet({.sites = {{"one", {}}, {"two", {}}, {"three", {}}},
+                 .length = 10s,
+                 .weather = sim::Weather::calm(),
+                 .reactors_per_node = 1},
+                main)
+        .run();
+    return seen;
+}
+
+TEST(Calls, AnAnswerDoesNotLeaveAPinThatIsYoungerThanItsQuestion) {
+    EXPECT_EQ(ask_around_a_pin({4}, 0s).first.value(), "secret");
+    for (const base::NodeId outside : {kAsker.node, base::NodeId{3}}) {
+        const auto [refused, was_begun] = ask_around_a_pin(outside, 1s);
+        EXPECT_EQ(refused.error().code, Errc::kRetry);
+        EXPECT_FALSE(was_begun);
+        const auto [held_back, was_done] = ask_around_a_pin(outside, 2500ms);
+        EXPECT_EQ(held_back.error().code, Errc::kUnknown);
+        EXPECT_TRUE(was_done);
+    }
+}
+
 // Returns how often a question was served twice, under every weather.
 int served_again() {
     std::map<Bytes, int> served;
-    const Calls::Handler serve = [&](Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {
+    const Calls::Handler serve = [&](Call&, Bytes question) -> Task<Result<Bytes>> {
         ++served[question];
         co_return "done";
     };

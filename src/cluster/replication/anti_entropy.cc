@@ -73,7 +73,7 @@ Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
     }
     const world::Address at = world::replica_address(parts_.directory(), group, node);
     if (at == parts_.world.address()) {
-        co_return co_await sums_.serve(encode(inquiry));
+        co_return co_await sums_.serve(std::move(inquiry));
     }
     co_return co_await parts_.calls.ask(at, peer::Service::kComparisons, encode(inquiry),
                                         kInquiryTimeout, {&group, 1});

@@ -52,9 +52,12 @@ Result<NamedSums> decode_named_sums(ByteView bytes) {
 }
 
 RegionSums::RegionSums(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {
-    parts_.calls.serve(
-        peer::Service::kComparisons,
-        [this](world::Address, Bytes inquiry, time::Budget) { return serve(std::move(inquiry)); });
+    parts_.calls.serve(peer::Service::kComparisons,
+                       [this](peer::Call& call, Bytes bytes) -> Task<Result<Bytes>> {
+                           Inquiry asked = CO_TRY(decode_inquiry(bytes));
+                           CO_TRY(parts_.calls.will_carry(call, {&asked.group, 1}));
+                           co_return co_await serve(std::move(asked));
+                       });
 }
 
 // A branch that has not joined its home may hold lost writes, and a busy one has half a backlog.
@@ -74,8 +77,7 @@ Result<partition::Leading*> RegionSums::lead(const Inquiry& asked) {
     return leading;
 }
 
-Task<Result<Bytes>> RegionSums::serve(Bytes bytes) {
-    const Inquiry asked = CO_TRY(decode_inquiry(bytes));
+Task<Result<Bytes>> RegionSums::serve(Inquiry asked) {
     static_cast<void>(CO_TRY(lead(asked)));
     if (!rounds_.contains(asked.group)) {
         tasks_.spawn("region_sums", keep(rounds_[asked.group] = {asked}));

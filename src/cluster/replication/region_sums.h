@@ -39,7 +39,7 @@ Result<NamedSums> decode_named_sums(ByteView bytes);
 class RegionSums {
 public:
     explicit RegionSums(const Parts& parts);
-    Task<Result<Bytes>> serve(Bytes bytes);
+    Task<Result<Bytes>> serve(Inquiry asked);
 
 private:
     struct Round {

@@ -51,6 +51,12 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
     return index;
 }
 
+std::vector<GroupId> sources_of(const std::vector<CatchUpRequest>& lacking) {
+    std::vector<GroupId> sources(lacking.size());
+    std::ranges::transform(lacking, sources.begin(), &CatchUpRequest::source);
+    return sources;
+}
+
 }  // namespace
 
 void fields(auto& f, base::Like<std::vector<CatchUpRequest>> auto& lacking) {
@@ -85,16 +91,16 @@ Result<Relayed> decode_relayed(ByteView bytes) {
 }
 
 Relay::Relay(Parts parts) : parts_(std::move(parts)), under_way_(parts_.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kRelays,
-                       [this](world::Address, Bytes question, time::Budget) {
-                           return serve(std::move(question));
-                       });
+    parts_.calls.serve(peer::Service::kRelays, [this](peer::Call& call, Bytes question) {
+        return serve(call, std::move(question));
+    });
 }
 
 // ---- Answering
 
-Task<Result<Bytes>> Relay::serve(Bytes question) {
+Task<Result<Bytes>> Relay::serve(peer::Call& call, Bytes question) {
     const std::vector<CatchUpRequest> lacking = CO_TRY(decode_catch_up_requests(question));
+    CO_TRY(parts_.calls.will_carry(call, sources_of(lacking)));
     Relayed relayed;
     std::size_t bytes = 0;
     for (const CatchUpRequest& one : lacking) {
@@ -107,8 +113,7 @@ Task<Result<Bytes>> Relay::serve(Bytes question) {
             const auto fresh = parts_.partitions.replicas.freshness_of(mine);
             Result<Part> part =
                 co_await entries_after(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
-            // The question may be older than a pin that has since shut out the asking region.
-            if (!part || !parts_.directory().followers_of(one.source).contains(one.group)) {
+            if (!part) {
                 continue;
             }
             bytes += bytes_of(*part);
@@ -284,10 +289,8 @@ Task<void> Relay::ask(world::Address at, std::vector<CatchUpRequest> lacking) {
     CHECK(!lacking.empty());
     CHECK(asked_.contains(at), "one request to a node at a time");
     const time::MonoTime asked_at = parts_.world.mono_now();
-    std::vector<GroupId> about(lacking.size());
-    std::ranges::transform(lacking, about.begin(), &CatchUpRequest::source);
     const auto answer = co_await parts_.calls.ask(at, peer::Service::kRelays, encode(lacking),
-                                                  kRelayTimeout, about);
+                                                  kRelayTimeout, sources_of(lacking));
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
     asked_.erase(at);

@@ -76,7 +76,7 @@ private:
         time::Hlc newest;  // The last write up to `next`.
     };
 
-    Task<Result<Bytes>> serve(Bytes question);
+    Task<Result<Bytes>> serve(peer::Call& call, Bytes question);
     Task<Result<Part>> entries_after(const CatchUpRequest& lacking, base::GroupId mine,
                                      std::size_t bytes_max);
     Task<Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source, std::uint64_t after);

@@ -49,12 +49,10 @@ Replicator::Replicator(Parts parts)
       history_(parts_),
       relay_(parts_),
       under_way_(parts_.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kParcels, [this](world::Address, Bytes parcel, time::Budget) {
-        return serve(std::move(parcel));
-    });
-    parts_.calls.serve(peer::Service::kCopies, [this](world::Address, Bytes piece, time::Budget) {
-        return serve_copy(std::move(piece));
-    });
+    parts_.calls.serve(peer::Service::kParcels,
+                       [this](peer::Call&, Bytes parcel) { return serve(std::move(parcel)); });
+    parts_.calls.serve(peer::Service::kCopies,
+                       [this](peer::Call&, Bytes piece) { return serve_copy(std::move(piece)); });
 }
 
 Task<void> Replicator::run() {

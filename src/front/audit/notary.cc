@@ -77,8 +77,8 @@ std::vector<Notary::Replica> voters_of(const directory::State& state, GroupId ho
 }
 
 Notary::Notary(const Parts& parts) : parts_(parts) {
-    parts.calls.serve(peer::Service::kChains, [this](world::Address, Bytes question, time::Budget) {
-        return serve(std::move(question));
+    parts.calls.serve(peer::Service::kChains, [this](peer::Call& call, Bytes question) {
+        return serve(call, std::move(question));
     });
 }
 
@@ -289,11 +289,12 @@ Task<Result<Bytes>> Notary::ask(base::NodeId node, Question question) {
     co_return is_final ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
 }
 
-Task<Result<Bytes>> Notary::serve(Bytes bytes) {
+Task<Result<Bytes>> Notary::serve(peer::Call& call, Bytes bytes) {
     const auto question = CO_TRY(base::from_bytes<Question>(bytes, {}, kQuestionFields));
     if (question.wants_statement) {
         co_return admin::to_json(CO_TRY(co_await sign_now(question.group))).line();
     }
+    CO_TRY(parts_.calls.will_carry(call, {&question.group, 1}));
     co_return encode(CO_TRY(co_await read(question)));
 }
 

@@ -78,7 +78,7 @@ private:
     [[nodiscard]] bool is_excused(base::GroupId group) const;
 
     Task<Result<Bytes>> ask(base::NodeId node, Question question);
-    Task<Result<Bytes>> serve(Bytes bytes);
+    Task<Result<Bytes>> serve(peer::Call& call, Bytes bytes);
     Task<Result<Statement>> sign_now(base::GroupId group);
     Task<Result<partition::OwnPage>> read(Question question);
 

@@ -51,13 +51,12 @@ Requests::Requests(Running& running, double distance_share)
                  return service::Told{admin::to_json(all), lines_of(all)};
              },
          .exports_traces = [this] { return !recorder_.options().otlp.empty(); }});
-    running.calls.serve(
-        peer::Service::kRequests,
-        [this](world::Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {
-            const auto wanted = CO_TRY(admin::from_json<ListRequests>(question));
-            CO_TRY(check_listing(wanted));
-            co_return encode(co_await kept_by_node(running_, wanted));
-        });
+    running.calls.serve(peer::Service::kRequests,
+                        [this](peer::Call&, Bytes question) -> Task<Result<Bytes>> {
+                            const auto wanted = CO_TRY(admin::from_json<ListRequests>(question));
+                            CO_TRY(check_listing(wanted));
+                            co_return encode(co_await kept_by_node(running_, wanted));
+                        });
 }
 
 Task<void> Requests::run() {

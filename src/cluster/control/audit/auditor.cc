@@ -43,9 +43,8 @@ Auditor::Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
       client_(client),
       probes_(probes),
       every_(every) {
-    calls_.serve(peer::Service::kAudits, [this](world::Address, Bytes question, time::Budget) {
-        return serve(std::move(question));
-    });
+    calls_.serve(peer::Service::kAudits,
+                 [this](peer::Call&, Bytes question) { return serve(std::move(question)); });
 }
 
 Task<Result<Bytes>> Auditor::serve(Bytes question) const {

@@ -25,7 +25,7 @@ constexpr time::Duration kAbsentFor = 3s;
 
 Failovers::Failovers(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(peer::Service::kSurvivors,
-                       [this](world::Address, Bytes, time::Budget) -> Task<Result<Bytes>> {
+                       [this](peer::Call&, Bytes) -> Task<Result<Bytes>> {
                            co_return encode(co_await led_by_node());
                        });
 }

@@ -28,8 +28,8 @@ AddressGossip::AddressGossip(world::World& world, peer::Calls& calls, AddressBoo
       panel_(panel),
       hears_(std::move(hears)),
       under_way_(world.scheduler()) {
-    calls_.serve(peer::Service::kNews, [this](world::Address from, Bytes question, time::Budget) {
-        return serve(from.node, std::move(question));
+    calls_.serve(peer::Service::kNews, [this](peer::Call& call, Bytes question) {
+        return serve(call.from.node, std::move(question));
     });
 }
 

@@ -241,7 +241,7 @@ void Probes::pass_on_or_ask() {
 
 void Probes::serve_hearsay() {
     calls_.serve(peer::Service::kHearsay,
-                 [this](world::Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {
+                 [this](peer::Call&, Bytes question) -> Task<Result<Bytes>> {
                      if (!panel_ || !panel_->is_of_a_voter) {
                          co_return base::fail(Errc::kRetry, "this node does not probe all others");
                      }

@@ -83,13 +83,10 @@ void Exchange::Stream::relay_if_stuck(const partition::Record& source, const mod
 }
 
 Exchange::Exchange(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kMerges, [this](world::Address, Bytes offers, time::Budget) {
-        return serve(std::move(offers));
-    });
+    parts_.calls.serve(peer::Service::kMerges,
+                       [this](peer::Call&, Bytes offers) { return serve(std::move(offers)); });
     parts_.calls.serve(peer::Service::kDifferences,
-                       [this](world::Address, Bytes piece, time::Budget) {
-                           return serve_piece(std::move(piece));
-                       });
+                       [this](peer::Call&, Bytes piece) { return serve_piece(std::move(piece)); });
 }
 
 void Exchange::tick() {

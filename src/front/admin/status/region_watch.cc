@@ -82,21 +82,20 @@ std::string way_of(peer::Service service) {
 
 RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(
-        peer::Service::kRegions,
-        [this](world::Address from, Bytes question, time::Budget) -> Task<Result<Bytes>> {
+        peer::Service::kRegions, [this](peer::Call& call, Bytes question) -> Task<Result<Bytes>> {
             if (question.starts_with(kLocksQuestion)) {
                 const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
-                co_return to_json(co_await node_transactions(asked, from.node)).line();
+                co_return to_json(co_await node_transactions(asked, call.from.node)).line();
             }
             if (question == kHeatQuestion) {
-                co_return to_json(co_await node_heat(from.node)).line();
+                co_return to_json(co_await node_heat(call.from.node)).line();
             }
             if (question.starts_with(kLedgerQuestion)) {
                 const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
                 co_return to_json(co_await node_ledger(asked)).line();
             }
             if (question == kParkedQuestion) {
-                co_return to_json(co_await node_parked(from.node)).line();
+                co_return to_json(co_await node_parked(call.from.node)).line();
             }
             if (question == kLinksQuestion) {
                 co_return to_json(own_links()).line();
