@@ -72,8 +72,8 @@ struct Facts {
         return {};
     }
     // `earlier` are the facts of the folder's last backup. A cluster that has replaced another has
-    // ids of its own for the same keyspaces. A backup that does not say whose it is counts as another
-    // keyspace's: a restore had better be old than give users keys that are not theirs.
+    // ids of its own for the same keyspaces. A backup that does not say whose it is counts as
+    // another keyspace's: a restore had better be old than give users keys that are not theirs.
     void note_identity(const Manifest& manifest, const Facts& earlier) {
         id = keyspace_in(manifest.cursor);
         const bool is_another = earlier.cluster.empty()
