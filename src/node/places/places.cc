@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/prefix_search.h"
 #include "base/mutant.h"
 #include "directory/places/pins.h"
@@ -21,8 +22,16 @@ Task<Result<void>> open_child(Running& node, KeyspaceId child) {
     if (found == nullptr) {
         co_return Result<void>();
     }
+    const std::string name = found->name;
     const bool has_key = CO_TRY(
         co_await admin::has_key_with(node.world, node.coordinator, found->parent, found->prefix));
+    // Clients of the parent reach the child as soon as it opens. They have not waited for its
+    // creation, and expect their writes to be as safe as those before.
+    if (!has_key) {
+        co_await admin::await_standbys(
+            node.world, node.directory.state(), node.probes, name,
+            time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout));
+    }
     const directory::OpenChild command{child, has_key && !MUTANT(child_opens_without_a_search)};
     static_cast<void>(CO_TRY(co_await node.directory.submit(
         command, time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout))));

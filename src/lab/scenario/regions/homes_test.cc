@@ -82,6 +82,25 @@ TEST(Children, AClientThatWaitsHearsOfANewChild) {
     globe.play();
 }
 
+TEST(Children, AcknowledgeNoWriteBeforeTheyHaveStandbys) {
+    Globe globe(1);
+    globe.tell(2, [](Globetrotter& here) -> Task<void> {
+        world::Scope creating(here.node.world.scheduler());
+        const auto create = [&here]() -> Task<void> {
+            EXPECT_EQ(co_await here.create(kChild), "OK");
+        };
+        creating.spawn("create", create());
+        while (!here.state().keyspace_named("eu") || co_await here.at(2, "SET eu:a 1") != "OK") {
+            co_await here.node.world.sleep_for(10ms);
+        }
+        for (const auto home : here.state().branches_in(*here.state().keyspace_named("eu"))) {
+            EXPECT_FALSE(here.state().find(home)->standbys.confirmed.empty());
+        }
+        co_await creating.join();
+    });
+    globe.play();
+}
+
 TEST(Children, ThePastOfAPrefixBeginsWhenItChangesItsKeyspace) {
     Globe globe(1);
     globe.tell(1, [](Globetrotter& here) -> Task<void> {
