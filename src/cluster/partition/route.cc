@@ -1,5 +1,6 @@
 #include "partition/route.h"
 
+#include <algorithm>
 #include <string>
 
 #include "base/format.h"
@@ -50,7 +51,7 @@ Result<void> check_takes_writes(const GroupState& state) {
 
 // A request without an id is upkeep. No client's FLUSHDB reaches a closed keyspace.
 Result<void> check_access(const GroupState& state, const Request& request) {
-    const bool fills = request.ops.size() == 1 && commands::is_fill(request.ops.front());
+    const bool fills = !request.ops.empty() && std::ranges::all_of(request.ops, commands::is_fill);
     if (state.access == model::Access::kReadWrite) {
         return fills ? base::fail(Errc::kInvalid,
                                   "the keyspace is open to writers, so it cannot be filled")

@@ -49,6 +49,14 @@ struct Lane {
     Bytes name;
     std::vector<Fill> parts = {};  // One for each request.
     std::size_t bytes = 0;         // Of the last part.
+    bool is_joined = false;        // A step of the batch has keys both here and elsewhere.
+};
+
+// The steps that wait to run as one transaction. Each part has consecutive steps of one lane, and
+// moves the cursor of that lane. So no step runs twice if a later batch groups them differently.
+struct Joint {
+    std::vector<std::pair<const Lane*, Fill>> parts;
+    std::size_t bytes = 0;
 };
 
 Fill part_after(const Fill& part) {
@@ -67,14 +75,66 @@ Result<void> check_no_view(Cluster& cluster, model::KeyspaceId keyspace) {
                             "the keyspace is a view, which only its source fills; choose another");
 }
 
+// Marks the lanes of a step that has keys in several, and returns whether it has.
+bool join_lanes(std::vector<Lane>& lanes, std::span<const ByteView> keys) {
+    Lane& first = lane_of(lanes, keys.front());
+    bool spans = false;
+    for (const ByteView key : keys.subspan(1)) {
+        if (Lane& other = lane_of(lanes, key); &other != &first) {
+            spans = first.is_joined = other.is_joined = true;
+        }
+    }
+    return spans;
+}
+
+void add_to_lane(Lane& lane, Fill::Step step, std::size_t bytes) {
+    if (lane.bytes > 0 && lane.bytes + bytes > kLaneBytesMax) {
+        lane.parts.push_back(part_after(lane.parts.back()));
+        lane.bytes = 0;
+    }
+    lane.bytes += bytes;
+    lane.parts.back().until = step.position;
+    lane.parts.back().steps.push_back(std::move(step));
+}
+
+// The lane must have no steps that wait. Its next part begins after this step.
+void add_to_joint(Joint& joint, Lane& lane, Fill::Step step, std::size_t bytes) {
+    if (joint.parts.empty() || joint.parts.back().first != &lane) {
+        joint.parts.emplace_back(&lane, lane.parts.back());
+    }
+    Fill& part = joint.parts.back().second;
+    joint.bytes += bytes;
+    part.until = step.position;
+    part.steps.push_back(std::move(step));
+    lane.parts = {part_after(part)};
+}
+
+Task<Result<void>> run_fills(Cluster& cluster, model::Context context, std::vector<model::Op> ops) {
+    CO_TRY(check_no_view(cluster, context.keyspace));
+    const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
+    for (const model::OpReply& each : reply.answers) {
+        if (const auto* const error = std::get_if<base::Error>(&each.answer)) {
+            co_return std::unexpected(*error);
+        }
+    }
+    co_return Result<void>();
+}
+
 Task<Result<void>> send_part(Cluster& cluster, model::Context context, ByteView name,
                              const Fill& part) {
     std::vector<model::Op> ops;
-    CO_TRY(check_no_view(cluster, context.keyspace));
     ops.push_back(CO_TRY(commands::fill_partition(name, part)));
-    const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
-    const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer);
-    co_return error != nullptr ? std::unexpected(*error) : Result<void>();
+    co_return co_await run_fills(cluster, std::move(context), std::move(ops));
+}
+
+Task<Result<void>> send_joint(world::World& world, Cluster& cluster, model::Context context,
+                              Joint joint) {
+    std::vector<model::Op> ops;
+    for (const auto& [lane, part] : joint.parts) {
+        ops.push_back(CO_TRY(commands::fill_partition(lane->name, part)));
+    }
+    context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
+    co_return ops.empty() ? Result<void>() : co_await run_fills(cluster, context, std::move(ops));
 }
 
 // A part does not wait for the answer to the one before, so the leader works while its disks sync.
@@ -212,37 +272,40 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::Ke
     return all;
 }
 
-// A step with keys of several partitions is a transaction. It runs alone, so that it has its place
-// in each of them.
+// A step with keys of several partitions needs a transaction, and its place in each of them. So all
+// steps of those partitions run in their order, many in one transaction. A node of release 1.0
+// takes only one part in a request, so below level 2 such a step runs alone.
 Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context, Fill batch) {
     context.passes_closed = true;
     std::vector<Lane> lanes;
     for (auto& [slots, name] : CO_TRY(named_partitions(cluster, context.keyspace))) {
         lanes.push_back({slots, std::move(name), {{batch.run, batch.from, batch.from}}});
     }
-    for (Fill::Step& step : batch.steps) {
+    std::vector<std::pair<Lane*, bool>> lanes_of_steps;  // With whether the step spans several.
+    for (const Fill::Step& step : batch.steps) {
         const std::vector<ByteView> keys = CO_TRY(commands::keys_of(step));
-        Lane& lane = lane_of(lanes, keys.front());
-        const bool spans = std::ranges::any_of(std::span(keys).subspan(1), [&](ByteView key) {
-            return &lane_of(lanes, key) != &lane;
-        });
+        lanes_of_steps.emplace_back(&lane_of(lanes, keys.front()), join_lanes(lanes, keys));
+    }
+    const bool joins = cluster.facts().feature_level >= model::kFeatureLevel2;
+    Joint joint;
+    for (std::size_t i = 0; i < batch.steps.size(); ++i) {
+        const auto [lane, spans] = lanes_of_steps[i];
         std::size_t bytes = 0;
-        for (const Bytes& word : step.words) {
+        for (const Bytes& word : batch.steps[i].words) {
             bytes += kBesideWordBytes + word.size();
         }
-        if (spans) {
-            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
-        } else if (lane.bytes > 0 && lane.bytes + bytes > kLaneBytesMax) {
-            lane.parts.push_back(part_after(lane.parts.back()));
-            lane.bytes = 0;
+        if (joins && lane->is_joined) {
+            if (joint.bytes + bytes > kLaneBytesMax) {
+                CO_TRY(co_await send_joint(world, cluster, context, std::exchange(joint, {})));
+            }
+            add_to_joint(joint, *lane, std::move(batch.steps[i]), bytes);
+            continue;
         }
-        lane.bytes += bytes;
-        lane.parts.back().until = step.position;
-        lane.parts.back().steps.push_back(std::move(step));
-        if (spans) {
-            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
-        }
+        CO_TRY(spans ? co_await send_lanes(world, cluster, context, lanes) : Result<void>());
+        add_to_lane(*lane, std::move(batch.steps[i]), bytes);
+        CO_TRY(spans ? co_await send_lanes(world, cluster, context, lanes) : Result<void>());
     }
+    CO_TRY(co_await send_joint(world, cluster, context, std::move(joint)));
     for (Lane& lane : lanes) {
         lane.parts.back().until = batch.until;
     }

@@ -440,6 +440,33 @@ TEST(Fills, TheRequestsToOnePartitionKeepTheirOrder) {
     });
 }
 
+// The second batch has steps of the first, which ran outside of any transaction there.
+TEST(Fills, AQueueBetweenPartitionsTakesOneTransaction) {
+    with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
+        Fill batch{1, 0, 0};
+        const auto add = [&](TxnWords words) { batch.steps.push_back({++batch.until, words}); };
+        for (int i = 0; i < 100; ++i) {
+            add({"LPUSH", i == 0 ? "b" : "a", std::to_string(i)});
+        }
+        EXPECT_EQ(co_await copier.fill(batch), "OK");
+        for (int i = 0; i < 98; ++i) {
+            add({"RPOPLPUSH", "a", "b"});
+            add({"RPOP", "b"});
+            add({"INCR", "c"});
+        }
+        EXPECT_EQ(co_await copier.fill(batch), "OK");
+        const auto commits = [&](auto id) {
+            return talk.planet.running(id)->driver.counts().commits;
+        };
+        EXPECT_EQ(commits(1) + commits(2) + commits(3), 1U);
+        EXPECT_EQ(co_await copier.fill(batch), "OK");
+        co_await copier.set_access("readonly");
+        EXPECT_EQ(co_await talk.say(1, "LRANGE a 0 -1"), R"(["99"])");
+        EXPECT_EQ(co_await talk.say(1, "LRANGE b 0 -1"), R"(["98"])");
+        EXPECT_EQ(co_await talk.say(1, "GET c"), R"("98")");
+    });
+}
+
 TEST(Fills, EachStepRunsOnceWhateverTheBatches) {
     with_a_copier([](Talk& talk, Copier& copier) -> Task<void> {
         const Fill::Step push{1, {"RPUSH", "a", "x", "y"}};
