@@ -195,6 +195,7 @@ step_audit() { timeout 180 tests/system/try_page.py docs/guide/audit.md; }
 
 step_moving() { timeout 180 tests/system/try_page.py docs/guide/moving.md; }
 step_moving_redis() { timeout 400 tests/system/moving.py; }
+step_moving_cluster() { timeout 400 tests/system/moving_cluster.py; }
 step_moving_faults() { timeout 400 tests/system/moving.py failover; }
 
 # with_newer_servers COMMAND...: runs it with the path of a current Redis, and of a current Valkey.
@@ -209,7 +210,10 @@ with_newer_servers() {
 }
 compare_with_newer() { DISTKV_COMPARE_NEWER=$1 timeout 400 tests/system/same_as_redis.py 3000; }
 step_same_as_newer() { with_newer_servers compare_with_newer; }
-step_moving_newer() { with_newer_servers timeout 400 tests/system/moving.py; }
+step_moving_newer() {
+    with_newer_servers timeout 400 tests/system/moving.py
+    with_newer_servers timeout 400 tests/system/moving_cluster.py
+}
 step_moving_memory() { timeout 1800 tests/system/moving.py memory; }
 step_backup() { timeout 180 tests/system/try_page.py docs/operate/backup.md; }
 step_backup_faults() {

@@ -25,7 +25,7 @@ SEED = int((sys.argv[2:] or [1])[0])
 if "/" in SERVER:  # It is not Debian's, and has newer commands.
     GRAMMARS["newer"] = Grammar(f"newer/{pathlib.Path(SERVER).name}")
     GRAMMARS["fields"] = Grammar("newer/field-lifetimes")
-RIGHTS = "~* +@read +info +select +time +function|list +psync +replconf"  # Those of the guide.
+RIGHTS = "~* +@read +info +select +time +function|list +cluster|nodes +psync +replconf"  # Those of the guide.
 TICK = """local time = redis.call('time') local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local gap = now - (redis.call('getset', 'tick', now) or now)
 redis.call('set', 'gap', math.max(gap, redis.call('get', 'gap') or 0))"""

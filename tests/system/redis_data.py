@@ -11,7 +11,7 @@ FAMILIES = "bits geo hashes hyperloglogs keys lists sets sorted_sets stream_grou
 LEFT_OUT = re.compile("|".join([
     r"^(B[LRZ]|MULTI|EXEC|FLUSH|WATCH|SELECT)|BLOCK",  # They wait, or need other commands.
     r"^SORT.*\*|STOREDIST",  # The first stops an import by design; the second rounds as it likes.
-    r"ENTRIESADDED 9223|^LSET \S+ -?9223",  # They overflow in some servers.
+    r"ENTRIES(ADDED|READ) 9223|^LSET \S+ -?9223",  # They overflow in some servers.
     r"OVERFLOW FAIL",  # Redis 8.8 may grow the key, and does not tell its replicas.
 ]), re.I)
 
@@ -58,21 +58,21 @@ def ask_all(client, commands):
     return [client.read() for _ in commands]
 
 
-def write_at_random(client, rng, rounds):
+def write_at_random(client, rng, rounds, form="{}{}:"):
     for _ in range(rounds):
         family = rng.choice(list(GRAMMARS))
-        prefix = f"{family}{rng.randrange(4)}:"
+        prefix = form.format(family, rng.randrange(4))
         ask_all(client, [GRAMMARS[family].draw(rng, prefix) for _ in range(40)])
 
 
 @contextlib.contextmanager
-def under_load(client, seed):
+def under_load(client, seed, form="{}{}:"):
     """It writes some thousand commands a second, and a counter that shows any loss."""
     stops, rng = threading.Event(), random.Random(seed)
 
     def write():
         while not stops.wait(0.01):
-            write_at_random(client, rng, 1)
+            write_at_random(client, rng, 1, form)
             client.ask(["INCR", "rounds"])
     thread = threading.Thread(target=write)
     thread.start()

@@ -35,6 +35,9 @@ struct ImportOptions {
     // What check_import() makes of them.
     std::optional<migrate::Server> server;
     std::optional<std::uint64_t> chosen;
+
+    // Whether `source` is a word that asks an import which runs.
+    [[nodiscard]] bool asks() const { return source == "finish" || source == "status"; }
 };
 
 struct ExportOptions {
@@ -106,8 +109,7 @@ Result<void> check_server(ImportOptions& options, LoginOptions& login) {
 }
 
 Result<void> check_import(ImportOptions& options, LoginOptions& login) {
-    if (!directory::is_name(options.into) &&
-        !(options.source == "finish" && options.into.empty())) {
+    if (!directory::is_name(options.into) && !(options.asks() && options.into.empty())) {
         return base::fail(Errc::kInvalid,
                           "--into must name a keyspace: 1 to 64 of a-z, 0-9 and '_-.'");
     }
@@ -116,8 +118,7 @@ Result<void> check_import(ImportOptions& options, LoginOptions& login) {
         TRY(check_server(options, login));
     } else if (options.follows) {
         return base::fail(Errc::kInvalid, "--follow needs a server, like redis://HOST:6379");
-    } else if (options.source != "finish" &&
-               !std::filesystem::is_regular_file(options.source, ignored)) {
+    } else if (!options.asks() && !std::filesystem::is_regular_file(options.source, ignored)) {
         return base::fail(Errc::kInvalid, "the source is no file, and no URL like redis://HOST");
     }
     options.chosen = base::to_number<std::uint64_t>(options.database.value_or(""));
@@ -156,10 +157,23 @@ Task<Result<std::string>> only_closed_keyspace(const AdminClient& client) {
     co_return all.front().name;
 }
 
-Task<Result<void>> finish_moving_in(const AdminClient& client, std::string name,
-                                    const Output& output) {
-    name = name.empty() ? CO_TRY(co_await only_closed_keyspace(client)) : name;
-    const migrate::Keyspace into = keyspace_to_move(client, name);
+Task<Result<void>> show_moving_in(const migrate::Keyspace& into, const Output& output) {
+    const migrate::ImportStatus status = CO_TRY(co_await migrate::import_status(into));
+    const std::string keys =
+        fmt::format(" keys, {} of {}", grouped(status.done), grouped(status.total));
+    co_return report(Json::Object{{"keyspace", into.name()},
+                                  {"stage", status.stage},
+                                  {"done", status.done},
+                                  {"total", status.total},
+                                  {"lag_ms", status.lag_ms}},
+                     fmt::format("The import into {} is {}{}. Its lag is {}.", into.name(),
+                                 status.stage, status.stage == "following" ? "" : keys,
+                                 short_text(std::chrono::milliseconds(status.lag_ms))),
+                     output);
+}
+
+Task<Result<void>> finish_moving_in(const migrate::Keyspace& into, const Output& output) {
+    const std::string& name = into.name();
     MoveProgress progress(output);
     const migrate::Report tell = progress.report();
     const std::uint64_t rest = CO_TRY(co_await migrate::finish_import(into, tell));
@@ -172,8 +186,12 @@ Task<Result<void>> finish_moving_in(const AdminClient& client, std::string name,
 
 Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& options,
                            const Output& output) {
-    if (options.source == "finish") {
-        co_return co_await finish_moving_in(client, options.into, output);
+    if (options.asks()) {
+        const migrate::Keyspace into = keyspace_to_move(
+            client,
+            options.into.empty() ? CO_TRY(co_await only_closed_keyspace(client)) : options.into);
+        co_return co_await (options.source == "finish" ? finish_moving_in : show_moving_in)(into,
+                                                                                            output);
     }
     // It may ask for the password, which the keyspace needs for its functions.
     static_cast<void>(CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false})));
@@ -237,17 +255,19 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
 
 void add_migrate_verbs(AdminVerbs& verbs) {
     auto& in = verbs.no_family<ImportOptions>(
-        "It copies one database of Redis or Valkey into a keyspace that is empty or new. Clients "
-        "cannot use the keyspace until all is there. With --follow it goes on as a replica, and "
-        "compares both sides. Then stop the source's writers, and run `distkv import finish`. If "
-        "an import is interrupted, run it again.",
+        "It copies one database of Redis or Valkey into a keyspace that is empty or new. Of a "
+        "Redis Cluster, name any node. Clients cannot use the keyspace until all is there. With "
+        "--follow it goes on as a replica, and compares both sides. `distkv import status` shows "
+        "its lag. Then stop the source's writers, and run `distkv import finish`. If an import is "
+        "interrupted, run it again.",
         R"(Try:
   distkv import dump.rdb --into shop
   distkv import redis://old.example.com:6379 --into shop --follow
+  distkv import status
   distkv import finish)");
     verbs.add("import", "Move in from Redis or Valkey", in, move_in)
         .option({"source", "SOURCE"}, in.source,
-                "An RDB file, redis[s]://[USER:PASSWORD@]HOST[:PORT][/DB], or the word `finish`")
+                "An RDB file, redis[s]://[USER:PASSWORD@]HOST[:PORT][/DB], `status` or `finish`")
         .required()
         .option({"--into", "NAME"}, in.into, "The keyspace")
         .option({"--db", "N"}, in.database, "The source's database, if it uses others than 0")

@@ -39,13 +39,14 @@ void Comparison::touch(ByteView key) {
     }
 }
 
-Task<Result<void>> Comparison::sweep_on(Source& source) {
+Task<Result<void>> Comparison::sweep_on(Shards& source) {
     if (source_cursor_) {
-        Source::Page page = CO_TRY(co_await source.scan(*source_cursor_));
+        Source::Page page = CO_TRY(co_await source.sources[swept_shards_].scan(*source_cursor_));
         swept_ += page.keys.size();
         std::erase_if(page.keys, [this](const Bytes& key) { return open_.contains(key); });
         CO_TRY(co_await compare(source, std::move(page.keys)));
-        source_cursor_ = page.cursor == "0" ? std::nullopt : std::optional(page.cursor);
+        swept_shards_ += page.cursor == "0" ? 1 : 0;
+        source_cursor_ = swept_shards_ == source.size() ? std::nullopt : std::optional(page.cursor);
     } else if (keyspace_cursor_) {  // It finds keys that the source lacks.
         service::CopyPage page = CO_TRY(co_await keyspace_->copies().read(*keyspace_cursor_));
         Words keys;
@@ -54,7 +55,11 @@ Task<Result<void>> Comparison::sweep_on(Source& source) {
                 keys.push_back(std::move(change.key));
             }
         }
-        CO_TRY(co_await compare(source, CO_TRY(co_await source.missing_among(keys))));
+        const std::vector<Words> parts = source.split(keys);
+        for (std::size_t i = 0; i < parts.size(); ++i) {
+            CO_TRY(co_await compare(source,
+                                    CO_TRY(co_await source.sources[i].missing_among(parts[i]))));
+        }
         swept_ += keys.size();
         keyspace_cursor_ =
             page.scanned_slots == model::kSlots ? std::nullopt : std::optional(page.cursor);
@@ -62,13 +67,13 @@ Task<Result<void>> Comparison::sweep_on(Source& source) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Comparison::compare_some(Source& source, std::uint64_t applied) {
+Task<Result<void>> Comparison::compare_some(Shards& source, std::span<const Place> applied) {
     world::World& world = keyspace_->world();
     if (world.mono_now() < rests_until_) {
         co_return Result<void>();
     }
     for (std::size_t steps = 1 + (std::exchange(owed_, 0) / kComparedAtOnce); steps > 0; --steps) {
-        CO_TRY(co_await compare(source, CO_TRY(next_open(kComparedAtOnce, applied, false))));
+        CO_TRY(co_await compare(source, CO_TRY(next_open(source, applied, false))));
         if (round_at_.empty()) {
             rests_until_ = world.mono_now() + kRestAfterRound;
             break;
@@ -77,20 +82,21 @@ Task<Result<void>> Comparison::compare_some(Source& source, std::uint64_t applie
     co_return Result<void>();
 }
 
-Task<Result<void>> Comparison::compare_rest(Source& source, std::uint64_t applied) {
+Task<Result<void>> Comparison::compare_rest(Shards& source, std::span<const Place> applied) {
     round_at_.clear();
     do {
-        CO_TRY(co_await compare(source, CO_TRY(next_open(kComparedAtOnce, applied, true))));
+        CO_TRY(co_await compare(source, CO_TRY(next_open(source, applied, true))));
     } while (!round_at_.empty());
     co_return Result<void>();
 }
 
-Result<Words> Comparison::next_open(std::size_t count, std::uint64_t applied, bool takes_large) {
+Result<Words> Comparison::next_open(const Shards& source, std::span<const Place> applied,
+                                    bool takes_large) {
     Words keys;
     auto each = open_.lower_bound(round_at_);
-    for (; each != open_.end() && keys.size() < count; ++each) {
+    for (; each != open_.end() && keys.size() < kComparedAtOnce; ++each) {
         const auto& [key, differed_at] = *each;
-        if (differed_at && *differed_at <= applied) {
+        if (differed_at && *differed_at <= applied[source.index_of(key)].offset) {
             return commands::refuse(
                 fmt::format("key {} differs from the source, though it has had the same commands",
                             commands::in_quotes(key)));
@@ -103,7 +109,7 @@ Result<Words> Comparison::next_open(std::size_t count, std::uint64_t applied, bo
     return keys;
 }
 
-Task<Result<void>> Comparison::compare(Source& source, Words keys) {
+Task<Result<void>> Comparison::compare(Shards& source, Words keys) {
     if (keys.empty()) {
         co_return Result<void>();
     }
@@ -120,11 +126,18 @@ Task<Result<void>> Comparison::compare(Source& source, Words keys) {
     const Keyspace::Sink here = [&all](const model::Change& piece) {
         return all[piece.key].here.add(piece);
     };
-    CO_TRY(co_await source.dump(keys, there));
-    const std::uint64_t offset = CO_TRY(co_await source.offset());
+    const std::vector<Words> parts = source.split(keys);
+    std::vector<std::uint64_t> offsets(parts.size());
+    std::uint64_t now_ms = 0;
+    for (std::size_t i = 0; i < parts.size(); ++i) {
+        if (!parts[i].empty()) {
+            CO_TRY(co_await source.sources[i].dump(parts[i], there));
+            offsets[i] = CO_TRY(co_await source.sources[i].offset());
+            now_ms = std::max(now_ms, CO_TRY(co_await source.sources[i].now_ms()));
+        }
+    }
     const time::Hlc read_at = CO_TRY(co_await keyspace_->read(keys, here));
-    const std::uint64_t now_ms =
-        std::max(read_at.micros() / 1000, CO_TRY(co_await source.now_ms()));
+    now_ms = std::max(now_ms, read_at.micros() / 1000);
     for (const auto& [key, sides] : all) {
         if (sides.bytes > kLargeKeyBytes && large_.size() < kLargeKeysMax) {
             large_.insert(key);
@@ -133,7 +146,7 @@ Task<Result<void>> Comparison::compare(Source& source, Words keys) {
         if (as_of(now_ms, sides.there) == as_of(now_ms, sides.here)) {
             open_bytes_ -= open_.erase(key) * bytes;
             ++compared_;
-        } else if (open_.insert_or_assign(key, offset).second) {
+        } else if (open_.insert_or_assign(key, offsets[source.index_of(key)]).second) {
             open_bytes_ += bytes;
         }
     }

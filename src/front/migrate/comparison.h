@@ -10,8 +10,8 @@
 #include <map>
 #include <set>
 
-#include "migrate/keyspace.h"
-#include "migrate/source.h"
+#include "migrate/note.h"
+#include "migrate/shards.h"
 
 namespace distkv::migrate {
 
@@ -21,13 +21,13 @@ public:
 
     void touch(ByteView key);
 
-    // Each does a bounded part. `applied` is the source's offset that the keyspace has reached.
+    // Each does a bounded part. `applied` has the places that the keyspace has reached.
     // They fail with kInvalid, naming the key, if one differs for good.
-    Task<Result<void>> sweep_on(Source& source);
+    Task<Result<void>> sweep_on(Shards& source);
     // Takes open keys in rounds, with a rest after each. It keeps up with touch().
-    Task<Result<void>> compare_some(Source& source, std::uint64_t applied);
+    Task<Result<void>> compare_some(Shards& source, std::span<const Place> applied);
     // Takes all open keys.
-    Task<Result<void>> compare_rest(Source& source, std::uint64_t applied);
+    Task<Result<void>> compare_rest(Shards& source, std::span<const Place> applied);
 
     [[nodiscard]] bool has_swept() const { return !source_cursor_ && !keyspace_cursor_; }
     [[nodiscard]] std::size_t open() const { return open_.size(); }
@@ -35,13 +35,14 @@ public:
     [[nodiscard]] std::uint64_t compared() const { return compared_; }
 
 private:
-    Result<Words> next_open(std::size_t count, std::uint64_t applied, bool takes_large);
-    Task<Result<void>> compare(Source& source, Words keys);
+    Result<Words> next_open(const Shards& source, std::span<const Place> applied, bool takes_large);
+    Task<Result<void>> compare(Shards& source, Words keys);
 
     const Keyspace* keyspace_;
+    std::size_t swept_shards_ = 0;
     std::optional<Bytes> source_cursor_ = "0";
     std::optional<Bytes> keyspace_cursor_ = "snapshot";
-    // With an offset, the key differed at or before it. A command up to there must explain that.
+    // With an offset of its shard, the key differed by then. A command up to there must explain it.
     std::map<Bytes, std::optional<std::uint64_t>, std::less<>> open_;
     std::size_t open_bytes_ = 0;
     std::set<Bytes> large_;  // DUMP of these stalls the source. They wait for compare_rest().

@@ -1,5 +1,6 @@
 // The import that follows its source. One task applies commands and compares in turn. Another one
-// writes the note, and listens for `finish`.
+// writes the note, and listens for `finish`. A further one for each shard acknowledges.
+#include <deque>
 #include <utility>
 
 #include "base/format.h"
@@ -24,13 +25,41 @@ constexpr time::Duration kQuietFor = 500ms;
 constexpr time::Duration kQuietWithin = 3s;
 constexpr time::Duration kFinishIsGoneAfter = 3s;
 
-// The two connections to the source. They are made anew together.
-struct Connections {
-    Source source;
-    Link replica;
+constexpr time::Duration kAcknowledgesEvery = 100ms;
+constexpr std::size_t kProbesMax = 3000;  // One for each beat, so ten minutes of lag.
+
+// The commands of one shard.
+struct Replication {
+    Link link;
+    std::uint64_t received = 0;  // As offsets.
+    std::uint64_t applied = 0;
     wire::RespRequestDecoder commands{{}};
-    std::uint64_t received = 0;  // As an offset.
 };
+
+// How far the shards had come at a moment.
+struct Probe {
+    time::MonoTime at;
+    std::vector<std::uint64_t> offsets;
+};
+
+// All connections to the source. They are made anew together.
+struct Connections {
+    Shards source;
+    std::deque<Replication> replicas = {};  // One for each shard.
+    std::deque<Probe> probes = {};          // Those that the keyspace has not reached.
+    world::Scope acknowledgements;
+};
+
+// A master sends no commands before the first ACK. It also hangs up on a silent replica, and the
+// copy of another shard may take long.
+Task<void> acknowledge(world::World& world, Replication& replica) {
+    for (;; co_await world.sleep_for(kAcknowledgesEvery)) {
+        const Words ack{"REPLCONF", "ACK", std::to_string(replica.applied)};
+        if (!co_await replica.link.send(std::vector(1, ack))) {
+            co_return;  // The reader notices it too.
+        }
+    }
+}
 
 class Follower {
 public:
@@ -49,8 +78,12 @@ private:
     void take_request(const Bytes& note);
     Task<Result<void>> connect_and_follow();
     Task<Result<void>> synchronize(Connections& to);
+    std::unexpected<base::Error> start_over(const Master& shard, ByteView why);
+    Task<Result<std::size_t>> receive_some(Connections& to, time::Duration patience);
     Task<Result<std::size_t>> apply_some(Connections& to, time::Duration patience);
-    Task<Result<void>> apply(wire::RespArguments words, Place& place);
+    Task<Result<void>> apply(wire::RespArguments words, const Master& from, Place& place);
+    Task<Result<void>> measure_lag(Connections& to);
+    [[nodiscard]] bool has_applied(const std::vector<std::uint64_t>& offsets) const;
     Task<Result<void>> catch_up(Connections& to);
     Task<Result<bool>> become_equal(Connections& to);
     Task<Result<bool>> try_to_finish(Connections& to);
@@ -59,6 +92,8 @@ private:
     const Import& import_;
     world::World& world_;
     Server server_;
+    Masters masters_;  // As of the last connection.
+    std::size_t attempts_ = 0;
     Load load_;
     Note& note_;
     Comparison comparison_;
@@ -69,6 +104,9 @@ private:
     time::MonoTime requested_at_;  // When that note has last changed.
     std::optional<base::Error> fenced_;
     time::MonoTime written_at_;  // When the source's last write has arrived.
+    time::MonoTime probed_at_;
+    time::MonoTime current_at_ = world_.mono_now();  // The keyspace has all writes up to then.
+    LagTeller lag_;
 };
 
 Task<Result<Imported>> Follower::run() {
@@ -98,7 +136,7 @@ Task<Result<Imported>> Follower::run() {
     } else if (has_connected_) {
         // The same commands would stop it again, so the next run starts over.
         note_.stage = Stage::kHasStopped;
-        note_.place = {};
+        note_.places = {};
         note_.problem = outcome.error().detail;
         static_cast<void>(co_await write_note(import_.into, note_));
     }
@@ -112,9 +150,10 @@ Task<void> Follower::beat() {
                 take_request(request->value_or(note_.answered));
             }
             note_.beat = world_.rng().next();
+            note_.lag_ms = (world_.mono_now() - current_at_) / 1ms;
+            lag_.tell(note_, world_.mono_now(), import_.report);
             const Stage stage = note_.stage;
-            Result<void> written = co_await load_.check_not_replaced();
-            written = written ? co_await write_note(import_.into, note_) : written;
+            const Result<void> written = co_await load_.save_note();
             fenced_ = written || may_pass(written.error()) ? fenced_ : written.error();
             if (written && std::exchange(noted, stage) != stage && stage == Stage::kIsReady) {
                 import_.report.say(
@@ -137,13 +176,19 @@ void Follower::take_request(const Bytes& note) {
 
 // Returns when the keyspace may be opened.
 Task<Result<void>> Follower::connect_and_follow() {
-    Source source = CO_TRY(co_await Source::open(world_, server_, note_.database));
-    Connections to{std::move(source), CO_TRY(co_await Link::open(world_, server_))};
+    // The node that the user has named may be the one that has failed.
+    const std::size_t turn = attempts_++ % (masters_.size() + 1);
+    const Server any = turn == 0 ? server_ : masters_[turn - 1].server;
+    Shards source = CO_TRY(co_await Shards::open(world_, any, note_.database));
+    CO_TRY(masters_.empty() ? Result<void>() : check_same_slots(masters_, source.masters));
+    masters_ = source.masters;
+    Connections to{.source = std::move(source),
+                   .acknowledgements = world::Scope(world_.scheduler())};
     CO_TRY(co_await synchronize(to));
     while (!fenced_) {
         const auto patience = comparison_.has_swept() ? kCommandsPatience : 1ms;
         if (CO_TRY(co_await apply_some(to, patience)) < kIsBehindAtBytes) {
-            CO_TRY(co_await comparison_.compare_some(to.source, note_.place.offset));
+            CO_TRY(co_await comparison_.compare_some(to.source, note_.places));
             CO_TRY(co_await comparison_.sweep_on(to.source));
         }
         tell_stage(to);
@@ -155,66 +200,123 @@ Task<Result<void>> Follower::connect_and_follow() {
     co_return std::unexpected(*fenced_);
 }
 
+// Either all shards go on where they were, or all are copied.
 Task<Result<void>> Follower::synchronize(Connections& to) {
-    const SourceFacts& facts = to.source.facts();
-    if (!facts.has_absolute_times) {
+    if (!std::ranges::all_of(to.source.sources, &SourceFacts::has_absolute_times, &Source::facts)) {
         co_return fail(Errc::kInvalid,
                        "--follow needs Redis 7 or later, or Valkey; give an older one a replica "
                        "of such a version, and follow that");
     }
-    CO_TRY(check_source(import_, facts));
-    Result<SyncAnswer> answer = co_await ask_to_sync(to.replica, note_.place);
-    if (!answer) {
-        answer.error().detail += may_pass(answer.error()) ? "" : "; only --follow needs PSYNC";
-        co_return std::unexpected(answer.error());
-    }
+    CO_TRY(check_source(import_, to.source));
+    std::vector<Place> places =
+        note_.places.size() == masters_.size() ? note_.places : std::vector<Place>(masters_.size());
     load_.rewind();
-    if (answer->sends_rdb) {
-        import_.report.say("It copies all keys.");
-        CO_TRY(co_await load_.begin(facts.keys_in(note_.database)));
-        has_connected_ = true;
-        answer->place.selected = CO_TRY(co_await load_rdb(to.replica, load_)).selected();
-        comparison_ = Comparison(import_.into);
-    } else {
-        import_.report.say(fmt::format("It goes on at offset {}.", answer->place.offset));
+    bool copies = false;
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        Link link = CO_TRY(co_await Link::open(world_, masters_[i].server));
+        Result<SyncAnswer> answer = co_await ask_to_sync(link, copies ? Place() : places[i]);
+        if (!answer) {
+            answer.error().detail += may_pass(answer.error()) ? "" : "; only --follow needs PSYNC";
+            co_return std::unexpected(answer.error());
+        }
+        // A new master may lack the end of a turn. Its offsets and cursors of SCAN are its own.
+        const bool is_new = answer->place.history != places[i].history;
+        if (answer->sends_rdb ? i > 0 && !copies : is_new && places[i].turn_end > 0) {
+            co_return start_over(masters_[i], "cannot go on where the import was");
+        }
+        if (answer->sends_rdb && !std::exchange(copies, true)) {
+            import_.report.say("It copies all keys.");
+            CO_TRY(co_await load_.begin(to.source.keys_in(note_.database)));
+            has_connected_ = true;
+        }
+        if (answer->sends_rdb) {
+            answer->place.selected = CO_TRY(co_await load_rdb(link, masters_[i], load_)).selected();
+        } else {
+            import_.report.say(fmt::format("It goes on at offset {} of {}.", answer->place.offset,
+                                           masters_[i].server.endpoint));
+        }
+        if (copies || is_new) {
+            comparison_ = Comparison(import_.into);
+        }
+        places[i] = answer->place;
+        to.replicas.push_back({std::move(link), places[i].offset, places[i].offset});
+        to.acknowledgements.spawn("acknowledge", acknowledge(world_, to.replicas.back()));
     }
     has_connected_ = true;
-    to.received = answer->place.offset;
     written_at_ = world_.mono_now();
-    co_return co_await load_.reach(answer->place);
+    co_return co_await load_.reach(std::move(places));
 }
 
-// Returns how many bytes have come. The source sends no commands before the first ACK.
-Task<Result<std::size_t>> Follower::apply_some(Connections& to, time::Duration patience) {
-    const Words ack{"REPLCONF", "ACK", std::to_string(note_.place.offset)};
-    CO_TRY(co_await to.replica.send(std::vector(1, ack)));
-    const Bytes bytes = CO_TRY(co_await to.replica.poll(patience));
-    to.received += bytes.size();
-    to.commands.feed(bytes);
-    Place place = note_.place;
-    using Found = wire::RespRequestDecoder::Found;
-    for (wire::RespArguments words;;) {
-        const Found found = to.commands.find(words);
-        if (found == Found::kError) {
-            co_return fail(Errc::kInvalid, "a command of the source is too large, or damaged: " +
-                                               to.commands.error().detail);
-        }
-        if (found == Found::kNothingYet) {
-            break;
-        }
-        CO_TRY(co_await apply(words, place));
-        place.offset = to.received - to.commands.pending();
+// A keyspace can only be emptied as a whole. The error makes run() connect again.
+std::unexpected<base::Error> Follower::start_over(const Master& shard, ByteView why) {
+    note_.places = {};
+    note_.stage = Stage::kLoads;
+    has_connected_ = true;
+    return fail(Errc::kRetry, fmt::format("the shard at {} {}, so all shards must be copied again",
+                                          shard.server.endpoint, why));
+}
+
+// Takes a turn's bytes from each shard, and returns their number. With several shards, the note
+// says where the turn ends before any of its steps is written.
+Task<Result<std::size_t>> Follower::receive_some(Connections& to, time::Duration patience) {
+    const bool repeats =
+        std::ranges::any_of(note_.places, [](const Place& each) { return each.turn_end > 0; });
+    std::size_t count = 0;
+    for (std::size_t i = 0; i < to.replicas.size(); ++i) {
+        Replication& replica = to.replicas[i];
+        const std::uint64_t end = std::max(note_.places[i].turn_end, replica.received);
+        const Bytes bytes =
+            CO_TRY(co_await (repeats ? replica.link.exactly(end - replica.received)
+                                     : replica.link.poll(patience / std::ssize(masters_))));
+        replica.commands.feed(bytes);
+        replica.received += bytes.size();
+        count += bytes.size();
     }
-    CO_TRY(co_await load_.reach(std::move(place)));
-    co_return bytes.size();
+    if (count > 0 && to.replicas.size() > 1) {
+        for (std::size_t i = 0; i < to.replicas.size(); ++i) {
+            note_.places[i].turn_end = to.replicas[i].received;
+        }
+        CO_TRY(co_await load_.save_note());
+    }
+    co_return count;
 }
 
-Task<Result<void>> Follower::apply(wire::RespArguments words, Place& place) {
+// Returns how many bytes have come.
+Task<Result<std::size_t>> Follower::apply_some(Connections& to, time::Duration patience) {
+    const std::size_t bytes = CO_TRY(co_await receive_some(to, patience));
+    std::vector<Place> places = note_.places;
+    using Found = wire::RespRequestDecoder::Found;
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        wire::RespRequestDecoder& commands = to.replicas[i].commands;
+        wire::RespArguments words;
+        for (Found found{}; (found = commands.find(words)) != Found::kNothingYet;) {
+            if (found == Found::kError) {
+                co_return fail(
+                    Errc::kInvalid,
+                    "a command of the source is too large, or damaged: " + commands.error().detail);
+            }
+            CO_TRY(co_await apply(words, masters_[i], places[i]));
+            places[i].offset = to.replicas[i].received - commands.pending();
+        }
+        places[i].turn_end = 0;
+    }
+    CO_TRY(co_await load_.reach(places));
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        to.replicas[i].applied = places[i].offset;
+    }
+    CO_TRY(co_await measure_lag(to));
+    co_return bytes;
+}
+
+Task<Result<void>> Follower::apply(wire::RespArguments words, const Master& from, Place& place) {
     Databases databases{note_.database, place.selected};
     Translation made = CO_TRY(translate(words, databases));
     place.selected = databases.selected;
     if (made.elsewhere) {
         CO_TRY(leave_out(import_, *made.elsewhere, load_.counts()));
+    }
+    if (made.empties && masters_.size() > 1) {
+        co_return start_over(from, "was flushed");
     }
     if (made.empties) {
         CO_TRY(co_await load_.begin(0));
@@ -227,6 +329,7 @@ Task<Result<void>> Follower::apply(wire::RespArguments words, Place& place) {
     for (Words& each : made.steps) {
         commands::Fill::Step step{.words = std::move(each)};
         for (const ByteView key : CO_TRY(commands::keys_of(step))) {
+            CO_TRY(from.check_holds(key));
             comparison_.touch(key);
         }
         CO_TRY(co_await load_.add(std::move(step.words)));
@@ -234,18 +337,35 @@ Task<Result<void>> Follower::apply(wire::RespArguments words, Place& place) {
     co_return Result<void>();
 }
 
+// Commands carry no time. So it asks the source for its offsets, and sees when it has reached them.
+Task<Result<void>> Follower::measure_lag(Connections& to) {
+    if (world_.mono_now() >= probed_at_ + kBeatEvery && to.probes.size() < kProbesMax) {
+        probed_at_ = world_.mono_now();
+        std::vector<std::uint64_t> offsets = CO_TRY(co_await to.source.offsets());
+        to.probes.push_back({probed_at_, std::move(offsets)});
+    }
+    for (; !to.probes.empty() && has_applied(to.probes.front().offsets); to.probes.pop_front()) {
+        current_at_ = to.probes.front().at;
+    }
+    co_return Result<void>();
+}
+
+bool Follower::has_applied(const std::vector<std::uint64_t>& offsets) const {
+    return std::ranges::equal(note_.places, offsets, std::greater_equal(), &Place::offset);
+}
+
 void Follower::tell_stage(const Connections& to) {
     note_.stage = comparison_.has_swept() ? Stage::kIsReady : Stage::kCompares;
     note_.done = comparison_.swept() / 2;  // It sees each key on both sides.
-    note_.total = std::max(note_.done, to.source.facts().keys_in(note_.database));
+    note_.total = std::max(note_.done, to.source.keys_in(note_.database));
     if (note_.stage == Stage::kCompares) {
         import_.report.progress("compared keys", note_.done, note_.total);
     }
 }
 
 Task<Result<void>> Follower::catch_up(Connections& to) {
-    const std::uint64_t offset = CO_TRY(co_await to.source.offset());
-    while (note_.place.offset < offset) {
+    const std::vector<std::uint64_t> offsets = CO_TRY(co_await to.source.offsets());
+    while (!has_applied(offsets)) {
         static_cast<void>(CO_TRY(co_await apply_some(to, kCommandsPatience)));
     }
     co_return Result<void>();
@@ -265,7 +385,7 @@ Task<Result<bool>> Follower::become_equal(Connections& to) {
         const time::MonoTime began = world_.mono_now();
         const bool sweeps = !comparison_.has_swept();
         CO_TRY(co_await comparison_.sweep_on(to.source));
-        CO_TRY(co_await comparison_.compare_rest(to.source, note_.place.offset));
+        CO_TRY(co_await comparison_.compare_rest(to.source, note_.places));
         if (is_first || sweeps) {
             due += world_.mono_now() - began;
         }
@@ -282,7 +402,8 @@ Task<Result<bool>> Follower::try_to_finish(Connections& to) {
     if (ready && !CO_TRY(co_await become_equal(to))) {
         ready = fail(Errc::kInvalid, "the source is still being written; stop its writers first");
     }
-    if (ready && CO_TRY(co_await Source::open(world_, server_, 0)).facts().is_cut_off) {
+    CO_TRY(co_await to.source.check_unchanged(world_));
+    if (ready && CO_TRY(co_await Source::open(world_, masters_[0].server, 0)).facts().is_cut_off) {
         ready = fail(Errc::kInvalid,
                      "the source is a replica that has lost its master, so it may lack writes; "
                      "if that is all right, send it REPLICAOF NO ONE");

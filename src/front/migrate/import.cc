@@ -1,6 +1,7 @@
 // The imports that copy once.
 #include "migrate/import.h"
 
+#include <set>
 #include <utility>
 
 #include "base/format.h"
@@ -61,29 +62,45 @@ Task<Result<void>> load_by_scan(Source& source, Load& load) {
     co_return Result<void>();
 }
 
-Task<Result<Words>> load_server(const Import& import, const Server& server, Load& load) {
-    Source source =
-        CO_TRY(co_await Source::open(import.into.world(), server, load.note().database));
-    CO_TRY(check_source(import, source.facts()));
-    const std::uint64_t keys = source.facts().keys_in(load.note().database);
-    Link link = CO_TRY(co_await Link::open(import.into.world(), server));
+// Returns the shard's libraries. The keyspace is taken only when the first shard has answered.
+Task<Result<Words>> load_shard(const Import& import, Shards& shards, std::size_t i, Load& load) {
+    Link link = CO_TRY(co_await Link::open(import.into.world(), shards.masters[i].server));
     // The source then keeps no commands for this connection. An older one does not know it.
     static_cast<void>(co_await link.ask({"REPLCONF", "rdb-only", "1"}));
     const Result<SyncAnswer> answer = co_await ask_to_sync(link, {});
-    if (answer) {
-        CO_TRY(co_await load.begin(keys));
-        co_return CO_TRY(co_await load_rdb(link, load)).libraries();
-    }
-    if (answer.error().code != Errc::kInvalid) {
+    if (!answer && answer.error().code != Errc::kInvalid) {
         co_return std::unexpected(answer.error());
     }
-    import.report.say(fmt::format(
-        "PSYNC is refused ({}). So it copies key by key, and may miss what is written meanwhile.",
-        answer.error().detail));
-    Words libraries = CO_TRY(co_await source.libraries());
-    CO_TRY(co_await load.begin(keys));
-    CO_TRY(co_await load_by_scan(source, load));
+    Words libraries;
+    if (!answer) {
+        import.report.say(
+            fmt::format("PSYNC is refused ({}). So it copies key by key, and may miss what is "
+                        "written meanwhile.",
+                        answer.error().detail));
+        libraries = CO_TRY(co_await shards.sources[i].libraries());
+    }
+    if (i == 0) {
+        CO_TRY(co_await load.begin(shards.keys_in(load.note().database)));
+    }
+    if (answer) {
+        co_return CO_TRY(co_await load_rdb(link, shards.masters[i], load)).libraries();
+    }
+    CO_TRY(co_await load_by_scan(shards.sources[i], load));
     co_return libraries;
+}
+
+Task<Result<Words>> load_server(const Import& import, const Server& server, Load& load) {
+    world::World& world = import.into.world();
+    Shards shards = CO_TRY(co_await Shards::open(world, server, load.note().database));
+    CO_TRY(check_source(import, shards));
+    std::set<Bytes> libraries;
+    for (std::size_t i = 0; i < shards.size(); ++i) {
+        const Words its = CO_TRY(co_await load_shard(import, shards, i, load));
+        libraries.insert(its.begin(), its.end());
+    }
+    // A key that has moved to a shard that was copied already is in no copy.
+    CO_TRY(co_await shards.check_unchanged(world));
+    co_return Words(libraries.begin(), libraries.end());
 }
 
 Task<Result<Imported>> end_import(const Import& import, Load& load, Result<Words> libraries) {

@@ -1,4 +1,4 @@
-// Moves one database of Redis or Valkey into a keyspace that is empty or new
+// Moves one database of Redis or Valkey, or of a cluster of them, into an empty or new keyspace
 // (docs/decisions/0046-moving.md). The keyspace is closed to clients until all is there.
 #pragma once
 
@@ -37,6 +37,15 @@ Task<Result<Imported>> import_once(const Import& import, Server source);
 // Returns once finish_import() has had it open the keyspace. It goes on where an earlier call,
 // in any process, has stopped.
 Task<Result<Imported>> import_and_follow(const Import& import, Server source);
+
+struct ImportStatus {
+    std::string stage;       // "copying", "comparing" or "following".
+    std::uint64_t done = 0;  // The keys of that stage.
+    std::uint64_t total = 0;
+    std::uint64_t lag_ms = 0;
+};
+// Waits for the next sign of life of the import that follows.
+Task<Result<ImportStatus>> import_status(const Keyspace& into);
 
 // Returns how many keys were left to compare.
 Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report);

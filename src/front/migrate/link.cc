@@ -21,8 +21,10 @@ constexpr time::Duration kSilenceMax = 60s;  // Redis gives a replica a sign of 
 constexpr std::size_t kReceivedBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kWholeReplyBytesMax = std::size_t{32} << 20;
 
+// A redirect counts too: whoever connects again finds out what has become of the cluster.
 bool says_not_now(ByteView error) {
-    constexpr ByteView kCodes[] = {"LOADING", "NOMASTERLINK", "MASTERDOWN", "BUSY ", "TRYAGAIN"};
+    constexpr ByteView kCodes[] = {"LOADING",  "NOMASTERLINK", "MASTERDOWN", "BUSY ",
+                                   "TRYAGAIN", "CLUSTERDOWN",  "MOVED ",     "ASK "};
     return std::ranges::any_of(kCodes, [error](ByteView code) { return error.starts_with(code); });
 }
 
@@ -128,14 +130,16 @@ Task<Result<Bytes>> Link::some(std::size_t bytes_max) {
 }
 
 Task<Result<Bytes>> Link::poll(time::Duration patience) {
-    if (buffer_.size() == 0 &&
-        !co_await world::with_deadline(world_->scheduler(), world_->mono_now() + patience,
-                                       receive()) &&
-        world_->mono_now() > heard_ + kSilenceMax) {
-        co_return fail(Errc::kUnknown, name_ + " has been silent for a minute");
+    const time::MonoTime due = world_->mono_now() + patience;
+    for (bool waits = true; waits && !broken_ && buffer_.size() < kReceivedBytesMax;) {
+        waits = co_await world::with_deadline(world_->scheduler(), due, receive()) &&
+                world_->mono_now() < due;
     }
-    if (broken_) {
+    if (buffer_.size() == 0 && broken_) {
         co_return std::unexpected(*broken_);
+    }
+    if (buffer_.size() == 0 && world_->mono_now() > heard_ + kSilenceMax) {
+        co_return fail(Errc::kUnknown, name_ + " has been silent for a minute");
     }
     co_return take(kReceivedBytesMax);
 }

@@ -40,7 +40,7 @@ public:
     Task<Result<Bytes>> exactly(std::size_t bytes);
     // Returns at least one byte.
     Task<Result<Bytes>> some(std::size_t bytes_max);
-    // Returns what has come or comes within `patience`, which may be nothing.
+    // Gathers what comes within `patience`, up to 1 MiB. That may be nothing.
     Task<Result<Bytes>> poll(time::Duration patience);
     void put_back(ByteView bytes);
 

@@ -54,16 +54,22 @@ Result<void> leave_out(const Import& import, std::uint64_t database, Imported& c
                                   database));
 }
 
-Result<void> check_source(const Import& import, const SourceFacts& facts) {
-    for (const auto& [database, keys] : facts.keys) {
+Result<void> check_source(const Import& import, const Shards& source) {
+    std::map<std::uint64_t, std::uint64_t> all;
+    for (const Source& shard : source.sources) {
+        for (const auto& [database, keys] : shard.facts().keys) {
+            all[database] += keys;
+        }
+    }
+    for (const auto& [database, keys] : all) {
         if (Imported unused; database != import.database.value_or(0) && keys > 0) {
             TRY(leave_out(import, database, unused));
             import.report.say(
                 fmt::format("Database {} is left out, with {} keys.", database, keys));
         }
     }
-    if (facts.is_shard) {
-        import.report.say("The source is a shard of a cluster. Other shards are left out.");
+    if (source.size() > 1) {
+        import.report.say(fmt::format("The source is a cluster of {} shards.", source.size()));
     }
     return {};
 }
@@ -88,10 +94,11 @@ Task<Result<void>> Load::inspect() {
         co_return CO_TRY(co_await into.copies().is_empty()) ? Result<void>() : not_empty(into);
     }
     CO_TRY(co_await check_ended(*left));
-    const bool is_whole = CO_TRY(co_await has_reached(left->cursor));
-    if (note_.follows && left->database == note_.database && is_whole) {
-        note_.cursor = left->cursor;
-        note_.place = left->place;
+    const Note last = CO_TRY(co_await read_note(into)).value_or(*left);  // It may have gone on.
+    const bool is_whole = CO_TRY(co_await has_reached(last.cursor));
+    if (note_.follows && last.database == note_.database && is_whole) {
+        note_.cursor = last.cursor;
+        note_.places = last.places;
     }
     co_return Result<void>();
 }
@@ -147,7 +154,7 @@ Task<Result<void>> Load::begin(std::uint64_t keys_expected) {
     CO_TRY(co_await (has_keyspace_ ? check_not_replaced() : take_keyspace()));
     note_.stage = Note::Stage::kLoads;
     note_.cursor = {.run = (import_.into.world().rng().next() >> 11U) | 1U};  // It fits JSON.
-    note_.place = {};
+    note_.places = {};
     note_.done = 0;
     note_.total = keys_expected;
     counts_ = {};
@@ -177,9 +184,10 @@ Task<Result<void>> Load::add(model::Change change) {
     return add(commands::write_piece(change));
 }
 
-Task<Result<void>> Load::add_all(RdbReader& reader) {
+Task<Result<void>> Load::add_all(RdbReader& reader, const Master* from) {
     while (std::optional<model::Change> change = CO_TRY(reader.next())) {
         if (reader.database() == note_.database) {
+            CO_TRY(from != nullptr ? from->check_holds(change->key) : Result<void>());
             CO_TRY(co_await add(*std::move(change)));
         } else if (change->is_whole) {
             CO_TRY(leave_out(import_, reader.database(), counts_));
@@ -200,11 +208,22 @@ Task<Result<void>> Load::flush() {
     co_return Result<void>();
 }
 
-Task<Result<void>> Load::reach(Place place) {
+Task<Result<void>> Load::reach(std::vector<Place> places) {
     CO_TRY(co_await flush());
     note_.cursor.position = batch_.until;
-    note_.place = std::move(place);
+    note_.places = std::move(places);
     co_return Result<void>();
+}
+
+Task<Result<void>> Load::save_note() {
+    while (std::exchange(is_saving_, true)) {
+        co_await saved_.wait();
+    }
+    Result<void> written = co_await check_not_replaced();
+    written = written ? co_await write_note(import_.into, note_) : written;
+    is_saving_ = false;
+    saved_.wake_all();
+    co_return written;
 }
 
 Task<Result<void>> Load::check_not_replaced() {

@@ -4,14 +4,15 @@
 #include "migrate/import.h"
 #include "migrate/note.h"
 #include "migrate/rdb/reader.h"
-#include "migrate/source.h"
+#include "migrate/shards.h"
+#include "world/signal.h"
 
 namespace distkv::migrate {
 
 // Counts what is in another database. Fails unless the user has chosen one.
 Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts);
 // Refuses a source with keys that would be left out silently, or says what is.
-Result<void> check_source(const Import& import, const SourceFacts& facts);
+Result<void> check_source(const Import& import, const Shards& source);
 
 class Load {
 public:
@@ -19,7 +20,7 @@ public:
         : import_(import), note_{.follows = follows, .database = import.database.value_or(0)} {}
 
     // Changes nothing. Refuses a keyspace with keys, unless an unfinished import has left them.
-    // The note then has the place of that import, if this one can go on from there.
+    // The note then has the places of that import, if this one can go on from there.
     Task<Result<void>> inspect();
     // Creates or closes the keyspace, and empties it. The note has no place afterwards.
     Task<Result<void>> begin(std::uint64_t keys_expected);
@@ -28,10 +29,12 @@ public:
 
     Task<Result<void>> add(Words step);
     Task<Result<void>> add(model::Change change);
-    // Adds what the reader has of the chosen database.
-    Task<Result<void>> add_all(RdbReader& reader);
-    // Writes all that was added. The note then says that the keyspace has reached `place`.
-    Task<Result<void>> reach(Place place);
+    // Adds what the reader has of the chosen database. Each key must belong to `from`, if given.
+    Task<Result<void>> add_all(RdbReader& reader, const Master* from = nullptr);
+    // Writes all that was added. The note then says that the keyspace has reached `places`.
+    Task<Result<void>> reach(std::vector<Place> places);
+    // Writes the note, unless this import was replaced. Callers take turns, so the newest stays.
+    Task<Result<void>> save_note();
     // Fails if the keyspace may have lost some of what was written.
     Task<Result<void>> check_whole();
     // Fails if a later import has taken over, as it does while this one is paused. This one must
@@ -53,6 +56,8 @@ private:
     const Import& import_;
     bool has_keyspace_ = false;
     bool is_replaced_ = false;
+    bool is_saving_ = false;
+    world::Signal saved_{import_.into.world().scheduler()};
     Note note_;
     Imported counts_;
     commands::Fill batch_;

@@ -1,25 +1,54 @@
 #include "migrate/note.h"
 
+#include <utility>
+
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::migrate {
 
+void fields(auto& f, base::Like<Place> auto& place) {
+    f.clipped(place.history, base::limits::kErrorTextBytesMax);
+    f(place.offset, place.selected, place.turn_end);
+}
+
+// Version 1 has a single place, among the other fields.
 void fields(auto& f, base::Like<Note> auto& note) {
-    f.version(1);
+    const bool is_old = f.version(2, 2) == 1;
+    Place only;
     f.choice(note.stage, Note::Stage::kIsDone, "stage");
     f(note.follows, note.database, note.generation, note.cursor.run, note.cursor.position);
-    f(note.place.offset, note.place.selected, note.beat, note.done, note.total, note.rest);
-    for (auto* const text : {&note.place.history, &note.answered, &note.problem}) {
-        f.clipped(*text, base::limits::kErrorTextBytesMax);
+    if (is_old) {
+        f(only.offset, only.selected, note.beat, note.done, note.total, note.rest);
+        f.clipped(only.history, base::limits::kErrorTextBytesMax);
+        f.derive(note.places, std::vector{only});
+    } else {
+        f(note.beat, note.done, note.total, note.rest);
+        f.list(note.places, model::kSlots, "place");
+        f.maybe(note.lag_ms, "has a lag");
     }
+    f.clipped(note.answered, base::limits::kErrorTextBytesMax);
+    f.clipped(note.problem, base::limits::kErrorTextBytesMax);
 }
 
 namespace {
 
 constexpr const char* kImportNote = "import";
+constexpr std::uint64_t kLagIsToldFromMs = 5000;
+constexpr time::Duration kLagIsToldEvery = std::chrono::seconds(10);
 
 }  // namespace
+
+void LagTeller::tell(const Note& note, time::MonoTime now, const Report& report) {
+    const bool is_behind = note.stage != Note::Stage::kLoads && note.lag_ms >= kLagIsToldFromMs;
+    if (is_behind && (!told_at_ || now >= *told_at_ + kLagIsToldEvery)) {
+        told_at_ = now;
+        report.say(fmt::format("The import is {} s behind its source.", *note.lag_ms / 1000));
+    } else if (note.lag_ms < kLagIsToldFromMs && std::exchange(told_at_, std::nullopt)) {
+        report.say("The import has caught up.");
+    }
+}
 
 Bytes encode(const Note& note) {
     return base::to_bytes(note);

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "migrate/keyspace.h"
+#include "migrate/report.h"
 
 namespace distkv::migrate {
 
@@ -16,6 +17,9 @@ struct Place {
     Bytes history = {};  // Its replication id. Empty: nowhere.
     std::uint64_t offset = 0;
     std::uint64_t selected = 0;  // The database of the next command.
+    // Steps are numbered as they are applied, and the shards of a cluster take turns. So a later
+    // run must repeat the turn that was under way, which ends at this offset. 0: there is none.
+    std::uint64_t turn_end = 0;
 };
 
 // An import that follows counts as dead when its note has not changed for this long.
@@ -28,9 +32,9 @@ struct Note {
     bool follows = false;
     std::uint64_t database = 0;
     std::uint64_t generation = 0;  // One more than that of the import before.
-    // Invariant: every partition has reached this cursor, and so has all before that place.
+    // Invariant: every partition has reached this cursor, and so has all before these places.
     commands::FillCursor cursor = {};
-    Place place = {};
+    std::vector<Place> places = {};  // One for each shard, or none.
 
     std::uint64_t beat = 0;  // It changes while the import runs.
     std::uint64_t done = 0;  // The keys of this stage.
@@ -38,6 +42,17 @@ struct Note {
     Bytes answered = {};     // The last request to finish.
     std::uint64_t rest = 0;  // The keys that were compared for it.
     Bytes problem = {};      // Why that was refused, or why the import has stopped.
+    // How long ago the source had no write that the keyspace lacks now. Release 1.0 does not tell.
+    std::optional<std::uint64_t> lag_ms = {};
+};
+
+// Says now and then that an import is far behind, and when that has ended.
+class LagTeller {
+public:
+    void tell(const Note& note, time::MonoTime now, const Report& report);
+
+private:
+    std::optional<time::MonoTime> told_at_;
 };
 
 Bytes encode(const Note& note);

@@ -1,6 +1,5 @@
 #include "migrate/replica.h"
 
-#include <ranges>
 #include <utility>
 
 #include "base/digits.h"
@@ -28,10 +27,7 @@ Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from) {
                             : Words{"PSYNC", from.history, std::to_string(from.offset + 1)};
     CO_TRY(co_await link.send(std::vector(1, psync)));
     const Bytes line = CO_TRY(co_await link.line());
-    Words words;
-    for (const auto word : std::views::split(line, ' ')) {
-        words.emplace_back(word.begin(), word.end());
-    }
+    const Words words = split_at(line, ' ');
     if (words[0] == "+CONTINUE" && !from.history.empty()) {
         from.history = words.size() > 1 ? words[1] : from.history;  // After a failover it is new.
         co_return SyncAnswer{.place = std::move(from)};
@@ -49,7 +45,7 @@ Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from) {
 }
 
 // An RDB from the source's disk has its size in front. Any other is between two equal marks.
-Task<Result<RdbReader>> load_rdb(Link& link, Load& load) {
+Task<Result<RdbReader>> load_rdb(Link& link, const Master& from, Load& load) {
     const Bytes head = CO_TRY(co_await link.line());
     const Bytes mark = head.starts_with(kUntilMark) ? head.substr(kUntilMark.size()) : "";
     RdbReader reader;
@@ -58,7 +54,7 @@ Task<Result<RdbReader>> load_rdb(Link& link, Load& load) {
         const Bytes chunk = CO_TRY(co_await link.some(kRdbChunkBytes));
         bytes += chunk.size();
         reader.feed(chunk);
-        CO_TRY(co_await load.add_all(reader));
+        CO_TRY(co_await load.add_all(reader, &from));
     }
     link.put_back(reader.rest());
     const Bytes end = CO_TRY(co_await link.exactly(mark.size()));

@@ -14,6 +14,6 @@ struct SyncAnswer {
 Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from);
 
 // Loads the RDB, and returns its reader. The link is then at the first command.
-Task<Result<RdbReader>> load_rdb(Link& link, Load& load);
+Task<Result<RdbReader>> load_rdb(Link& link, const Master& from, Load& load);
 
 }  // namespace distkv::migrate

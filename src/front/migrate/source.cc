@@ -31,8 +31,7 @@ SourceFacts facts_in(ByteView info) {
         .has_absolute_times = number_after(info, "redis_version:") >= kFirstWithAbsoluteTimes,
         .is_shard = number_after(info, "cluster_enabled:") == 1U,
         .is_cut_off = info.contains("master_link_status:down")};
-    for (const auto part : std::views::split(info, '\n')) {
-        const ByteView line(part);
+    for (const Bytes& line : split_at(info, '\n')) {
         if (line.starts_with("db") && number_after(line, "db") && line.contains(":keys=")) {
             facts.keys[*number_after(line, "db")] = number_after(line, ":keys=").value_or(0);
         }
@@ -57,6 +56,14 @@ Task<Result<void>> read_dump(Link& link, std::uint64_t bytes, RdbReader reader,
 }
 
 }  // namespace
+
+Words split_at(ByteView text, char separator) {
+    Words words;
+    for (const auto word : std::views::split(text, separator)) {
+        words.emplace_back(word.begin(), word.end());
+    }
+    return words;
+}
 
 Task<Result<Source>> Source::open(world::World& world, Server server, std::uint64_t database) {
     Source source(CO_TRY(co_await Link::open(world, std::move(server))));
@@ -94,6 +101,11 @@ Task<Result<Words>> Source::libraries() {
         }
     }
     co_return codes;
+}
+
+Task<Result<Bytes>> Source::nodes() {
+    const Words text = CO_TRY(co_await link_.ask({"CLUSTER", "NODES"}));
+    co_return text.empty() ? odd_reply("CLUSTER NODES") : Result<Bytes>(text[0]);
 }
 
 Task<Result<Source::Page>> Source::scan(Bytes cursor) {

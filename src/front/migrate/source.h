@@ -9,6 +9,8 @@
 
 namespace distkv::migrate {
 
+Words split_at(ByteView text, char separator);
+
 struct SourceFacts {
     bool has_absolute_times = false;  // Since Redis 7. Replicas get the moments of expiries.
     bool is_shard = false;            // Of a Redis Cluster.
@@ -31,6 +33,7 @@ public:
     Task<Result<std::uint64_t>> offset();
     Task<Result<std::uint64_t>> now_ms();
     Task<Result<Words>> libraries();
+    Task<Result<Bytes>> nodes();  // The answer to CLUSTER NODES.
 
     struct Page {
         Bytes cursor;  // "0" at the end.

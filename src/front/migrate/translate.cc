@@ -151,7 +151,7 @@ Result<Steps> steps_of(RespArguments words) {
         }
         return steps;
     }
-    if (says(name, "RESTORE") && words.size() >= 4) {
+    if (is_one_of(name, {"RESTORE", "RESTORE-ASKING"}) && words.size() >= 4) {
         return steps_of_restore(words);
     }
     if (is_one_of(name, {"XADD", "XTRIM"}) && words.size() >= 2) {
@@ -196,6 +196,10 @@ Result<Translation> translate_unchecked(RespArguments words, Databases& database
     // Functions are copied at the end. PFCOUNT only stores its answer.
     if (is_one_of(name, {"PING", "REPLCONF", "MULTI", "EXEC", "PUBLISH", "SPUBLISH", "FUNCTION",
                          "SCRIPT", "PFCOUNT"})) {
+        return Translation{};
+    }
+    // Valkey waits for its replicas here. The import stops only when the slot shows that it moves.
+    if (says(name, "CLUSTER") && words.size() > 1 && says(words[1], "SETSLOT")) {
         return Translation{};
     }
     if (is_one_of(name, {"FLUSHALL", "FLUSHDB"})) {

@@ -41,6 +41,7 @@ TEST(Translate, NewerCommandsBecomeOlderOnes) {
         {"copy a b db 0", "COPY a b REPLACE;"},
         {"sort a store b", "sort a store b;"},
         {"publish c m", ""},
+        {"cluster setslot 7 migrating id", ""},
     };
     for (const auto& [line, steps] : kCases) {
         EXPECT_EQ(translated(line), steps);
@@ -65,10 +66,28 @@ TEST(Translate, WhatCannotBeFollowedIsNamed) {
 }
 
 TEST(Note, GoldenBytes) {
-    const Note note{
-        Note::Stage::kIsReady, true, 3, 12, {4, 5}, {"h", 6, 7}, 8, 9, 10, "a", 11, "p"};
-    EXPECT_EQ(base::hex(encode(note)), "010201030c0405060708090a0b016801610170");
+    const Note note{Note::Stage::kIsReady,
+                    true,
+                    3,
+                    12,
+                    {4, 5},
+                    {{"h", 6, 7, 13}, {"i", 1, 0, 2}},
+                    8,
+                    9,
+                    10,
+                    "a",
+                    11,
+                    "p",
+                    14};
+    EXPECT_EQ(base::hex(encode(note)), "020201030c040508090a0b02016806070d0169010002010e01610170");
     EXPECT_EQ(encode(*decode_note(encode(note))), encode(note));
+}
+
+TEST(Note, ThatOfTheFirstReleaseIsRead) {
+    const Note note{
+        Note::Stage::kIsReady, true, 3, 12, {4, 5}, {{"h", 6, 7}}, 8, 9, 10, "a", 11, "p"};
+    const ByteView old = "\x01\x02\x01\x03\x0c\x04\x05\x06\x07\x08\x09\x0a\x0b\x01h\001a\x01p";
+    EXPECT_EQ(encode(decode_note(old).value()), encode(note));
 }
 
 }  // namespace
