@@ -455,10 +455,8 @@ TEST(Fills, AQueueBetweenPartitionsTakesOneTransaction) {
             add({"INCR", "c"});
         }
         EXPECT_EQ(co_await copier.fill(batch), "OK");
-        const auto commits = [&](auto id) {
-            return talk.planet.running(id)->driver.counts().commits;
-        };
-        EXPECT_EQ(commits(1) + commits(2) + commits(3), 1U);
+        const auto done = [&](auto id) { return talk.planet.running(id)->driver.counts().commits; };
+        EXPECT_EQ(done(1) + done(2) + done(3), 1U);
         EXPECT_EQ(co_await copier.fill(batch), "OK");
         co_await copier.set_access("readonly");
         EXPECT_EQ(co_await talk.say(1, "LRANGE a 0 -1"), R"(["99"])");
