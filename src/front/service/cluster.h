@@ -83,6 +83,8 @@ struct Journal {
     std::uint64_t revision = 0;                // Cluster::losses() has all losses up to this one.
     model::Mode mode = model::Mode::kPrimary;  // The strictest of its partitions.
     Result<void> is_kept = {};                 // kInvalid, with the remedy, if there is no journal.
+    // The name and the prefix of each child, wherever it is pinned. The journal lacks their keys.
+    std::vector<std::pair<std::string, Bytes>> children = {};
 };
 
 struct Region {

@@ -10,6 +10,7 @@
 #include "base/format.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/words.h"
 #include "model/slot.h"
 #include "time/moment_text.h"
 #include "world/scope.h"
@@ -48,6 +49,26 @@ FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteV
         }
     }
     return all;
+}
+
+// Only the text before the first special character of a pattern can rule out a prefix.
+Result<void> check_wants_no_child(const Journal& journal, ByteView pattern) {
+    const ByteView fixed = pattern.substr(0, pattern.find_first_of("*?[\\"));
+    std::string lacking;
+    for (const auto& [name, prefix] : journal.children) {
+        if (fixed.starts_with(prefix) || prefix.starts_with(fixed)) {
+            lacking += fmt::format("{} its child '{}' (prefix {})", lacking.empty() ? "" : " and",
+                                   name, commands::in_quotes(prefix));
+        }
+    }
+    if (lacking.empty()) {
+        return {};
+    }
+    return base::fail(Errc::kInvalid,
+                      fmt::format("a feed, view or index of '{}' would lack the keys of{}; follow "
+                                  "each child by its own name, and the parent with a pattern that "
+                                  "begins otherwise, like 'user:*'",
+                                  journal.name, lacking));
 }
 
 }  // namespace
@@ -210,6 +231,9 @@ Result<FeedLoss> Feed::unchecked_loss() {
     const Journal journal = TRY(cluster_.journal_of(options_.context.keyspace));
     if (cursor_.has_journal || !options_.is_copy) {
         TRY(journal.is_kept);
+    }
+    if (!options_.is_copy) {  // Backups and exports copy each child by itself.
+        TRY(check_wants_no_child(journal, options_.pattern));
     }
     if (cursor_.cluster != cluster_.id() || cursor_.keyspace != journal.keyspace) {
         return base::fail(Errc::kInvalid,

@@ -91,6 +91,7 @@ public:
     struct Options {
         model::Context context;  // Its keyspace, its client, and what its session has seen.
         std::function<bool(ByteView key)> shows = nullptr;  // Null: all.
+        Bytes pattern = "*";  // It says which keys are wanted, but only `shows` leaves others out.
         model::SlotRange slots = {{0}, {model::kSlots}};
         bool is_copy = false;  // It shows hidden keys, and its snapshot needs no journal.
     };

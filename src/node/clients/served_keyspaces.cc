@@ -31,6 +31,10 @@ Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
                                         "journal=24h` begins one",
                                         keyspace->name));
     }
+    for (const auto& [number, child] : keyspace->children) {
+        const directory::Keyspace& its = *copy_.state().find(child);
+        journal.children.emplace_back(its.name, its.prefix);
+    }
     return journal;
 }
 

@@ -31,7 +31,8 @@ Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     if (source.is_view) {
         co_return base::fail(Errc::kInvalid, "a view cannot be a source; name the source of that");
     }
-    service::Feed feed(node.world, node.served, {.context = {.keyspace = journal.keyspace}});
+    service::Feed feed(node.world, node.served,
+                       {.context = {.keyspace = journal.keyspace}, .pattern = view.pattern});
     CO_TRY(co_await feed.open("now"));
     view.start = feed.cursor();
     view.start.scan.emplace();

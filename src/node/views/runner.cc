@@ -145,7 +145,9 @@ private:
             return pattern.matches(key);
         };
         Feed feed(node_.world, node_.served,
-                  {.context = {.keyspace = view_.start.keyspace}, .shows = shows});
+                  {.context = {.keyspace = view_.start.keyspace},
+                   .shows = shows,
+                   .pattern = view_.pattern});
         Result<void> read = co_await feed.open(least_cursor(state_).text());
         while (read && leads_view(node_, id_) && is_wanted()) {
             Batch batch{.from = feed.cursor()};

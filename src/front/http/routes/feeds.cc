@@ -139,9 +139,9 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
                                  .seen = context.seen,
                                  .client = context.client,
                                  .reply_bytes_max = turn.caller->login().reply_bytes_max()};
-    const auto feed =
-        std::make_shared<Feed>(service.world(), service.cluster(),
-                               Feed::Options{.context = of_feed, .shows = std::move(shows)});
+    const auto feed = std::make_shared<Feed>(
+        service.world(), service.cluster(),
+        Feed::Options{.context = of_feed, .shows = std::move(shows), .pattern = *text});
     const auto& fields = turn.request.fields;
     const ByteView from = wire::find_field(fields, "Last-Event-ID")
                               .value_or(turn.target.find("from").value_or("now"));

@@ -94,7 +94,10 @@ Task<Result<void>> say_feed(Turn& turn) {
                turn.client.may_see(turn.command, turn.client.keyspace_name(), key);
     };
     service::Feed feed(turn.service.world(), turn.service.cluster(),
-                       {.context = CO_TRY(context_of(turn)), .shows = shows, .slots = words.slots});
+                       {.context = CO_TRY(context_of(turn)),
+                        .shows = shows,
+                        .pattern = Bytes(words.pattern.pattern()),
+                        .slots = words.slots});
     const ByteView from = turn.words[2];
     CO_TRY(co_await feed.open(says(from, "NOW")        ? "now"
                               : says(from, "SNAPSHOT") ? "snapshot"

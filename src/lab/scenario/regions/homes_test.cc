@@ -64,6 +64,44 @@ TEST(Children, ClientsSeeOneKeyspace) {
     globe.play();
 }
 
+TEST(Children, AreNamedByTheFeedsAndViewsThatWouldLackThem) {
+    Globe globe(1);
+    globe.tell(3, [](Globetrotter& here) -> Task<void> {
+        const auto index = [&here](const char* name, const char* match) {
+            return here.call("POST", "/v1/views",
+                             fmt::format(R"({{"name":"{}","from":"shop","match":"{}",)"
+                                         R"("partitions":1}})",
+                                         name, match));
+        };
+        EXPECT_EQ(co_await here.create(R"("name":"shop","journal":"1h")"), "OK");
+        EXPECT_EQ(co_await index("all", "*"), "OK");
+        EXPECT_EQ(co_await index("users", "user:*"), "OK");
+        // This node is outside the pin, and must know of the child all the same.
+        EXPECT_EQ(co_await here.create(R"("name":"eu","parent":"shop","prefix":"eu:",)"
+                                       R"("journal":"1h","allow":["eu-west","us-east"])"),
+                  "OK");
+        EXPECT_EQ(co_await here.at(1, "SELECT shop,SET eu:a 1,SET user:a 2"), "OK");
+        const char* const lacks = "would lack the keys of its child 'eu' (prefix 'eu:')";
+        for (const std::string more : {"", " MATCH e*", " MATCH eu:a", " MATCH ?u:*"}) {
+            EXPECT_SAYS(co_await here.at(3, "SELECT shop,FEED FROM now" + more), lacks) << more;
+        }
+        EXPECT_SAYS(co_await here.get("/v1/feeds/shop?from=snapshot"), lacks);
+        EXPECT_SAYS(co_await index("late", "*"), lacks);
+        EXPECT_SAYS(co_await here.at(3, "SELECT shop,FEED FROM snapshot MATCH user:*"), "user:a");
+        EXPECT_SAYS(co_await here.get("/v1/feeds/shop?from=snapshot&match=user:*"), "user:a");
+        EXPECT_SAYS(co_await here.at(2, "SELECT eu,FEED FROM snapshot"), "eu:a");
+        co_await here.node.world.sleep_for(5s);
+        const std::string stopped = co_await here.get("/v1/views/all");
+        EXPECT_SAYS(stopped, "stopped");
+        EXPECT_SAYS(stopped, lacks);
+        EXPECT_SAYS(co_await here.get("/v1/views/users"), "following");
+        EXPECT_EQ(co_await here.call("DELETE", "/v1/keyspaces/eu", ""), "OK");
+        co_await here.node.world.sleep_for(10s);
+        EXPECT_SAYS(co_await here.get("/v1/views/all"), "following");
+    });
+    globe.play();
+}
+
 TEST(Children, AClientThatWaitsHearsOfANewChild) {
     Globe globe(1);
     globe.tell(3, [](Globetrotter& here) -> Task<void> {
