@@ -1,10 +1,11 @@
 // The view "Keyspaces": their mode, their protection, and what a failover would lose.
 import {isConfirmed} from './actions.js';
-import {ask, url} from './api.js';
+import {ask, query, url} from './api.js';
 import {toneOf, withKeyspaces} from './cluster.js';
-import {h} from './dom.js';
+import {h, redraw} from './dom.js';
 import {live} from './live.js';
-import {badge, card, facts, form, hint, input, loaded, opener, select, table} from './parts.js';
+import {badge, button, card, facts, form, hint, input, loaded, opener, select, table}
+  from './parts.js';
 import {go, linkTo} from './route.js';
 import {count, number, size, span} from './words.js';
 
@@ -52,6 +53,44 @@ async function moveHome(name, home) {
   }
 }
 
+const askAgainAfterMs = 500;
+const verdictTones = {'equal': 'good', 'differ': 'bad', 'not compared': 'warn'};
+const comparisons = new Map(); // The last answer for each keyspace.
+
+// Each question begins some more partitions. After an error no earlier verdict stays.
+async function compare(keyspace) {
+  try {
+    for (let since; ; await new Promise((done) => setTimeout(done, askAgainAfterMs))) {
+      const answer =
+          await ask(`/v1/comparisons${query({keyspace, since_us: since})}`, {method: 'POST'});
+      comparisons.set(keyspace, answer);
+      redraw();
+      if (answer.verdict !== 'comparing') {
+        return;
+      }
+      since = answer.since_us;
+    }
+  } catch (error) {
+    comparisons.delete(keyspace);
+    throw error;
+  }
+}
+
+function comparison(name) {
+  const last = comparisons.get(name);
+  return h('div', {id: 'comparison'},
+      h('div.buttons', button('Compare the regions', () => compare(name))),
+      last && [
+        table([
+          ['Keyspace', ({keyspace}) => keyspace, 'name'],
+          ['Partitions', ({partitions}) => number(partitions), 'number'],
+          ['Verdict', ({verdict}) => badge(verdict, verdictTones[verdict])],
+          ['Regions', ({detail}) => detail],
+        ], last.findings),
+        hint(`Asked at ${new Date(last.since_us / 1000).toLocaleString()}.`),
+      ]);
+}
+
 function details(keyspace) {
   const {name, home, regions, mode} = keyspace;
   const {data: sizes, error} = live(url`/v1/keyspaces/${name}`, {everyS: 5});
@@ -76,6 +115,7 @@ function details(keyspace) {
         ['Lag', (copy) => span(copy.age_ms), 'number'],
         ['Entries behind', (copy) => number(copy.behind), 'number'],
       ], copies(lag))),
+      comparison(name),
       mode !== 'active' && regions.length > 1 && form((values) => moveHome(name, values.home),
           select('New home', 'home', regions.filter((region) => region !== home)),
           h('button', 'Move the home')));

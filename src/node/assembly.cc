@@ -307,11 +307,12 @@ private:
 // Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
 // wait; the new leaders serve this node's own. Then the pending requests of clients and other nodes
 // are answered. The groups are needed for all of that.
-Task<void> leave(Running& running, Together& together, Front& front,
+Task<void> leave(Running& running, Together& together, Front& front, admin::RegionWatch& watch,
                  time::Duration shutdown_grace) {
     World& world = running.world;
     world::Scope meanwhile(world.scheduler());
     meanwhile.spawn("see_off", redirect_clients_when_drained(running));
+    meanwhile.spawn("ledger", keep_ledger(running, watch));
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
     }
@@ -329,6 +330,8 @@ Task<void> leave(Running& running, Together& together, Front& front,
     const time::MonoTime due = world.mono_now() + shutdown_grace;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
+    meanwhile.cancel();
+    co_await save_ledger(running, watch, std::min(due, world.mono_now() + 1s));
     co_await together.await_last_client(due);
     const auto flushed =
         co_await world::with_deadline(world.scheduler(), due, running.store.flush());
@@ -426,17 +429,16 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
     Knowledge knowledge(world);
     auto engine = CO_TRY(co_await options.open_engine(world));
     ReactorStorage storage{world, clock, knowledge, {world, std::move(engine), options.pool_bytes}};
-
     CO_TRY(co_await storage.open(options));
     co_await clock.catch_up();  // Opening stamps nothing, and has used up some of this wait.
     clock.ask_first();
     ControlPlane plane(knowledge, storage);
     ReactorServices services(storage, plane, options);
 
-    admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
-                              *storage.partitions, services.replicator, knowledge.copy,
-                              plane.probes, plane.failovers, services.coordinator.heat(),
-                              services.coordinator.border(), services.service.sagas()});
+    admin::RegionWatch watch(
+        {world, storage.calls, *storage.host, storage.store, *storage.partitions,
+         services.replicator, services.auditor, knowledge.copy, plane.probes, plane.failovers,
+         services.coordinator.heat(), services.coordinator.border(), services.service.sagas()});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running = parts_of(storage, plane, services, room);
@@ -477,7 +479,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
     if (options.keeps_users) {  // Only such a node has a key.
         actors.spawn("notary", notary.run());
     }
-    actors.spawn("leave", leave(running, together, front, options.shutdown_grace));
+    actors.spawn("leave", leave(running, together, front, watch, options.shutdown_grace));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));
     }

@@ -108,6 +108,8 @@ def manage_keyspaces(page):
     page.click("#create button")
     page.wait("a new keyspace is protected, and shows its copies",
               says("[data-name=carts]", "protected"), says("#keyspace", "eu-west following"))
+    page.click("#comparison button")
+    page.wait("its regions are compared", says("#comparison", "carts 1 equal us-east,eu-west,asia-pac"))
     page.click("#keyspace button", "Move")
     page.confirm()
     page.wait("its home moves", says("[data-name=carts]", "primary eu-west"))

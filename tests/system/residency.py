@@ -189,10 +189,18 @@ def main(stack, folder):
                not files_with(marker, backups))
     lines = [line for line in shown.splitlines() if old in line or new in line]
     expect(f"no log, metric or tool outside shows one: {lines}", not lines)
+    expect("a node outside has the regions inside compared", re.search(
+        r"people +4 +equal +us-east,eu-west\n", says(far.http, "region compare --keyspace people")))
     ledger = json.loads(says(far.http, "residency people --json"))["nodes"]
     expect("the ledger says the same", ledger[2]["replicas"] == 0 and not any(
         line["calls"] for node in ledger for line in node["lines"]
         if "asia-pac" in (node["region"], line["region"])))
+    far.process.terminate()
+    far.process.wait()
+    far.start()
+    far.wait_until_ready()
+    kept = json.loads(says(far.http, "residency people --json"))["nodes"][-1]
+    expect("its refusals survive a restart", kept == ledger[2] and kept["lines"])
 
 
 if __name__ == "__main__":

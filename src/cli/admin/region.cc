@@ -1,4 +1,4 @@
-// `distkv region ...`: shows regions and their lag, and adds, pauses and drops them.
+// `distkv region ...`: shows regions and their lag, and adds, compares, pauses and drops them.
 #include <ostream>
 #include <utility>
 
@@ -13,12 +13,14 @@
 namespace distkv::cli {
 
 using admin::LagState;
+using admin::Likeness;
 
 namespace {
 
 struct RegionOptions {
     admin::AddRegion add;
     admin::RegionScope scope;
+    admin::CompareRegions compare;
     bool yes = false;
     WaitOptions wait;
 };
@@ -139,6 +141,40 @@ Task<Result<void>> region_status(const AdminClient& client, const Output& output
     co_return show(status, print_regions, output);
 }
 
+void print_comparison(const admin::Comparison& all, const Output& output) {
+    Table table({{"keyspace"}, {"partitions", Align::kRight}, {"verdict"}, {"regions"}});
+    for (const admin::Finding& one : all.findings) {
+        const Tone tone = one.verdict == Likeness::kDiffer ? Tone::kBad : Tone::kPlain;
+        table.row({shown(one.keyspace), shown(one.partitions), Cell(shown(one.verdict), tone),
+                   shown(one.detail)});
+    }
+    table.print(output);
+}
+
+Task<Result<void>> region_compare(const AdminClient& client, const admin::CompareRegions& request,
+                                  const Output& output) {
+    const time::MonoTime began = client.world().mono_now();
+    admin::Comparison all = CO_TRY(co_await client.ask(admin::kCompareRegions, request));
+    for (Progress progress(output, "comparing", 0); all.verdict == Likeness::kComparing;) {
+        std::uint64_t left = 0;
+        for (const admin::Finding& one : all.findings) {
+            left += one.verdict == Likeness::kComparing ? one.partitions : 0;
+        }
+        progress.say(counted(left, "partition") + " left", client.world().mono_now() - began);
+        co_await client.world().sleep_for(std::chrono::milliseconds(250));
+        all = CO_TRY(co_await client.ask(admin::kCompareRegions, {request.keyspace, all.since_us}));
+    }
+    CO_TRY(show(all, print_comparison, output));
+    if (all.verdict == Likeness::kEqual || all.verdict == Likeness::kOneRegion) {
+        co_return Result<void>();
+    }
+    co_return base::fail(Errc::kInvalid,
+                         all.verdict == Likeness::kDiffer
+                             ? "regions differ; compare again to see whether they are repaired. In "
+                               "an active keyspace, see `distkv conflicts list` first"
+                             : "not everything was compared; see `distkv region status`");
+}
+
 Task<Result<void>> region_add(const AdminClient& client, const admin::AddRegion& request,
                               const Output& output) {
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kAddRegion, request));
@@ -250,6 +286,7 @@ void add_region_verbs(AdminVerbs& verbs) {
         "stale, and the home answers the reads that need fresher data.",
         R"(Try:
   distkv region status
+  distkv region compare
   distkv region pause asia-pac              then: distkv region resume asia-pac
   distkv region add fra --place 50.11,8.68)");
     const auto named = [](Verb verb, std::string& region) {
@@ -263,6 +300,16 @@ void add_region_verbs(AdminVerbs& verbs) {
     };
     verbs.add("status", "Show nodes, round trips and replication lag", region_status)
         .help("Lag is how far a region's copy of a keyspace is behind its home.", {""});
+    verbs
+        .add("compare", "Check now that all regions have the same data", options.compare,
+             region_compare)
+        .option({"--keyspace", "NAME"}, options.compare.keyspace,
+                "Only this one, with its children (default: all)")
+        .help(
+            "Each region reads all its keys as of one moment, while writes go on. What differs is "
+            "repaired where a majority agrees; an active keyspace lists it as a conflict. The exit "
+            "code is 1 if anything differs, or could not be compared.",
+            {"", "--keyspace shop"});
     named(verbs.add("add", "Add a region, or change its location", options.add, region_add),
           options.add.name)
         .option({"--place", "PLACE"}, options.add.place,

@@ -13,7 +13,11 @@ namespace distkv::cli {
 namespace {
 
 void print_ledgers(const admin::Residency& all, const Output& output) {
-    Table nodes({{"node", Align::kRight}, {"region"}, {"pin"}, {"replicas", Align::kRight}});
+    Table nodes({{"node", Align::kRight},
+                 {"region"},
+                 {"pin"},
+                 {"replicas", Align::kRight},
+                 {"counts since"}});
     Table ledger({{"node", Align::kRight},
                   {"region"},
                   {"keyspace"},
@@ -28,7 +32,8 @@ void print_ledgers(const admin::Residency& all, const Output& output) {
                    : one.inside              ? "inside"
                                              : "outside",
                    Cell(shown(one.replicas),
-                        one.inside || one.replicas == 0 ? Tone::kPlain : Tone::kWarn)});
+                        one.inside || one.replicas == 0 ? Tone::kPlain : Tone::kWarn),
+                   shown(one.since.value_or("its start"))});
         for (const admin::LedgerLine& line : one.lines) {
             ledger.row(
                 {shown(one.node),
@@ -67,7 +72,8 @@ void print_residency(const admin::Residency& all, const Output& output) {
 
 void add_residency_verb(AdminVerbs& verbs) {
     auto& options = verbs.no_family<admin::KeyspaceRequest>(
-        "Each node says which replicas it has, and what its calls have carried since it started. "
+        "Each node says which replicas it has, and what its calls have carried. It keeps these "
+        "counts over a restart. "
         "`distkv keyspace set NAME allow=REGION,...` pins a keyspace.",
         R"(Try:
   distkv residency patients)");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "directory/places/pins.h"
 #include "partition/write/ticks.h"
 
 namespace distkv::replication {
@@ -14,6 +15,7 @@ namespace {
 constexpr time::Duration kComparedStampAhead = 1500ms;  // All branches hear of it before then.
 constexpr time::Duration kInquiryTimeout = 5s;
 constexpr time::Duration kCompareAgainAfter = 15s;  // While regions differ.
+constexpr time::Duration kRoundForgottenAfter = kRoundKeptFor + 1500ms;
 constexpr std::size_t kUnequalKeysOfRound = 64;
 
 std::uint64_t sum_named(const NamedSums& sums, const SumName& name) {
@@ -55,7 +57,7 @@ Task<void> AntiEntropy::run(time::Duration every) {
             due.insert(last = next == ours.end() ? ours.front() : *next);
         }
         for (const GroupId group : due) {
-            if (const Result<void> done = co_await compare(group); !done) {
+            if (const Result<BranchSums> done = co_await compare(group); !done) {
                 parts_.world.log().debug("regions_not_compared",
                                          {{"group", group}, {"why", done.error()}});
             }
@@ -65,11 +67,17 @@ Task<void> AntiEntropy::run(time::Duration every) {
     }
 }
 
+std::unexpected<base::Error> AntiEntropy::failure_at(GroupId group, const std::string& why) const {
+    const directory::Branch* const branch = parts_.directory().find(group);
+    const model::RegionId region = branch == nullptr ? model::RegionId() : branch->region;
+    return base::fail(Errc::kRetry, directory::list_of(parts_.directory(), {region}) + ": " + why);
+}
+
 Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
     inquiry.group = group;
     const base::NodeId node = parts_.leader_of(group);
     if (node == base::NodeId{}) {
-        co_return base::fail(Errc::kRetry, "a region is silent");
+        co_return base::fail(Errc::kRetry, "the region is silent");
     }
     const world::Address at = world::replica_address(parts_.directory(), group, node);
     if (at == parts_.world.address()) {
@@ -84,8 +92,12 @@ Task<Result<std::set<SumName>>> AntiEntropy::find_unequal(Round& round) {
     for (;; co_await parts_.world.sleep_for(1s)) {
         round.sums.clear();
         for (const GroupId group : round.branches) {
-            if (const Bytes answer = CO_TRY(co_await ask(group, round.inquiry)); !answer.empty()) {
-                round.sums.push_back(CO_TRY(decode_named_sums(answer)));
+            const Result<Bytes> answer = co_await ask(group, round.inquiry);
+            if (!answer) {
+                co_return failure_at(group, answer.error().detail);
+            }
+            if (!answer->empty()) {
+                round.sums.push_back(CO_TRY(decode_named_sums(*answer)));
             }
         }
         if (round.sums.size() == round.branches.size()) {
@@ -103,14 +115,30 @@ Task<Result<std::set<SumName>>> AntiEntropy::find_unequal(Round& round) {
     co_return unequal;
 }
 
-Task<Result<void>> AntiEntropy::compare(GroupId first) {
+Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare(GroupId first) {
+    const auto is_over = [this](const auto& at) { return at.second <= parts_.world.mono_now(); };
+    for (;; co_await parts_.world.sleep_for(100ms)) {
+        std::erase_if(busy_until_, is_over);
+        if (busy_until_.try_emplace(first, time::MonoTime::max()).second) {
+            break;
+        }
+    }
+    Result<BranchSums> sums = co_await compare_now(first);
+    busy_until_[first] = parts_.world.mono_now() + kRoundForgottenAfter;
+    co_return sums;
+}
+
+Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare_now(GroupId first) {
     partition::LocalReplicas& replicas = parts_.partitions.replicas;
     const time::Hlc now = std::max(CO_TRY(replicas.lead_now(first))->writes.newest(),
                                    time::Hlc::at(replicas.clock().stamping_wall()));
     Round round{.state = parts_.store.find(first)->now().state, .branches = branches_of(first)};
-    if (round.branches.empty() ||
-        std::ranges::count(round.branches, base::NodeId{}, parts_.leader_of) > 0) {
-        co_return base::fail(Errc::kRetry, "a region is silent");
+    if (round.branches.empty()) {
+        co_return base::fail(Errc::kRetry, "the other regions are paused, or have no copy yet");
+    }
+    if (const auto silent = std::ranges::find(round.branches, base::NodeId{}, parts_.leader_of);
+        silent != round.branches.end()) {
+        co_return failure_at(*silent, "the region is silent");
     }
     round.inquiry = {.epoch = round.state.epoch,
                      .policy_version = round.state.policy_version,
@@ -118,6 +146,18 @@ Task<Result<void>> AntiEntropy::compare(GroupId first) {
                          now.ahead_by(kComparedStampAhead + 100ms * std::ssize(round.branches)))};
     const std::set<SumName> slots = CO_TRY(co_await find_unequal(round));
     ++(slots.empty() ? counts_.equal : counts_.unequal);
+    BranchSums sums;
+    for (std::size_t i = 0; i < round.branches.size(); ++i) {
+        sums[round.branches[i]] = std::move(round.sums[i]);
+    }
+    if (const Result<void> done = co_await repair_slots(round, slots); !done) {
+        parts_.world.log().warn("regions_not_repaired", {{"group", first}, {"why", done.error()}});
+    }
+    co_return sums;
+}
+
+Task<Result<void>> AntiEntropy::repair_slots(Round& round, const std::set<SumName>& slots) {
+    const GroupId first = round.branches.front();
     differing_.erase(first);
     round.inquiry.kind = Inquiry::Kind::kKeys;
     for (std::size_t keys = 0; const auto& [slot, none] : slots) {

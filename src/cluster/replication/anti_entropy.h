@@ -10,6 +10,7 @@
 // The alarm lasts until a later round finds no difference.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "replication/region_sums.h"
@@ -23,6 +24,11 @@ public:
     // Runs until it is cancelled. Each partition has its turn about once in `every`.
     Task<void> run(time::Duration every);
 
+    // Gives a partition its turn as soon as the branches have forgotten its last one. Returns the
+    // sums of the slots as they were before any repair. A paused follower is left out.
+    using BranchSums = std::map<base::GroupId, NamedSums>;
+    Task<Result<BranchSums>> compare(base::GroupId first);
+
     struct Counts {
         std::uint64_t equal = 0;  // Rounds.
         std::uint64_t unequal = 0;
@@ -35,14 +41,18 @@ public:
 private:
     struct Round;
     [[nodiscard]] std::vector<base::GroupId> branches_of(base::GroupId first) const;
-    Task<Result<void>> compare(base::GroupId first);
+    [[nodiscard]] std::unexpected<base::Error> failure_at(base::GroupId group,
+                                                          const std::string& why) const;
+    Task<Result<BranchSums>> compare_now(base::GroupId first);
     Task<Result<Bytes>> ask(base::GroupId group, Inquiry inquiry);
     Task<Result<std::set<SumName>>> find_unequal(Round& round);
+    Task<Result<void>> repair_slots(Round& round, const std::set<SumName>& slots);
     Task<Result<void>> repair(const Round& round, SumName name);
 
     const Parts& parts_;
     RegionSums sums_;
     std::set<base::GroupId> differing_;
+    std::map<base::GroupId, time::MonoTime> busy_until_;
     Counts counts_;
 };
 

@@ -14,7 +14,6 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kStampClosedWithin = 6s;  // Then a region is taken to be silent.
-constexpr time::Duration kRoundKeptFor = 5s;       // After the last inquiry.
 constexpr time::Duration kRestWhileSumming = 2ms;
 constexpr std::size_t kNamedSumsBytesMax = std::size_t{8} << 20;
 

@@ -36,6 +36,10 @@ using SumName = std::pair<model::SlotId, Bytes>;
 using NamedSums = std::map<SumName, std::uint64_t>;
 Result<NamedSums> decode_named_sums(ByteView bytes);
 
+// A branch keeps a comparison for this long after its last inquiry, or up to a second longer. It
+// refuses other comparisons meanwhile.
+inline constexpr time::Duration kRoundKeptFor = std::chrono::seconds(5);
+
 class RegionSums {
 public:
     explicit RegionSums(const Parts& parts);

@@ -7,6 +7,7 @@
 #include "admin/keyspaces/prefix_search.h"
 #include "base/mutant.h"
 #include "directory/places/pins.h"
+#include "world/deadline.h"
 #include "world/scope.h"
 
 namespace distkv::node {
@@ -16,6 +17,13 @@ using model::KeyspaceId;
 namespace {
 
 constexpr time::Duration kLookAtPlacesEvery = std::chrono::milliseconds(250);
+constexpr time::Duration kSaveLedgerEvery = std::chrono::seconds(5);
+
+bool has_ledger(const Running& node) {
+    return node.world.is_first_reactor() &&
+           std::ranges::any_of(node.directory.state().contents().keyspaces,
+                               [](const auto& at) { return !at.second.pins.empty(); });
+}
 
 Task<Result<void>> open_child(Running& node, KeyspaceId child) {
     const directory::Keyspace* const found = node.directory.state().find(child);
@@ -115,6 +123,25 @@ Task<void> keep_places(Running& node, admin::RegionWatch& watch) {
         } else {
             co_await node.directory.copy().changed();
         }
+    }
+}
+
+Task<void> save_ledger(Running& node, admin::RegionWatch& watch, time::MonoTime due) {
+    if (has_ledger(node)) {
+        const auto saved =
+            co_await world::with_deadline(node.world.scheduler(), due, watch.save_ledger());
+        if (!saved) {
+            node.world.log().warn("ledger_not_saved", {{"why", saved.error()}});
+        }
+    }
+}
+
+Task<void> keep_ledger(Running& node, admin::RegionWatch& watch) {
+    while (!has_ledger(node)) {
+        co_await node.directory.copy().changed();
+    }
+    for (;; co_await node.world.sleep_for(kSaveLedgerEvery)) {
+        co_await save_ledger(node, watch, node.world.mono_now() + time::kDefaultTimeout);
     }
 }
 

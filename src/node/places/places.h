@@ -11,6 +11,11 @@ namespace distkv::node {
 // Runs as long as the node. It sleeps while no keyspace needs it.
 Task<void> keep_places(Running& node, admin::RegionWatch& watch);
 
+// The first reactor saves the ledger for all, so the others must still run. The first function
+// calls the second every few seconds. Cancel it before a last call.
+Task<void> keep_ledger(Running& node, admin::RegionWatch& watch);
+Task<void> save_ledger(Running& node, admin::RegionWatch& watch, time::MonoTime due);
+
 void write_places(const Running& node, metrics::MetricsText& text);
 
 // These are its parts. Each makes one attempt.

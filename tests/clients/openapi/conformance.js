@@ -333,6 +333,7 @@ async function changes() {
   await call('dropKeyspace', {name: 'shop'});
   await call('pauseRegion', {region: 'asia-pac', keyspace: 'default'});
   await call('resumeRegion', {region: 'asia-pac', keyspace: 'default'});
+  await call('compareRegions', {keyspace: 'default'});
   await call('drainNode', {node: 3});
   await call('undrainNode', {node: 3});
   await call('setHealing');

@@ -97,13 +97,16 @@ Task<void> Auditor::audit(GroupId group) {
     }
 }
 
-Task<Result<void>> Auditor::compare(GroupId group) {
+Task<Result<Sums>> Auditor::compare(GroupId group) {
     CHECK(group != kDirectoryGroup);
     const std::uint64_t index = CO_TRY(co_await partitions_.upkeep.begin_audit(group));
     world_.log().debug("audit_started", {{"group", group}, {"index", index}});
     const Sums sums = co_await gather(group, index);
     world_.log().debug("checksums_gathered", {{"group", group}, {"replicas", sums.size()}});
-    co_return co_await judge(group, index, sums);
+    if (const Result<void> judged = co_await judge(group, index, sums); !judged) {
+        world_.log().debug("replica_not_replaced", {{"group", group}, {"why", judged.error()}});
+    }
+    co_return sums;
 }
 
 Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) {

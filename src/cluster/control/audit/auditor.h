@@ -34,6 +34,9 @@ public:
 
     // Runs until it is cancelled.
     Task<void> run();
+    // Gives a partition that is led here its turn now. Returns the sums of the replicas that have
+    // answered, as they were before any was replaced.
+    Task<Result<Sums>> compare(base::GroupId group);
 
     [[nodiscard]] const AuditCounts& counts() const { return counts_; }
     // Counts the partitions in which it has left a damaged replica, and that still have the same
@@ -44,7 +47,6 @@ private:
     Task<Result<Bytes>> serve(Bytes question) const;
     [[nodiscard]] std::optional<base::GroupId> next_led(base::GroupId after) const;
     Task<void> audit(base::GroupId group);
-    Task<Result<void>> compare(base::GroupId group);
     Task<Sums> gather(base::GroupId group, std::uint64_t index);
     // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
     Task<Result<partition::Sum>> ask(base::NodeId node, base::GroupId group, std::uint64_t index);

@@ -129,6 +129,51 @@ inline constexpr Operation<NoFields, LagList> kReplicationLag{
     {"getLag", "GET", "/v1/lag", Permission::kMonitor,
      "Shows how far each region lags behind the home of each keyspace."}};
 
+// If two nodes have led a partition, the verdict that stands later here counts.
+enum class Likeness : std::uint8_t { kNotCompared, kComparing, kOneRegion, kEqual, kDiffer };
+inline Choices choices_of(Likeness /*any*/) {
+    static constexpr std::string_view kNames[] = {"not compared", "comparing", "one region",
+                                                  "equal", "differ"};
+    return kNames;
+}
+
+struct CompareRegions {
+    std::optional<std::string> keyspace = {};
+    std::optional<std::uint64_t> since_us = {};
+    Fields fields() {
+        return {in_query({"keyspace", keyspace, "With its children. Default: all."}, "default"),
+                in_query({"since_us", since_us, "From the last answer. Default: begin anew."},
+                         "1800000000000000")};
+    }
+};
+
+struct Finding {
+    std::string keyspace;
+    Likeness verdict = {};
+    std::string detail;
+    std::uint64_t partitions = 0;
+    Fields fields() {
+        return {{"keyspace", keyspace},
+                {"verdict", verdict},
+                {"detail", detail, "For a person to read. It names no key."},
+                {"partitions", partitions, "How many have this verdict."}};
+    }
+};
+
+struct Comparison {
+    Likeness verdict = {};
+    std::uint64_t since_us = 0;
+    std::vector<Finding> findings = {};
+    Fields fields() {
+        return {{"verdict", verdict, "While it is `comparing`, ask again with `since_us`."},
+                {"since_us", since_us, "No finding is older. In microseconds since 1970."},
+                {"findings", findings}};
+    }
+};
+inline constexpr Operation<CompareRegions, Comparison> kCompareRegions{
+    {"compareRegions", "POST", "/v1/comparisons", Permission::kKeyspaceAdmin,
+     "Compares the data of all regions now, and begins to repair what differs."}};
+
 // ---- The part of Redis Enterprise's REST API that Redis clients use. A "bdb" is a keyspace.
 
 struct BdbEndpoint {

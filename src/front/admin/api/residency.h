@@ -16,7 +16,7 @@ struct PinInfo {
     }
 };
 
-// What one node's calls have carried, since it started.
+// What one node's calls have carried.
 struct LedgerLine {
     std::string keyspace;
     std::string way;
@@ -42,12 +42,11 @@ struct NodeLedger {
     bool inside = false;
     std::uint64_t replicas = 0;
     std::vector<LedgerLine> lines = {};
+    std::optional<std::string> since = {};
     Fields fields() {
-        return {{"node", node},
-                {"region", region},
-                {"inside", inside},
-                {"replicas", replicas, "Those that it finds in its store."},
-                {"lines", lines}};
+        return {{"node", node},     {"region", region},
+                {"inside", inside}, {"replicas", replicas, "Those that it finds in its store."},
+                {"lines", lines},   maybe({"since", since, "When it began to count."})};
     }
 };
 

@@ -1,5 +1,6 @@
 // Answers the operations of api/regions.h, except the health checks.
 #include <algorithm>
+#include <ranges>
 
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
@@ -41,6 +42,57 @@ Task<Result<LagList>> show_lag(const Parts& parts, NoFields /*request*/, Call& c
     CO_TRY(check_ready(parts, call));
     const RegionReports reports = co_await parts.watch.ask_all(call.turn.budget);
     co_return lag_list(parts.state(), reports);
+}
+
+// A partition counts only if it was compared as the directory has it now.
+std::vector<Finding> findings_of(const directory::State& state, const AskToCompare& asked,
+                                 const Comparisons& answers) {
+    std::map<std::pair<base::GroupId, std::uint64_t>, ComparedPartition> best;
+    for (const ComparedPartition& one : std::views::join(answers)) {
+        ComparedPartition& kept = best[{one.home, one.version}];
+        kept = one.verdict >= kept.verdict ? one : kept;
+    }
+    std::map<std::tuple<std::string, Likeness, std::string>, std::uint64_t> counts;
+    for (const model::KeyspaceId id : asked.keyspaces) {
+        for (const base::GroupId home : state.branches_in(id)) {
+            const ComparedPartition& one = best[{home, state.policy_version_of(*state.find(home))}];
+            ++counts[{state.find(id)->name, one.verdict, one.detail}];
+        }
+    }
+    std::vector<Finding> findings;
+    for (const auto& [what, count] : counts) {
+        findings.push_back({std::get<0>(what), std::get<1>(what), std::get<2>(what), count});
+    }
+    return findings;
+}
+
+Task<Result<Comparison>> compare_regions(const Parts& parts, const CompareRegions& request,
+                                         Call& call) {
+    // With an old directory, this node might miss a region or a child.
+    const auto budget = CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
+    const directory::State& state = parts.state();
+    if (state.cluster().feature_level < model::kFeatureLevel2) {
+        co_return fail(Errc::kInvalid, "release 1.0 compares only by itself; upgrade all nodes");
+    }
+    const model::KeyspaceId named =
+        request.keyspace ? CO_TRY(find_keyspace(state, *request.keyspace)) : model::KeyspaceId();
+    // A finding for a time to come would answer all later questions too.
+    const std::uint64_t now = time::Hlc::at(parts.clock.stamping_wall()).micros();
+    AskToCompare asked{.since_us = std::min(now, request.since_us.value_or(now))};
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        if (keyspace.state == directory::KeyspaceState::kActive &&
+            (!request.keyspace || id == named || keyspace.parent == named)) {
+            asked.keyspaces.push_back(id);
+        }
+    }
+    const auto answers = co_await parts.watch.ask_to_compare(asked, budget);
+    Comparison all{.since_us = asked.since_us, .findings = findings_of(state, asked, answers)};
+    using enum Likeness;
+    for (const Likeness graver : {kOneRegion, kEqual, kNotCompared, kDiffer, kComparing}) {
+        const bool is_found = std::ranges::count(all.findings, graver, &Finding::verdict) > 0;
+        all.verdict = is_found ? graver : all.verdict;
+    }
+    co_return all;
 }
 
 Result<Commands> add_region(const Parts& parts, const AddRegion& request) {
@@ -96,10 +148,12 @@ Result<Commands> set_paused(const Parts& parts, const RegionScope& request) {
 }  // namespace
 
 Routes region_routes(const Parts& parts) {
-    return {route(kListRegions, parts, list_regions), change_route(kAddRegion, parts, add_region),
+    return {route(kListRegions, parts, list_regions),
+            change_route(kAddRegion, parts, add_region),
             change_route(kPauseRegion, parts, set_paused<true>),
             change_route(kResumeRegion, parts, set_paused<false>),
-            route(kReplicationLag, parts, show_lag)};
+            route(kReplicationLag, parts, show_lag),
+            route(kCompareRegions, parts, compare_regions)};
 }
 
 }  // namespace distkv::admin

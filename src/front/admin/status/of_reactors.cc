@@ -51,17 +51,6 @@ Task<std::vector<ParkedSaga>> RegionWatch::node_parked(base::NodeId asker) {
     co_return all;
 }
 
-Task<NodeLedger> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
-    auto each =
-        co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_ledger(keyspace); });
-    NodeLedger all = std::move(each.front());
-    for (NodeLedger& one : std::span(each).subspan(1)) {
-        all.replicas += one.replicas;
-        std::ranges::move(one.lines, std::back_inserter(all.lines));
-    }
-    co_return all;
-}
-
 Task<Result<std::uint64_t>> RegionWatch::own_journal_bytes(model::KeyspaceId id) {
     std::vector<storage::Range> ranges;
     for (const auto& [group, machine] : parts_.store.machines()) {

@@ -29,8 +29,10 @@ constexpr const char* kLinksQuestion = "\x06";
 constexpr const char* kRevisionQuestion = "\x07";
 constexpr const char* kParkedQuestion = "\x08";
 constexpr const char* kReadinessQuestion = "\x09";
+constexpr const char* kCompareQuestion = "\x0a";
 
 constexpr time::Duration kDirectorySpreadsWithin = 3s;
+constexpr time::Duration kCompareQuestionTimeout = 3s;  // A missing answer spoils the verdict.
 
 // One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
@@ -60,24 +62,6 @@ std::set<NodeId> present_members(const directory::State& state) {
     return nodes;
 }
 
-std::string way_of(peer::Service service) {
-    switch (service) {
-        case peer::Service::kPartitions:
-            return "requests";
-        case peer::Service::kChains:
-            return "audit";
-        case peer::Service::kComparisons:
-            return "comparisons";
-        case peer::Service::kCopies:
-        case peer::Service::kDifferences:
-            return "copies";
-        case peer::Service::kRelays:
-            return "relays";
-        default:
-            return "stream";
-    }
-}
-
 }  // namespace
 
 RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
@@ -92,7 +76,7 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
             }
             if (question.starts_with(kLedgerQuestion)) {
                 const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
-                co_return to_json(co_await node_ledger(asked)).line();
+                co_return to_json(CO_TRY(co_await node_ledger(asked))).line();
             }
             if (question == kParkedQuestion) {
                 co_return to_json(co_await node_parked(call.from.node)).line();
@@ -108,6 +92,10 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
             if (question.starts_with(kReadinessQuestion)) {
                 const auto asked = CO_TRY(from_json<AskReadiness>(question.substr(1)));
                 co_return to_json(co_await node_readiness(asked)).line();
+            }
+            if (question.starts_with(kCompareQuestion)) {
+                const auto asked = CO_TRY(from_json<AskToCompare>(question.substr(1)));
+                co_return to_json(co_await node_comparisons(asked)).line();
             }
             if (question == kRpoQuestion) {
                 co_return encode(co_await own_for_rpo());
@@ -427,36 +415,13 @@ Task<std::map<NodeId, std::optional<Readiness>>> RegionWatch::ask_for_readiness(
     co_return all;
 }
 
-NodeLedger RegionWatch::own_ledger(model::KeyspaceId keyspace) const {
-    const directory::State& state = parts_.copy.state();
-    const auto concerns = [&](model::KeyspaceId id) {
-        return state.find(id) != nullptr && (id == keyspace || state.find(id)->source == keyspace);
-    };
-    const NodeId here = parts_.world.node();
-    const directory::Member* const member = state.find(here);
-    NodeLedger own{.node = here,
-                   .region = member == nullptr ? "" : directory::list_of(state, {member->region}),
-                   .inside = parts_.border.admits(here, keyspace)};
-    for (const auto& [group, machine] : parts_.store.machines()) {
-        own.replicas += concerns(machine->now().state.keyspace) ? 1 : 0;
-    }
-    for (const auto& [way, sum] : parts_.border.ledger()) {
-        if (const auto& [id, service, region] = way; concerns(id)) {
-            own.lines.push_back({state.find(id)->name, way_of(service),
-                                 directory::list_of(state, {region}), sum.calls, sum.sent_bytes,
-                                 sum.received_bytes, sum.refused});
-        }
-    }
-    return own;
-}
-
 Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
                                         time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
     std::map<NodeId, Bytes> answers =
         co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
                             std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
-    const NodeLedger here = co_await node_ledger(keyspace);
+    const Result<NodeLedger> here = co_await node_ledger(keyspace);
     for (const NodeId node : nodes) {
         if (auto one = node == parts_.world.node() ? here : from_json<NodeLedger>(answers[node])) {
             into.nodes.push_back(*std::move(one));
@@ -464,6 +429,18 @@ Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& i
             into.unanswered.push_back(node);
         }
     }
+}
+
+Task<Comparisons> RegionWatch::ask_to_compare(AskToCompare asked, time::Budget budget) {
+    const std::map<NodeId, Bytes> answers = co_await answers_of(
+        present_members(parts_.copy.state()), kCompareQuestion + to_json(asked).line(),
+        std::min(kCompareQuestionTimeout, budget.left(parts_.world.mono_now())));
+    Comparisons all = co_await node_comparisons(asked);
+    for (const auto& [node, answer] : answers) {
+        std::ranges::copy(from_json<Comparisons>(answer).value_or(Comparisons()),
+                          std::back_inserter(all));
+    }
+    co_return all;
 }
 
 Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Bytes question,

@@ -5,7 +5,7 @@
 // keyspace ask for a NodeLedger. No answer names a key that the asking node may not hold.
 // Byte 6 asks for the percentiles of links, as RoundTrips. Byte 7 and a revision of the directory
 // are answered when the node has that revision. Byte 8 asks for a list of ParkedSaga.
-// Byte 9 and an AskReadiness ask for a Readiness.
+// Byte 9 and an AskReadiness ask for a Readiness. Byte 10 and an AskToCompare ask for Comparisons.
 #pragma once
 
 #include <set>
@@ -16,6 +16,7 @@
 #include "admin/api/transactions.h"
 #include "admin/status/region_report.h"
 #include "admin/status/safety.h"
+#include "control/audit/auditor.h"
 #include "control/failover/failovers.h"
 #include "control/probes/probes.h"
 #include "coordinator/border.h"
@@ -38,6 +39,31 @@ struct Readiness {
     Fields fields() { return {{"ready", ready}, {"outdated", outdated}}; }
 };
 
+struct AskToCompare {
+    std::vector<model::KeyspaceId> keyspaces = {};
+    std::uint64_t since_us = 0;  // A comparison that was asked for earlier does not count.
+    Fields fields() { return {{"keyspaces", keyspaces}, {"since_us", since_us}}; }
+};
+
+struct ComparedPartition {
+    base::GroupId home = {};
+    std::uint64_t version = 0;  // Of its policy. It grows with a split, and with a new region.
+    std::uint64_t since_us = 0;
+    Likeness verdict = Likeness::kNotCompared;
+    std::string detail = "its leader is silent, or it has just changed";
+    Fields fields() {
+        return {{"home", home}, {"version", version}, {"verdict", verdict}, {"detail", detail}};
+    }
+};
+using Comparisons = std::vector<std::vector<ComparedPartition>>;  // A list from each reactor.
+
+// A node's file `ledger` has this as JSON. Names change, so a line has the id of its keyspace.
+struct KeptLedger {
+    std::string since;
+    std::vector<LedgerLine> lines = {};
+    Fields fields() { return {{"since", since}, {"lines", lines}}; }
+};
+
 class RegionWatch {
 public:
     struct Parts {
@@ -46,7 +72,8 @@ public:
         multiraft::Host& host;
         partition::Store& store;
         partition::Partitions& partitions;
-        const replication::Replicator& replicator;
+        replication::Replicator& replicator;
+        control::Auditor& auditor;
         const control::DirectoryCopy& copy;
         const control::Probes& probes;
         const control::Failovers& failovers;
@@ -75,6 +102,12 @@ public:
 
     // Adds the nodes that answer within a second, and names the others.
     Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into, time::Budget budget);
+
+    // Writes the node's ledger if it has changed. Only one call may be under way.
+    Task<Result<void>> save_ledger();
+
+    // Has the leaders of these keyspaces begin some more comparisons. Returns how far they are.
+    Task<Comparisons> ask_to_compare(AskToCompare asked, time::Budget budget);
 
     // Returns the percentiles from each node that answers within a second to each other node.
     Task<std::vector<RoundTrip>> ask_for_links(time::Budget budget);
@@ -107,7 +140,8 @@ private:
     [[nodiscard]] HotList own_heat(base::NodeId asker) const;
     [[nodiscard]] std::vector<ParkedSaga> own_parked(base::NodeId asker) const;
     TransactionList own_transactions(const ListTransactions& asked, base::NodeId asker);
-    [[nodiscard]] NodeLedger own_ledger(model::KeyspaceId keyspace) const;
+    std::vector<ComparedPartition> own_comparisons(const AskToCompare& asked);
+    Task<void> compare(ComparedPartition& partition);
     [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
     Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
                                                      partition::Progress progress,
@@ -123,12 +157,19 @@ private:
     Task<HotList> node_heat(base::NodeId asker);
     Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
     Task<std::vector<ParkedSaga>> node_parked(base::NodeId asker);
-    Task<NodeLedger> node_ledger(model::KeyspaceId keyspace);
+    Task<Result<KeptLedger>> whole_ledger();
+    Task<Result<NodeLedger>> node_ledger(model::KeyspaceId keyspace);
+    Task<Comparisons> node_comparisons(AskToCompare asked);
     Task<Readiness> node_readiness(AskReadiness asked);
     Task<void> await_revision(std::uint64_t revision);
     Task<void> await_reactors();
 
     Parts parts_;
+    time::WallTime started_ = parts_.world.wall_now();
+    std::optional<KeptLedger> earlier_ledger_;  // What the file had when the node started.
+    Bytes saved_ledger_;
+    std::map<base::GroupId, ComparedPartition> compared_;  // The last one that was asked for.
+    world::Scope comparing_{parts_.world.scheduler()};
     world::Counterparts<RegionWatch> reactors_{parts_.world, *this};
 };
 

@@ -225,23 +225,6 @@ private:
         }
     }
 
-    static Task<void> rot(partition::Store& store, std::string key) {
-        for (const auto& [group, machine] : store.machines()) {
-            const partition::GroupState& state = machine->now().state;
-            const auto rows = storage::everything_below(
-                storage::key_prefix({state.space(), model::slot_of(key), key}));
-            EXPECT_TRUE(co_await store.load_rows(std::vector(1, rows)));
-            const storage::First first = store.engine().first(rows.from, rows.until).value();
-            if (first.presence == storage::Presence::kFound) {
-                storage::Batch batch;
-                batch.put(Bytes(first.key),
-                          Bytes(first.value.substr(0, first.value.size() - 1)) + "X");
-                EXPECT_TRUE(store.engine().apply(batch));
-                store.pool().forget(state.slots);
-            }
-        }
-    }
-
     static void plant(partition::Store& store) {
         const crdt::Effect effect{
             .cell = {.dot = {{1}, {{1}, 1}}, .kind = crdt::Kind::kValue, .value = "stray"}};
@@ -299,6 +282,22 @@ private:
 };
 
 }  // namespace
+
+Task<void> rot(partition::Store& store, std::string key) {
+    for (const auto& [group, machine] : store.machines()) {
+        const partition::GroupState& state = machine->now().state;
+        const auto rows = storage::everything_below(
+            storage::key_prefix({state.space(), model::slot_of(key), key}));
+        EXPECT_TRUE(co_await store.load_rows(std::vector(1, rows)));
+        const storage::First first = store.engine().first(rows.from, rows.until).value();
+        if (first.presence == storage::Presence::kFound) {
+            storage::Batch batch;
+            batch.put(Bytes(first.key), Bytes(first.value.substr(0, first.value.size() - 1)) + "X");
+            EXPECT_TRUE(store.engine().apply(batch));
+            store.pool().forget(state.slots);
+        }
+    }
+}
 
 void tell_active(std::string_view story) {
     tell_active({}, story);

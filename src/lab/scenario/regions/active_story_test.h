@@ -23,9 +23,13 @@
 
 #include <string_view>
 
+#include "partition/machine/store.h"
 #include "scenario/places.h"
 
 namespace distkv::scenario::test {
+
+// Changes a byte of that key in each replica of the store that has it.
+Task<void> rot(partition::Store& store, std::string key);
 
 void tell_active(std::string_view story);
 // Nodes 4 and so on are in these regions.

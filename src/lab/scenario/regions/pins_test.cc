@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "admin/status/region_watch.h"
 #include "base/mutant.h"
 #include "node/orphan_parts.h"
 #include "orphans/list.h"
@@ -64,6 +65,44 @@ TEST(Pins, ANodeOutsideRedirectsAndForwardsNothing) {
     globe.play();
     EXPECT_EQ(tokyo.pinned, 0U);
     EXPECT_GT(tokyo.free, 0U);
+}
+
+TEST(Pins, TheLedgerSurvivesACrashAndAStop) {
+    Globe globe(1);
+    globe.set_reactors({1, 1, 2});
+    globe.tell(1, [&](Globetrotter& here) -> Task<void> {
+        const auto refuse_twice = [&]() -> Task<void> {
+            for (int i = 0; i < 2; ++i) {
+                EXPECT_SAYS(co_await here.at(3, "SELECT eu,WITH none GET a"), "PINNED");
+            }
+        };
+        // Returns what Tokyo says after a restart.
+        const auto restart = [&](void (sim::Node::*end)()) -> Task<admin::NodeLedger> {
+            globe.at(0s, [end](ThreeNodes& its) { (its.planet().node({3}).*end)(); });
+            globe.at(10s, [](ThreeNodes& its) { its.planet().node({3}).start(); });
+            co_await here.node.world.sleep_for(20s);
+            const std::string said = co_await here.get("/v1/keyspaces/eu/residency");
+            co_return admin::from_json<admin::Residency>(said).value().nodes.at(2);
+        };
+        EXPECT_EQ(co_await here.create(kPinned), "OK");
+        co_await refuse_twice();
+        co_await here.node.world.sleep_for(6s);
+        const admin::NodeLedger crashed = co_await restart(&sim::Node::crash);
+        EXPECT_EQ(crashed.lines.at(0).refused, 2U);
+        co_await refuse_twice();
+        const admin::NodeLedger stopped = co_await restart(&sim::Node::stop);
+        EXPECT_EQ(stopped.lines.at(0).refused, 4U);
+        EXPECT_EQ(stopped.since.value(), crashed.since.value());
+    });
+    globe.play();
+}
+
+// Later releases must read this.
+TEST(Pins, TheFileOfTheLedgerKeepsItsForm) {
+    const admin::KeptLedger ledger{"noon", {{"7", "stream", "eu-west", 1, 2, 3, 4}}};
+    EXPECT_EQ(admin::to_json(ledger).line(),
+              R"({"since":"noon","lines":[{"keyspace":"7","way":"stream","region":"eu-west",)"
+              R"("calls":1,"sent_bytes":2,"received_bytes":3,"refused":4}]})");
 }
 
 std::size_t cut_the_inner_link() {

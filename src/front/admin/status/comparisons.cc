@@ -1,0 +1,124 @@
+// Compares the regions of partitions when an operator asks, by the means that run once an hour.
+//
+// A comparison may outlast any request, so the operator's program asks again and again. Each
+// question begins a few more. So there is no queue, and the work ends soon after the questions do.
+#include <algorithm>
+
+#include "admin/status/region_watch.h"
+#include "base/format.h"
+#include "directory/places/pins.h"
+
+namespace distkv::admin {
+
+namespace {
+
+// On one reactor. A comparison mostly waits, but each holds a snapshot in every region.
+constexpr std::size_t kComparisonsAtOnce = 4;
+constexpr int kComparisonTries = 3;  // A busy region may miss an inquiry, or the timestamp.
+
+// `copies` has the region of each replica or branch that must have a sum.
+void judge_sums(const directory::State& state, std::set<model::RegionId> missing,
+                const auto& copies, const auto& sums, ComparedPartition& partition) {
+    const auto names = [&state](const std::set<model::RegionId>& some) {
+        return directory::list_of(state, {some.begin(), some.end()});
+    };
+    partition.verdict = Likeness::kNotCompared;
+    if (!sums) {
+        partition.detail = sums.error().detail;
+        return;
+    }
+    std::ranges::for_each(copies, [&missing](const auto& at) { missing.erase(at.second); });
+    std::set<model::RegionId> same;
+    std::set<model::RegionId> other;
+    for (auto first = sums->end(); const auto& [id, region] : copies) {
+        const auto sum = sums->find(id);
+        first = first == sums->end() ? sum : first;
+        (sum == sums->end() ? missing : sum->second == first->second ? same : other).insert(region);
+    }
+    if (!other.empty()) {
+        partition.verdict = Likeness::kDiffer;
+        partition.detail = names(same) + " versus " + names(other);
+    } else if (!missing.empty() || same.empty()) {
+        partition.detail = names(missing) + ": a copy is paused, silent or not yet made";
+    } else {
+        partition.verdict = Likeness::kEqual;
+        partition.detail = names(same);
+    }
+}
+
+}  // namespace
+
+Task<void> RegionWatch::compare(ComparedPartition& partition) {
+    const directory::State& state = parts_.copy.state();
+    const base::GroupId home = partition.home;
+    const directory::Branch* const branch = state.find(home);
+    if (branch == nullptr) {
+        partition = {};
+        co_return;
+    }
+    const directory::Keyspace& keyspace = *state.find(branch->keyspace);
+    std::set<model::RegionId> regions(keyspace.places().begin(), keyspace.places().end());
+    std::map<raft::ReplicaId, model::RegionId> replicas;
+    for (const auto& [id, replica] : branch->replicas) {
+        if (replica.is_wanted() && state.find(replica.node) != nullptr) {
+            regions.insert(replicas[id] = state.find(replica.node)->region);
+        }
+    }
+    std::map<base::GroupId, model::RegionId> branches{{home, branch->region}};
+    for (const base::GroupId other : state.others_of(home)) {
+        branches[other] = state.find(other)->region;
+    }
+    if (regions.size() == 1) {
+        partition.verdict = Likeness::kOneRegion;
+        partition.detail = directory::list_of(state, {*regions.begin()});
+    } else if (keyspace.regions.empty()) {  // One group spans all regions.
+        judge_sums(state, regions, replicas, co_await parts_.auditor.compare(home), partition);
+    } else {
+        const auto is_heard = [this](const auto& at) {
+            return parts_.probes.leader_of(at.first) != base::NodeId{};
+        };
+        auto sums = co_await parts_.replicator.anti_entropy().compare(home);
+        for (int i = 1; !sums && i < kComparisonTries && std::ranges::all_of(branches, is_heard);
+             ++i) {
+            sums = co_await parts_.replicator.anti_entropy().compare(home);
+        }
+        judge_sums(state, regions, branches, sums, partition);
+    }
+    if (partition.verdict == Likeness::kDiffer) {
+        partition.detail += fmt::format("; see the log of node {}", parts_.world.node());
+    }
+}
+
+// A former leader still answers, because a damaged leader is replaced for what it has found.
+std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& asked) {
+    const directory::State& state = parts_.copy.state();
+    std::erase_if(compared_, [&state](const auto& at) {
+        return at.second.verdict != Likeness::kComparing && state.find(at.first) == nullptr;
+    });
+    std::vector<ComparedPartition> all;
+    for (const model::KeyspaceId keyspace : asked.keyspaces) {
+        for (const base::GroupId home : state.branches_in(keyspace)) {
+            const ComparedPartition wanted{home, state.policy_version_of(*state.find(home)),
+                                           asked.since_us, Likeness::kComparing, ""};
+            const ComparedPartition last =
+                compared_.contains(home) ? compared_.at(home) : ComparedPartition();
+            const multiraft::GroupView* const here = parts_.host.find(home);
+            if (last.version == wanted.version && last.since_us >= wanted.since_us) {
+                all.push_back(last);
+            } else if (here != nullptr && here->is_leader()) {
+                all.push_back(wanted);
+                if (comparing_.size() < kComparisonsAtOnce && last.verdict != wanted.verdict) {
+                    comparing_.spawn("compare", compare(compared_[home] = wanted));
+                }
+            }
+        }
+    }
+    return all;
+}
+
+Task<Comparisons> RegionWatch::node_comparisons(AskToCompare asked) {
+    const auto work = [asked](RegionWatch& there) { return there.own_comparisons(asked); };
+    return reactors_.ask_all(work, std::chrono::seconds(2));
+}
+
+}  // namespace distkv::admin
