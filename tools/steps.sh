@@ -371,12 +371,11 @@ step_openapi() { timeout 180 tests/system/openapi.py; }
 step_openapi_client() { timeout 180 tests/system/openapi.py client; }
 step_applications() { timeout 600 tests/system/applications.py; }
 step_examples() { timeout 400 tests/system/examples.py; }
-step_scenarios() {
-    timeout 400 tests/system/scenarios.py
-    timeout 300 tests/system/try_page.py docs/guide/scenarios.md
-}
+step_scenarios() { timeout 400 tests/system/scenarios.py; }
+step_scenarios_page() { timeout 400 tests/system/try_page.py docs/guide/scenarios.md; }
 step_scenario_seeds() { timeout 900 tests/system/scenarios.py seeds; }
 step_scenarios_dev() { timeout 900 tests/system/scenarios.py dev; }
+step_own_planet() { timeout 400 tests/system/scenarios.py planet; }
 step_scenario_bugs() {
     PROGRAM=$PWD/build/planted/bin/distkv timeout 600 tests/system/scenarios.py bugs
 }

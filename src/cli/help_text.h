@@ -44,6 +44,7 @@ inline constexpr std::string_view kDevExamples =
   distkv dev
   redis-cli -p 7001 set greeting hello      in us-east
   redis-cli -p 7003 get greeting            in asia-pac
+  distkv dev mine.toml                      your own planet; see docs/guide/scenarios.md
   distkv dev --nodes 5                      a cluster in one region)";
 
 inline constexpr std::string_view kInit =

@@ -268,14 +268,18 @@ def ports_for_planet():
 
 
 class Planet:
-    """A context manager that runs `distkv dev`."""
+    """A context manager that runs `distkv dev WORDS`."""
+
+    def __init__(self, *words):
+        self.words = words
 
     def __enter__(self):
         self.folder = tempfile.TemporaryDirectory()
         ready = pathlib.Path(self.folder.name) / "ready"
         resp, http = ports_for_planet()
         self.process = subprocess.Popen(
-            [PROGRAM, "dev", "--resp", str(resp), "--http", str(http), "--ready-file", str(ready)],
+            [PROGRAM, "dev", "--resp", str(resp), "--http", str(http), "--ready-file", str(ready),
+             *self.words],
             stdout=subprocess.DEVNULL)
         while not ready.exists():
             if self.process.poll() is not None:

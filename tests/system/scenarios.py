@@ -4,10 +4,12 @@
     tests/system/scenarios.py           the short ones in the simulator, and files with mistakes
     tests/system/scenarios.py seeds     all of them, with several seeds
     tests/system/scenarios.py dev       all of them on a planet of `distkv dev`
+    tests/system/scenarios.py planet    `distkv dev` builds the planet of a file, with its bad disks
     tests/system/scenarios.py bugs      they catch planted bugs; PROGRAM names the build with those
 """
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -27,7 +29,11 @@ at = "2s"
 fault = "cut"
 regions = ["lab"]
 """
+LINK = '[[link]]\nbetween = ["virginia", "dublin"]\nround_trip = "400ms"\n'
 MISTAKES = [
+    ("[[load]]", LINK.replace("400", "40") + "[[load]]", "link 1: round_trip: light in fibre needs 55ms"),
+    ("[[load]]", LINK + LINK + "[[load]]", "link 2: these places have a round trip already"),
+    ("[[load]]", LINK.replace(', "dublin"', "") + "[[load]]", "between: name two places"),
     ("virginia", "virgina", "places: unknown place 'virgina'"),
     ("dublin", "us-east", "'us-east' is named twice"),
     ("-33.9", "-133.9", "latitude goes from -90 to 90"),
@@ -107,6 +113,55 @@ def checks_can_fail():
            and "was promised" in failed[0] and "every region has all" in failed[1])
 
 
+def links_and_disks_count():
+    """One client in Virginia writes to a home in Dublin."""
+    def longest_wait(more):
+        _, told = play_file('places = ["dublin", "virginia"]\nfor = "8s"\n'
+                            'keyspace = [{name = "a", settings = ["regions=dublin"]}]\n'
+                            'load = [{keyspace = "a", from = ["virginia"], write_percent = 100}]\n' + more)
+        expect("nothing is lost", told["state"] == "passed")
+        number, unit = re.search(r"longest wait was (\S+) (m?s)", texts(told, "passed")[0]).groups()
+        return float(number) / (1000 if unit == "ms" else 1)
+
+    expect("a write takes the round trip of the file", longest_wait("") < 0.4 <= longest_wait(LINK) < 0.9)
+    for fault in ("disk-full", "disk-hang"):
+        faults = f'{{at = "1s", fault = "{fault}", regions = ["dublin"]}}, {{at = "4s", fault = "heal"}}'
+        expect(f"{fault} stops writes until it is healed", 2 < longest_wait(f"fault = [{faults}]") < 6)
+
+
+def own_planet(folder):
+    file, data = folder / "mine.toml", folder / "data"
+    file.write_text(FILE.replace('"20s"', '"4s"').replace('"cut"', '"disk-hang"') + LINK)
+    with Planet(file, "--data", data) as at:
+        port = int(at.split(":")[1])
+
+        def has_trip(ends, least, most):
+            trips = json.loads(http(port, "/v1/regions")[1])["round_trips"]
+            return any({each["from"], each["to"]} == ends and least <= (each["ms"] or 0) < most
+                       for each in trips)
+
+        def regions_with(trouble):
+            nodes = json.loads(http(port, "/v1/cluster")[1])["nodes"]
+            return [each["region"] for each in nodes if each[trouble]]
+
+        wait("the nodes measure the link of the file", lambda: has_trip({"us-east", "eu-west"}, 400, 480))
+        wait("another follows from its distance", lambda: has_trip({"lab", "place-4"}, 230, 330))
+        passes(file, "--dev", "--at", at)
+        expect("a built-in one is refused", "need three regions" in says(port, "scenario run shop --dev"))
+        for fault, trouble in (("disk-full", "disk_is_full"), ("disk-hang", "disk_hangs")):
+            says(port, f"planet {fault} lab")
+            wait(f"the cluster notices {fault}", lambda: regions_with(trouble) == ["lab"])
+            expect("the region can die meanwhile", "lab is dead" in says(port, "planet kill lab"))
+            says(port, "planet revive lab")
+            wait("its disk is still bad", lambda: regions_with(trouble) == ["lab"])
+            says(port, "planet heal")
+            wait("its disk is well", lambda: not regions_with(trouble))
+    expect("other places cannot use its data", "another planet" in run(PROGRAM, "dev", "--data", data))
+    file.write_text('places = ["paris", "london"]')
+    with Planet(file) as at:
+        expect("two places are enough", "paris" in run(PROGRAM, "region", "status", "--at", at).lower())
+
+
 def mistakes_are_named():
     for right, wrong, message in MISTAKES:
         code, told = play_file(FILE.replace(right, wrong))
@@ -138,6 +193,9 @@ def main():
     names = [each["name"] for each in json.loads(run(PROGRAM, "scenario", "list", "--json"))["scenarios"]]
     if sys.argv[1:] == ["dev"]:
         on_dev(names)
+    elif sys.argv[1:] == ["planet"]:
+        with tempfile.TemporaryDirectory() as folder:
+            own_planet(pathlib.Path(folder))
     elif sys.argv[1:] == ["bugs"]:
         for bug, name, check in BUGS:
             os.environ["DISTKV_MUTANT"] = bug
@@ -148,10 +206,11 @@ def main():
             for seed in range(1, 2 if name == "pacific-cut" else 6):
                 passes(name, "--seed", seed)
     else:
-        for name in ("shop", "prime-day", "clock-jump"):  # The guide plays two more.
+        for name in ("shop", "prime-day", "clock-jump", "split-brain", "rollout"):
             passes(name)
         matrix_is_that_of_the_page(passes("partition"))
         checks_can_fail()
+        links_and_disks_count()
         mistakes_are_named()
 
 

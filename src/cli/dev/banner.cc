@@ -45,10 +45,9 @@ void print_dev_regions(const DevPlan& plan, const std::vector<const Settings*>& 
         std::vector<Cell> cells{proxy->region, std::string(here ? here->city : ""),
                                 proxy->advertise_resp, proxy->advertise_http};
         for (const Settings* other : proxies) {
-            const auto there = geo::find_place(other->region);
-            std::string way = here && there && proxy != other
-                                  ? kilometres(geo::geodesic_metres(here->at, there->at))
-                                  : "";
+            const double metres = geo::geodesic_metres(coordinates_of(plan, proxy->region),
+                                                       coordinates_of(plan, other->region));
+            std::string way = proxy != other ? kilometres(metres) : "";
             if (const auto took = round_trip(plan, proxy->region, other->region);
                 took > time::Duration::zero()) {
                 way += ", " + short_text(took);

@@ -69,7 +69,7 @@ Result<void> run(const Dev& options, const Output& output) {
     base::LogDial dial(options.verbose ? base::LogLevel::kInfo : base::LogLevel::kError);
     os::Together together;
     const auto hearer = TRY(hear_signals(together));
-    ScenarioHost scenarios;
+    ScenarioHost scenarios(plan);
     DevNodes nodes(plan, dial, together,
                    [&scenarios](world::World& world) { return scenarios.routes(world); });
     DevProxy proxy(plan, together);
@@ -80,7 +80,7 @@ Result<void> run(const Dev& options, const Output& output) {
         TRY(proxy.start());
         TRY(wait_until_ready(plan, together, is_new));
         if (plan.is_planet()) {
-            TRY(scenarios.start(plan, nodes, together));
+            TRY(scenarios.start(nodes, together));
         }
         proxy.set_ready();
         TRY(ready.write(plan));

@@ -78,7 +78,7 @@ TEST(DevPlan, GoesOnWithWhatIsThere) {
     for (const char* node : {"us-east-1", "eu-west-1", "asia-pac-1", "us-east-2"}) {
         planet.has(node);
     }
-    EXPECT_EQ(settle({.data = planet.path()})->nodes_per_region, 3U);
+    EXPECT_EQ(settle({.data = planet.path()})->nodes_per_region, 2U);
 
     const auto refused = [](const Dev& asked, std::string_view why) {
         const auto settled = settle(asked);
@@ -86,9 +86,9 @@ TEST(DevPlan, GoesOnWithWhatIsThere) {
         EXPECT_TRUE(settled.error().detail.contains(why)) << settled.error().detail;
     };
     refused({.nodes = 1, .data = plain.path()}, "has 2 nodes, which need each other");
-    refused({.nodes_per_region = 1, .data = planet.path()}, "has 3 nodes a region");
+    refused({.nodes_per_region = 1, .data = planet.path()}, "has 2 nodes a region");
     refused({.nodes_per_region = 1, .data = plain.path()}, "has a cluster in one region");
-    refused({.nodes = 3, .data = planet.path()}, "has a cluster in three regions");
+    refused({.nodes = 3, .data = planet.path()}, "has a cluster in several regions");
     refused({.nodes = 3, .nodes_per_region = 1}, "one of them");
 }
 

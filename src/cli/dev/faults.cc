@@ -1,6 +1,7 @@
 #include "cli/dev/faults.h"
 
 #include <algorithm>
+#include <future>
 #include <map>
 #include <string>
 #include <utility>
@@ -17,6 +18,8 @@ namespace {
 
 constexpr SpanRange kSlower{.min = 0ms, .max = 10s};
 constexpr SpanRange kSkew{.min = 0ms, .max = 24h};
+constexpr time::Duration kLookAtDiskEvery = 100ms;
+constexpr std::uint64_t kMoreThanAnyDisk = std::uint64_t{1} << 62;
 
 // How many regions each fault has, and how it is written.
 struct Kind {
@@ -29,35 +32,11 @@ constexpr Kind kKinds[] = {
     {"cut", 1, 2, R"({"fault":"cut","regions":["us-east","eu-west"]})"},
     {"slow", 2, 2, R"({"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"})"},
     {"skew", 1, 1, R"({"fault":"skew","regions":["us-east"],"by":"2s"})"},
+    {"disk-full", 1, 1, R"({"fault":"disk-full","regions":["us-east"]})"},
+    {"disk-hang", 1, 1, R"({"fault":"disk-hang","regions":["us-east"]})"},
     {"kill", 1, 1, R"({"fault":"kill","regions":["us-east"]})"},
     {"revive", 1, 1, R"({"fault":"revive","regions":["us-east"]})"},
     {"heal", 0, 2, R"({"fault":"heal"})"}};
-
-std::size_t index_of(std::string_view region) {
-    return static_cast<std::size_t>(std::ranges::find(kDevRegions, region) - kDevRegions.begin());
-}
-
-// Finds a region by any of its names.
-Result<std::size_t> region_named(const std::string& name) {
-    const auto place = geo::find_place(name);
-    const std::size_t region = place ? index_of(place->name) : kDevRegions.size();
-    if (region == kDevRegions.size()) {
-        return base::fail(Errc::kInvalid, "there is no region " + in_quotes(name) +
-                                              " here; use us-east, eu-west or asia-pac");
-    }
-    return region;
-}
-
-Fault fault(std::string name, std::initializer_list<std::size_t> regions, time::Duration by) {
-    Fault made{.fault = std::move(name)};
-    for (const std::size_t region : regions) {
-        made.regions.emplace_back(kDevRegions.at(region));
-    }
-    if (by != time::Duration::zero()) {
-        made.by = exact_text(by);
-    }
-    return made;
-}
 
 Task<Result<FaultList>> list_faults(const DevFaults* faults, admin::NoFields /*request*/,
                                     admin::Call& call) {
@@ -70,16 +49,30 @@ Task<Result<FaultList>> list_faults(const DevFaults* faults, admin::NoFields /*r
 
 }  // namespace
 
-Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) {
+// Finds a region by any of its names.
+DevFaults::Region DevFaults::index_of(std::string_view region) const {
+    const auto is_it = [region](const std::string& each) {
+        return geo::is_same_place(each, region);
+    };
+    return static_cast<Region>(std::ranges::find_if(regions_, is_it) - regions_.begin());
+}
+
+Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) const {
     const std::string& name = wanted.fault;
     const auto* const kind = std::ranges::find(kKinds, name, &Kind::name);
     if (kind == std::end(kKinds)) {
-        return base::fail(Errc::kInvalid, "there is no fault " + in_quotes(name) +
-                                              "; use cut, slow, skew, kill, revive or heal");
+        return base::fail(Errc::kInvalid,
+                          "there is no fault " + in_quotes(name) +
+                              "; use cut, slow, skew, disk-full, disk-hang, kill, revive or heal");
     }
     Wanted understood{.fault = kind->name, .regions = {}};
     for (const std::string& called : wanted.regions) {
-        if (!understood.regions.insert(TRY(region_named(called))).second) {
+        if (index_of(called) == regions_.size()) {
+            return base::fail(Errc::kInvalid, "there is no region " + in_quotes(called) +
+                                                  " here; use one of " +
+                                                  admin::plain_text(admin::to_json(regions_)));
+        }
+        if (!understood.regions.insert(index_of(called)).second) {
             return base::fail(Errc::kInvalid, in_quotes(called) + " is named twice");
         }
     }
@@ -103,11 +96,11 @@ Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) {
 }
 
 Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
-    const std::string name(kDevRegions.at(region));
+    const std::string name(regions_.at(region));
     if (dead_.at(region)) {
         return {};
     }
-    if (std::ranges::count_if(dead_, [](bool dead) { return !dead; }) == 1) {
+    if (std::count(dead_.begin(), dead_.end(), true) + 1 == std::ssize(regions_)) {
         return base::fail(Errc::kInvalid,
                           name + " is the last living region; revive another one first");
     }
@@ -124,7 +117,7 @@ Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
 
 Result<void> DevFaults::revive(Region region) {
     if (dead_.at(region)) {
-        TRY(power_.revive(kDevRegions.at(region)));
+        TRY(power_.revive(regions_.at(region)));
         dead_.at(region) = false;
     }
     return {};
@@ -138,14 +131,19 @@ Result<void> DevFaults::take(const Fault& wanted, std::string_view asked_in) {
     if (fault == "revive") {
         return revive(*regions.begin());
     }
-    for (Region one = 0; one < kDevRegions.size(); ++one) {
+    if (fault.starts_with("disk-")) {
+        (fault == "disk-full" ? disks_are_full_ : disks_hang_).at(*regions.begin()) = true;
+        return {};
+    }
+    for (Region one = 0; one < regions_.size(); ++one) {
         if (fault == "heal" && (regions.empty() || regions == std::set{one})) {
+            disks_are_full_.at(one) = disks_hang_.at(one) = false;
             TRY(revive(one));
         }
         if ((fault == "skew" || fault == "heal") && (regions.empty() || regions.contains(one))) {
             clocks_ahead_.at(one) = by.count();
         }
-        for (Region other = one + 1; other < kDevRegions.size(); ++other) {
+        for (Region other = one + 1; other < regions_.size(); ++other) {
             Link& link = links_.at(one).at(other);
             // Two regions name the link between them, one region all its links, none every link.
             if (regions.count(one) + regions.count(other) < regions.size() || fault == "skew") {
@@ -164,23 +162,22 @@ Result<void> DevFaults::take(const Fault& wanted, std::string_view asked_in) {
 
 FaultList DevFaults::active() const {
     std::vector<Fault> faults;
-    for (Region one = 0; one < kDevRegions.size(); ++one) {
-        for (Region other = one + 1; other < kDevRegions.size(); ++other) {
-            if (link(one, other).cut) {
-                faults.push_back(fault("cut", {one, other}, {}));
-            }
-            if (const time::Duration slower{link(one, other).slower}; slower != 0ms) {
-                faults.push_back(fault("slow", {one, other}, slower));
-            }
+    const auto add_if = [&faults](bool is_on, const Fault& fault) {
+        faults.insert(faults.end(), is_on ? 1 : 0, fault);
+    };
+    for (Region one = 0; one < regions_.size(); ++one) {
+        for (Region other = one + 1; other < regions_.size(); ++other) {
+            const time::Duration slower{link(one, other).slower};
+            add_if(link(one, other).cut, {"cut", {regions_[one], regions_[other]}});
+            add_if(slower != 0ms, {"slow", {regions_[one], regions_[other]}, exact_text(slower)});
         }
     }
-    for (Region region = 0; region < kDevRegions.size(); ++region) {
-        if (const time::Duration ahead{clocks_ahead_.at(region)}; ahead != 0ms) {
-            faults.push_back(fault("skew", {region}, ahead));
-        }
-        if (dead_.at(region)) {
-            faults.push_back(fault("kill", {region}, {}));
-        }
+    for (Region region = 0; region < regions_.size(); ++region) {
+        const time::Duration ahead{clocks_ahead_.at(region)};
+        add_if(ahead != 0ms, {"skew", {regions_[region]}, exact_text(ahead)});
+        add_if(disks_are_full_.at(region), {"disk-full", {regions_[region]}});
+        add_if(disks_hang_.at(region), {"disk-hang", {regions_[region]}});
+        add_if(dead_.at(region), {"kill", {regions_[region]}});
     }
     return {std::move(faults)};
 }
@@ -214,10 +211,30 @@ std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::way
 
 std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) const {
     const Region region = index_of(node.region);
-    if (region == kDevRegions.size()) {
+    if (region == regions_.size()) {
         return nullptr;
     }
     return [&ahead = clocks_ahead_.at(region)] { return time::Duration(ahead); };
+}
+
+// Nothing is written to fill the user's disk: the node is told to keep more room than any disk has.
+Task<void> DevFaults::strike_disk(const node::Settings& node, node::Running& running) const {
+    world::World& world = running.world;
+    const Region region = index_of(node.region);
+    // The thread that syncs files waits until this is destroyed, which the node's death also does.
+    std::optional<std::promise<void>> hang;
+    for (; region < regions_.size() && !world.stopping();
+         co_await world.sleep_aligned(kLookAtDiskEvery)) {
+        running.room.set_reserve(disks_are_full_.at(region) ? kMoreThanAnyDisk
+                                                            : node.reserve_bytes);
+        if (!disks_hang_.at(region)) {
+            hang.reset();
+        } else if (!hang) {
+            static_cast<os::Disk&>(world.disk())
+                .threads()
+                .sync.push([end = hang.emplace().get_future()] { end.wait(); });
+        }
+    }
 }
 
 std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {

@@ -1,5 +1,5 @@
 // Faults that users inject into a running `distkv dev`: cut or slow links between regions, wrong
-// clocks, and dead regions. The nodes read them from their own threads.
+// clocks, bad disks, and dead regions. The nodes read them from their own threads.
 #pragma once
 
 #include <array>
@@ -14,6 +14,8 @@
 #include "admin/api/operation.h"
 #include "base/result.h"
 #include "cli/dev/plan.h"
+#include "cli/scenario/file.h"
+#include "cli/server/node.h"
 #include "os/endpoint.h"
 #include "time/instant.h"
 
@@ -24,7 +26,7 @@ struct Fault {
     std::vector<std::string> regions = {};
     std::optional<std::string> by = {};
     admin::Fields fields() {
-        return {{"fault", fault, "cut, slow, skew, kill, revive or heal."},
+        return {{"fault", fault, "cut, slow, skew, disk-full, disk-hang, kill, revive or heal."},
                 admin::maybe({"regions", regions,
                               "One region means all its links; none, with heal, everything."}),
                 admin::maybe(
@@ -51,7 +53,8 @@ public:
         std::function<void(std::string_view region)> kill;
         std::function<Result<void>(std::string_view region)> revive;
     };
-    explicit DevFaults(Power power) : power_(std::move(power)) {}
+    DevFaults(const DevPlan& plan, Power power)
+        : regions_(plan.regions), power_(std::move(power)) {}
 
     // Returns kInvalid if the fault is malformed or would kill the last region, and kRedirect if it
     // would kill the region that answers; nothing changes then. One thread calls this at a time.
@@ -63,9 +66,11 @@ public:
     [[nodiscard]] std::function<std::optional<time::Duration>(const os::Endpoint&)> ways_from(
         const DevPlan& plan, const node::Settings& node) const;
     [[nodiscard]] std::function<time::Duration()> clock_of(const node::Settings& node) const;
+    // Runs on the node's only reactor, and gives its disk the faults of its region.
+    Task<void> strike_disk(const node::Settings& node, node::Running& running) const;
 
 private:
-    using Region = std::size_t;  // An index into kDevRegions.
+    using Region = std::size_t;  // An index into `regions_`.
     struct Link {
         std::atomic<bool> cut = false;
         std::atomic<time::Duration::rep> slower = 0;  // Per round trip.
@@ -75,7 +80,8 @@ private:
         std::set<Region> regions;
         time::Duration by{};
     };
-    static Result<Wanted> understand(const Fault& wanted);
+    [[nodiscard]] Region index_of(std::string_view region) const;
+    [[nodiscard]] Result<Wanted> understand(const Fault& wanted) const;
     Result<void> kill(Region region, std::string_view asked_in);
     Result<void> revive(Region region);
 
@@ -84,9 +90,12 @@ private:
         return links_.at(std::min(one, other)).at(std::max(one, other));
     }
 
-    std::array<std::array<Link, kDevRegions.size()>, kDevRegions.size()> links_;
-    std::array<std::atomic<time::Duration::rep>, kDevRegions.size()> clocks_ahead_{};
-    std::array<std::atomic<bool>, kDevRegions.size()> dead_{};
+    std::vector<std::string> regions_;
+    std::array<std::array<Link, kOwnPlacesMax>, kOwnPlacesMax> links_;
+    std::array<std::atomic<time::Duration::rep>, kOwnPlacesMax> clocks_ahead_{};
+    std::array<std::atomic<bool>, kOwnPlacesMax> dead_{};
+    std::array<std::atomic<bool>, kOwnPlacesMax> disks_are_full_{};
+    std::array<std::atomic<bool>, kOwnPlacesMax> disks_hang_{};
     Power power_;
 };
 

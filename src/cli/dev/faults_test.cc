@@ -33,6 +33,7 @@ protected:
     std::string switched_;
     Result<void> revival_;
     DevFaults faults_{
+        plan_,
         {.kill = [this](std::string_view region) { switched_.append(" -").append(region); },
          .revive =
              [this](std::string_view region) {
@@ -93,6 +94,16 @@ TEST_F(Faults, ClocksAreSetBack) {
     refused(R"({"fault":"slow","regions":["eu-west","us-east"],"by":"-1s"})", "not a duration");
 }
 
+TEST_F(Faults, DisksAreHealedWithTheirRegion) {
+    take(R"({"fault":"disk-full","regions":["eu-west"]})");
+    take(R"({"fault":"disk-hang","regions":["tokyo"]})");
+    take(R"({"fault":"heal","regions":["eu-west","tokyo"]})");
+    EXPECT_EQ(faults_.active().faults.size(), 2U) << "that names only their link";
+    take(R"({"fault":"heal","regions":["eu-west"]})");
+    EXPECT_EQ(admin::to_json(faults_.active()).line(),
+              R"({"faults":[{"fault":"disk-hang","regions":["asia-pac"]}]})");
+}
+
 TEST_F(Faults, RegionsDieOnceAndOneStays) {
     refused(R"({"fault":"kill","regions":["tokyo"]})", "cannot kill its own region");
     take(R"({"fault":"revive","regions":["us-east"]})");
@@ -118,7 +129,8 @@ TEST_F(Faults, ARegionThatCannotStartStaysDead) {
 TEST_F(Faults, WhatIsNoneIsRefusedAndChangesNothing) {
     take(R"({"fault":"cut","regions":["us-east","eu-west"]})");
     refused(R"({"fault":"burn"})",
-            "there is no fault 'burn'; use cut, slow, skew, kill, revive or heal");
+            "there is no fault 'burn'; use cut, slow, skew, disk-full, disk-hang, kill, revive or "
+            "heal");
     refused("[]", "must be a JSON object");
     refused(R"({"fault":"cut"})", "cut does not take 0 regions");
     refused(R"({"fault":"cut","regions":["frankfurt"]})", "there is no region 'frankfurt' here");

@@ -14,8 +14,8 @@ DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& toget
       dial_(dial),
       together_(together),
       routes_(std::move(routes)),
-      faults_({.kill = [this](std::string_view region) { kill(region); },
-               .revive = [this](std::string_view region) { return revive(region); }}),
+      faults_(plan, {.kill = [this](std::string_view region) { kill(region); },
+                     .revive = [this](std::string_view region) { return revive(region); }}),
       nodes_(plan.nodes.size()) {}
 
 Result<void> DevNodes::start() {
@@ -52,7 +52,7 @@ Task<Result<void>> DevNodes::take(world::World& world, Fault wanted, std::string
     return await_turn(world, [this, wanted, asked_in]() -> Result<void> {
         TRY(faults_.take(wanted, asked_in));
         if (wanted.fault == "heal" && wanted.regions.empty()) {
-            for (const std::string_view region : kDevRegions) {
+            for (const std::string& region : plan_.regions) {
                 TRY(revive(region));  // It may have a node that has crashed.
             }
         }
@@ -95,17 +95,19 @@ Result<void> DevNodes::start_node(std::size_t number) {
     };
     std::error_code ignored;  // The node says why it has no directory.
     std::filesystem::create_directories(settings.data, ignored);
-    nodes_[number] = TRY(ServerNode::start({.settings = settings,
-                                            .log_dial = dial_,
-                                            .together = &together_,
-                                            .read_again = {},
-                                            .memtable_bytes = std::size_t{8} << 20,
-                                            .shutdown_grace = 1s,
-                                            .distance_share = std::min(plan_.wan, 1.0),
-                                            .extra_delay = faults_.ways_from(plan_, settings),
-                                            .wall_ahead = faults_.clock_of(settings),
-                                            .more_routes = routes,
-                                            .shares_its_clock = true}));
+    nodes_[number] = TRY(ServerNode::start(
+        {.settings = settings,
+         .log_dial = dial_,
+         .together = &together_,
+         .read_again = {},
+         .memtable_bytes = std::size_t{8} << 20,
+         .shutdown_grace = 1s,
+         .distance_share = std::min(plan_.wan, 1.0),
+         .extra_delay = faults_.ways_from(plan_, settings),
+         .wall_ahead = faults_.clock_of(settings),
+         .more_routes = routes,
+         .companion = std::bind_front(&DevFaults::strike_disk, &faults_, std::cref(settings)),
+         .shares_its_clock = true}));
     return {};
 }
 

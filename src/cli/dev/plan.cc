@@ -6,7 +6,10 @@
 #include <set>
 
 #include "base/format.h"
+#include "cli/scenario/file.h"
 #include "os/endpoint.h"
+#include "time/saturate.h"
+#include "time/timeouts.h"
 
 namespace distkv::cli {
 
@@ -17,6 +20,8 @@ namespace {
 
 constexpr std::uint64_t kPeerPortsAbove = 10'000;  // Above the RESP port, like Redis Cluster's bus.
 constexpr std::uint64_t kClusterPortsAbove = 100;  // For clients that know Redis Cluster.
+constexpr std::uint64_t kPlanetNodesMax =
+    15;  // They share the memory and the files of one process.
 constexpr std::string_view kHere = "127.0.0.1";
 constexpr std::string_view kLocalRegion = "local";  // The region of a plain cluster.
 
@@ -29,22 +34,23 @@ bool is_planet(const Dev& options) {
     return options.nodes == 0;
 }
 std::uint64_t nodes_in_all(const Dev& options) {
-    return is_planet(options) ? options.nodes_per_region * kDevRegions.size() : options.nodes;
+    return is_planet(options) ? options.nodes_per_region * options.layout.regions.size()
+                              : options.nodes;
 }
 
-std::string region_of(bool planet, std::uint64_t number) {
-    return std::string(planet ? kDevRegions.at(number % kDevRegions.size()) : kLocalRegion);
-}
 // "us-east-1", "node-1": the names show which nodes a data directory has.
-std::string name_of(bool planet, std::uint64_t number) {
-    return planet ? region_of(true, number) + "-" + std::to_string(number / kDevRegions.size() + 1)
-                  : "node-" + std::to_string(number + 1);
+std::string name_of(const Dev& options, bool planet, std::uint64_t number) {
+    const std::vector<play::Region>& regions = options.layout.regions;
+    return planet ? fmt::format("{}-{}", regions[number % regions.size()].name,
+                                number / regions.size() + 1)
+                  : fmt::format("node-{}", number + 1);
 }
 
-std::uint64_t nodes_there(const std::string& data, bool planet) {
+std::uint64_t nodes_there(const Dev& options, bool planet) {
     std::uint64_t there = 0;
-    while (!data.empty() &&
-           std::filesystem::exists(data + "/" + name_of(planet, there) + "/identity")) {
+    while (!options.data.empty() &&
+           std::filesystem::exists(options.data + "/" + name_of(options, planet, there) +
+                                   "/identity")) {
         ++there;
     }
     return there;
@@ -60,12 +66,23 @@ std::uint64_t http_port_of(const Dev& options, std::uint64_t number) {
     return options.http + 1 + number;
 }
 
+// Whether the gazetteer knows the region, and at these coordinates.
+bool is_in_its_place(const std::string& region, geo::Coordinates place) {
+    const auto known = geo::find_place(region);
+    return known && known->at == place;
+}
+
 Settings settings_of(const Dev& options, const std::string& data, std::uint64_t number) {
     const std::string host = reached_at(options.listen);
     Settings settings;
     settings.insecure = true;  // Also with --listen, whose help says so.
-    settings.region = region_of(is_planet(options), number);
-    settings.data = data + "/" + name_of(is_planet(options), number);
+    settings.region = kLocalRegion;
+    if (is_planet(options)) {
+        const auto& [name, place] = options.layout.regions[number % options.layout.regions.size()];
+        settings.region = name;
+        settings.place = is_in_its_place(name, place) ? "" : to_string(place);
+    }
+    settings.data = data + "/" + name_of(options, is_planet(options), number);
     settings.listen_peer = at(kHere, options.resp + number + kPeerPortsAbove);
     settings.listen_resp = at(options.listen, options.resp + number);
     settings.listen_http = at(options.listen, http_port_of(options, number));
@@ -94,7 +111,7 @@ std::vector<Port> ports_of(const Dev& options) {
     const auto port = [&](std::uint64_t number) { return static_cast<std::uint16_t>(number); };
     std::vector<Port> ports{{{options.listen, port(options.http)}, "the HTTP port"}};
     for (std::uint64_t i = 0; i < nodes_in_all(options); ++i) {
-        const std::string whose = name_of(is_planet(options), i) + "'s port for ";
+        const std::string whose = name_of(options, is_planet(options), i) + "'s port for ";
         const std::string& listen = options.listen;
         ports.push_back({{listen, port(options.resp + i)}, whose + "Redis clients"});
         ports.push_back({{listen, port(http_port_of(options, i))}, whose + "HTTP"});
@@ -124,28 +141,62 @@ std::string trouble_with_ports(const Dev& options) {
     return "";
 }
 
+Result<void> take_layout(Dev& asked) {
+    asked.layout = TRY(layout_in(asked.file));
+    if (asked.nodes > 0 || asked.layout.regions.size() < 2) {
+        return base::fail(Errc::kInvalid,
+                          "a planet needs a file with two places or more; for a cluster in one "
+                          "region, use --nodes without a file");
+    }
+    if (asked.nodes_per_region == 0 && asked.layout.nodes_per_region > 1) {
+        asked.nodes_per_region = asked.layout.nodes_per_region;
+    }
+    return {};
+}
+
+// The nodes of another planet would be missed, and a new first node would found a second cluster.
+Result<void> check_fits(const Dev& options) {
+    if (nodes_in_all(options) > kPlanetNodesMax) {
+        return base::fail(Errc::kInvalid,
+                          "a planet has at most 15 nodes; use --nodes-per-region 1");
+    }
+    std::error_code missing;
+    std::uint64_t found = 0;
+    for (const auto& folder : std::filesystem::directory_iterator(options.data, missing)) {
+        found += std::filesystem::exists(folder.path() / "identity", missing) ? 1 : 0;
+    }
+    if (found > nodes_there(options, is_planet(options))) {
+        return base::fail(Errc::kInvalid, options.data +
+                                              " has the nodes of another planet; name the file "
+                                              "that it was started with, or use another --data");
+    }
+    return {};
+}
+
 }  // namespace
 
 Result<Dev> settle(Dev asked) {
-    const std::uint64_t in_one = nodes_there(asked.data, false);
-    const std::uint64_t in_three = nodes_there(asked.data, true);
-    if (asked.nodes > 0 && asked.nodes_per_region > 0) {
-        return base::fail(Errc::kInvalid,
-                          "--nodes makes a cluster in one region, --nodes-per-region one in three; "
-                          "use only one of them");
+    if (!asked.file.empty()) {
+        TRY(take_layout(asked));
     }
-    if ((asked.nodes > 0 && in_three > 0) || (asked.nodes_per_region > 0 && in_one > 0)) {
+    const std::uint64_t in_one = nodes_there(asked, false);
+    const std::uint64_t in_regions = nodes_there(asked, true);
+    if (asked.nodes > 0 && asked.nodes_per_region > 0) {
+        return base::fail(
+            Errc::kInvalid,
+            "--nodes makes a cluster in one region, --nodes-per-region one in several; "
+            "use only one of them");
+    }
+    if ((asked.nodes > 0 && in_regions > 0) || (asked.nodes_per_region > 0 && in_one > 0)) {
         return base::fail(Errc::kInvalid, asked.data + " has a cluster in " +
                                               (in_one > 0 ? "one region; without --nodes-per-region"
-                                                          : "three regions; without --nodes") +
+                                                          : "several regions; without --nodes") +
                                               " it starts again; use another --data for a new one");
     }
+    const std::uint64_t regions = asked.layout.regions.size();
     const bool planet = asked.nodes == 0 && in_one == 0;
     std::uint64_t& said = planet ? asked.nodes_per_region : asked.nodes;
-    const std::uint64_t there = !planet ? in_one
-                                : in_three > kDevRegions.size()
-                                    ? 3
-                                    : std::min<std::uint64_t>(in_three, 1);
+    const std::uint64_t there = planet ? (in_regions + regions - 1) / regions : in_one;
     if (said == 0) {
         said = std::max<std::uint64_t>(there, 1);
     }
@@ -157,6 +208,7 @@ Result<Dev> settle(Dev asked) {
                 "{} has {}{}, which need each other; use as many or more, or another --data",
                 asked.data, there, planet ? " nodes a region" : " nodes"));
     }
+    TRY(check_fits(asked));
     return asked;
 }
 
@@ -164,25 +216,34 @@ DevPlan plan_of(const Dev& options, const std::string& data) {
     DevPlan plan{.listen_http = at(options.listen, options.http),
                  .http = at(reached_at(options.listen), options.http),
                  .wan = is_planet(options) ? options.wan : 0,
-                 .nodes = {}};
+                 .nodes = {},
+                 .layout = options.layout};
+    for (const play::Region& region : plan.layout.regions) {
+        plan.regions.push_back(region.name);
+    }
     for (std::uint64_t i = 0; i < nodes_in_all(options); ++i) {
         plan.nodes.push_back(settings_of(options, data, i));
     }
     return plan;
 }
 
-time::Duration round_trip(const DevPlan& plan, std::string_view one, std::string_view other) {
-    struct Link {
-        std::set<std::string_view> ends;
-        std::chrono::milliseconds measured;
-    };
-    const Link links[] = {{{"us-east", "eu-west"}, 80ms},
-                          {{"us-east", "asia-pac"}, 145ms},
-                          {{"eu-west", "asia-pac"}, 212ms}};
-    const auto* const link = std::ranges::find(links, std::set{one, other}, &Link::ends);
-    return link == std::end(links)
-               ? time::Duration::zero()
-               : std::chrono::duration_cast<time::Duration>(link->measured * plan.wan);
+geo::Coordinates coordinates_of(const DevPlan& plan, const std::string& region) {
+    const auto found = std::ranges::find(plan.layout.regions, region, &play::Region::name);
+    return found == plan.layout.regions.end() ? geo::Coordinates() : found->at;
+}
+
+time::Duration round_trip(const DevPlan& plan, const std::string& one, const std::string& other) {
+    const geo::Coordinates here = coordinates_of(plan, one);
+    const geo::Coordinates there = coordinates_of(plan, other);
+    const time::Duration light = 2 * geo::light_floor(here, there);
+    auto trips = plan.layout.round_trips;  // What is inserted later replaces nothing.
+    if (is_in_its_place(one, here) && is_in_its_place(other, there)) {
+        trips.emplace(std::set<std::string>{"us-east", "eu-west"}, 80ms);
+        trips.emplace(std::set<std::string>{"us-east", "asia-pac"}, 145ms);
+        trips.emplace(std::set<std::string>{"eu-west", "asia-pac"}, 212ms);
+    }
+    const auto link = trips.emplace(std::set{one, other}, time::scaled(light, time::kRouteFactor));
+    return std::chrono::duration_cast<time::Duration>(link.first->second * plan.wan);
 }
 
 Result<void> check_ports(const Dev& options) {

@@ -39,6 +39,10 @@ Task<Result<void>> inject(const AdminClient& client, Fault fault, const WaitOpti
 
 std::string fault_text(const Fault& fault) {
     const std::string by = shown(fault.by);
+    if (fault.fault.starts_with("disk-")) {
+        return regions_of(fault) +
+               (fault.fault == "disk-full" ? ": disks are full" : ": disks hang");
+    }
     return regions_of(fault) + (fault.fault == "cut"    ? " are cut off from each other"
                                 : fault.fault == "kill" ? " is dead"
                                 : fault.fault == "slow" ? " have " + by + " more per round trip"
@@ -47,10 +51,12 @@ std::string fault_text(const Fault& fault) {
 }
 
 std::string healed_text(const Fault& fault) {
-    return regions_of(fault) + (fault.fault == "cut"    ? " are connected again"
-                                : fault.fault == "kill" ? " starts again"
-                                : fault.fault == "slow" ? " have their usual round trip again"
-                                                        : ": clocks are right again");
+    return regions_of(fault) + (fault.fault == "cut"         ? " are connected again"
+                                : fault.fault == "kill"      ? " starts again"
+                                : fault.fault == "slow"      ? " have their usual round trip again"
+                                : fault.fault == "skew"      ? ": clocks are right again"
+                                : fault.fault == "disk-full" ? ": disks have room again"
+                                                             : ": disks work again");
 }
 
 void add_planet_verbs(AdminVerbs& verbs) {
@@ -63,6 +69,7 @@ void add_planet_verbs(AdminVerbs& verbs) {
   distkv planet cut asia-pac                 cut it off from all others
   distkv planet slow us-east asia-pac 300ms  add 300 ms to their round trip
   distkv planet skew eu-west 2s              set its clocks 2 s ahead; -2s: behind
+  distkv planet disk-full eu-west            leave its disks no room; disk-hang: stall them
   distkv planet kill us-east                 crash its nodes
   distkv planet revive us-east               restart them, with their data
   distkv planet heal)");
@@ -96,6 +103,13 @@ void add_planet_verbs(AdminVerbs& verbs) {
         .required()
         .help("`cluster status` shows the nodes that notice it. `planet heal` ends it.",
               {"eu-west 2s", "eu-west -2s"});
+    add("disk-full", "Leave the disks of a region no room")
+        .required()
+        .help("The nodes act as on a full disk, but yours is not filled. `planet heal` ends it.",
+              {"eu-west"});
+    add("disk-hang", "Stall the disks of a region")
+        .required()
+        .help("No sync of the nodes' logs returns, until `planet heal`.", {"eu-west"});
     add("kill", "Crash the nodes of a region")
         .required()
         .help(
@@ -109,8 +123,7 @@ void add_planet_verbs(AdminVerbs& verbs) {
         .option(other, options.other, "Only the link to this one")
         .help("It also revives dead regions.", {"", "us-east eu-west"});
     verbs.add("status", "List the active faults", showing(kListFaults, print_fault_list))
-        .help("Shows what `planet cut`, `slow`, `skew` and `kill` have done, until it is healed.",
-              {""});
+        .help("Shows what `planet cut` and the other verbs have done, until it is healed.", {""});
 }
 
 }  // namespace distkv::cli

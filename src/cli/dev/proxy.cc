@@ -23,9 +23,8 @@ Result<void> DevProxy::join() {
 Task<void> DevProxy::run(world::World& world) {
     std::vector<node::ProxiedNode> nodes;
     for (const node::Settings& node : plan_.nodes) {
-        const auto place = geo::find_place(node.region);
         nodes.push_back({.region = node.region,
-                         .at = place ? place->at : geo::Coordinates(),
+                         .at = coordinates_of(plan_, node.region),
                          .endpoint = node.advertise_http});
     }
     node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .shutdown_grace = 1s}, nodes,

@@ -34,18 +34,19 @@ std::optional<Entry> of_default(const std::vector<Entry>& all, std::string Entry
 }
 
 // A planet that starts again is as its users left it: async perhaps, paused, or in fewer regions.
-Task<Result<void>> check_planet(const AdminClient& client, std::size_t nodes) {
+Task<Result<void>> check_planet(const AdminClient& client, const DevPlan& wanted) {
     using enum admin::SafetyState;
     const auto cluster = CO_TRY(co_await client.ask(admin::kClusterStatus));
     CO_TRY(
-        expect_that(cluster.nodes.size() >= nodes &&
+        expect_that(cluster.nodes.size() >= wanted.nodes.size() &&
                         std::ranges::count(cluster.nodes, "joining", &admin::NodeInfo::state) == 0,
                     "not all nodes have joined"));
     const auto list = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
     const auto keyspace = of_default(list.keyspaces, &admin::KeyspaceInfo::name);
-    CO_TRY(expect_that(keyspace && keyspace->safety &&
-                           (!keyspace->spreads || keyspace->regions.size() >= kDevRegions.size()),
-                       "the keyspace default is not in all regions"));
+    CO_TRY(
+        expect_that(keyspace && keyspace->safety &&
+                        (!keyspace->spreads || keyspace->regions.size() >= wanted.regions.size()),
+                    "the keyspace default is not in all regions"));
     const admin::SafetyState state = keyspace->safety->state;
     CO_TRY(expect_that(state == kProtected || state == kAsync || state == kOneRegion ||
                            (state == kDegraded && !keyspace->paused.empty()),
@@ -53,8 +54,9 @@ Task<Result<void>> check_planet(const AdminClient& client, std::size_t nodes) {
     const auto plan = CO_TRY(co_await client.ask(admin::kPlanFailover, {shown(keyspace->home)}));
     CO_TRY(expect_that(plan.voters_settled, "the metadata group is choosing its voters"));
     const auto failover = of_default(plan.keyspaces, &admin::KeyspaceFailover::keyspace);
-    const bool can_move =
-        failover && failover->way == admin::FailoverWay::kPlanned && plan.directory.keeps_majority;
+    // With two regions, the metadata group cannot survive the loss of each.
+    const bool can_move = failover && failover->way == admin::FailoverWay::kPlanned &&
+                          (plan.directory.keeps_majority || wanted.regions.size() == 2);
     co_return expect_that(can_move || state != kProtected, "no region could take over");
 }
 
@@ -65,7 +67,7 @@ Task<Result<void>> check_node(const AdminClient& client, const AdminClient& shar
     CO_TRY(expect_that(health.status == 200, health.problem()));
     CO_TRY(co_await shared.ask(admin::kListKeyspaces, {.rpo = false}));
     if (plan.is_planet()) {
-        CO_TRY(co_await check_planet(client, plan.nodes.size()));
+        CO_TRY(co_await check_planet(client, plan));
     }
     co_return Result<void>();
 }

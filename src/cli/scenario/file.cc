@@ -10,7 +10,7 @@
 #include "admin/calls.h"
 #include "base/format.h"
 #include "cli/arguments.h"
-#include "cli/dev/plan.h"
+#include "cli/read_file.h"
 #include "play/own.h"
 
 namespace distkv::cli {
@@ -21,7 +21,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t kOwnPlacesMax = 12;
 constexpr std::size_t kOwnBytesMax = std::size_t{64} << 10;
 constexpr std::ptrdiff_t kOwnDotsMax = 1000;
 
@@ -46,38 +45,28 @@ Result<void> read_toml_table(const Json& table, const admin::Fields& fields,
 
 class ScenarioFile {
 public:
-    explicit ScenarioFile(Plays where) : is_on_dev_(where == Plays::kOnDev) {}
+    explicit ScenarioFile(Venue venue) : venue_(std::move(venue)) {}
 
     Result<play::Scenario> read(const Json& file) {
         std::vector<std::string> places;
         std::string length = "60s";
         TRY(read_toml_table(file,
-                            {{"places", places},
-                             admin::maybe({"nodes_per_region", scenario_.nodes_per_region}),
+                            {admin::maybe({"places", places}),
+                             admin::maybe({"nodes_per_region", layout_.nodes_per_region}),
                              admin::maybe({"for", length})},
-                            {"keyspace", "load", "fault"}));
-        TRY(demand(!places.empty() && places.size() <= kOwnPlacesMax, "places: name 1 to 12"));
-        TRY(demand(scenario_.nodes_per_region >= 1 && scenario_.nodes_per_region <= 5,
+                            {"link", "keyspace", "load", "fault"}));
+        TRY(demand(layout_.nodes_per_region >= 1 && layout_.nodes_per_region <= 5,
                    "nodes_per_region: use 1 to 5"));
         own_.length = TRY(located("for", parse_span(length, {1s, 24h})));
-        for (const std::string& place : places) {
-            TRY(located("places", add_place(place)));
-        }
-        TRY(demand(
-            !is_on_dev_ ||
-                std::ranges::equal(scenario_.regions, kDevRegions, {}, &play::Region::name),
-            R"(places: `distkv dev` has ["us-east", "eu-west", "asia-pac"]; only the simulator )"
-            "builds other planets"));
-        TRY(demand(!is_on_dev_ || file.find("nodes_per_region") == nullptr,
-                   "nodes_per_region: `distkv dev` has its own; start it with --nodes-per-region"));
+        own_.shapes_planet = file.find("link") != nullptr || layout_.nodes_per_region > 1;
+        TRY(located("places", take_places(places)));
+        TRY(read_each(file, "link", &ScenarioFile::add_link));
         TRY(read_each(file, "keyspace", &ScenarioFile::add_keyspace));
         TRY(read_each(file, "load", &ScenarioFile::add_load));
         TRY(read_each(file, "fault", &ScenarioFile::add_fault));
-        TRY(demand(file.find("load") != nullptr, "nothing would be checked; add a [[load]]"));
-        scenario_.story = [own = own_](play::Director& director) {
-            return play_own(director, own);
-        };
-        return scenario_;
+        return play::Scenario{
+            .story = [own = own_](play::Director& director) { return play_own(director, own); },
+            .layout = layout_};
     }
 
 private:
@@ -95,10 +84,51 @@ private:
         return {};
     }
 
+    // Real nodes may know a place by another of its names, and then that one counts.
+    Result<void> take_places(const std::vector<std::string>& places) {
+        TRY(demand(places.size() <= kOwnPlacesMax && !(places.empty() && venue_.regions.empty()),
+                   "name 1 to 12"));
+        for (const std::string& place : places) {
+            // A region that runs already needs no coordinates.
+            TRY(add_place(std::ranges::count(venue_.regions, place) > 0 ? place + "@0,0" : place));
+        }
+        if (venue_.regions.empty()) {
+            return {};
+        }
+        TRY(demand(places.empty() ||
+                       (places.size() == venue_.regions.size() && regions_named(venue_.regions)),
+                   "the nodes run in " + admin::plain_text(admin::to_json(venue_.regions)) +
+                       "; name just those"));
+        layout_.regions.clear();
+        for (const std::string& name : venue_.regions) {
+            layout_.regions.push_back({name, {}});
+        }
+        return {};
+    }
+
+    Result<void> add_link(const Json& table) {
+        std::vector<std::string> ends;
+        std::string text;
+        TRY(read_toml_table(table, {{"between", ends}, {"round_trip", text}}));
+        ends = TRY(regions_named(ends));
+        TRY(demand(ends.size() == 2, "between: name two places"));
+        const time::Duration trip = TRY(located("round_trip", parse_span(text, {0s, 1s})));
+        const auto at = [this](const std::string& name) {
+            return std::ranges::find(layout_.regions, name, &play::Region::name)->at;
+        };
+        // Nodes would take an answer that beats light for the sign of a wrong place.
+        const auto light = std::chrono::ceil<std::chrono::milliseconds>(
+            2 * geo::light_floor(at(ends[0]), at(ends[1])));
+        TRY(demand(trip >= light, "round_trip: light in fibre needs " + exact_text(light) +
+                                      " between these places; use at least that"));
+        return demand(layout_.round_trips.insert({{ends.begin(), ends.end()}, trip}).second,
+                      "these places have a round trip already");
+    }
+
     // "frankfurt", "47.4,8.5" or "lab@47.4,8.5".
     Result<void> add_place(const std::string& text) {
         if (text.contains(',') && !text.contains('@')) {
-            return add_place(fmt::format("place-{}@{}", scenario_.regions.size() + 1, text));
+            return add_place(fmt::format("place-{}@{}", layout_.regions.size() + 1, text));
         }
         const std::size_t at = text.find('@');
         const std::string name = text.substr(0, at);
@@ -109,17 +139,17 @@ private:
                                  std::string::npos),
                    in_quotes(name) + " is no name of a region; use up to 32 of a-z, 0-9 and -"));
         TRY(demand(!regions_named({name}), in_quotes(name) + " is named twice"));
-        scenario_.regions.push_back({known ? std::string(known->name) : name,
-                                     at == std::string::npos
-                                         ? known->at
-                                         : TRY(geo::parse_coordinates(text.substr(at + 1)))});
+        layout_.regions.push_back({known ? std::string(known->name) : name,
+                                   at == std::string::npos
+                                       ? known->at
+                                       : TRY(geo::parse_coordinates(text.substr(at + 1)))});
         return {};
     }
 
     // Returns the regions by the names that the cluster uses.
     Result<std::vector<std::string>> regions_named(std::vector<std::string> names) const {
         std::vector<std::string> known;
-        for (const play::Region& region : scenario_.regions) {
+        for (const play::Region& region : layout_.regions) {
             known.push_back(region.name);
         }
         for (std::string& name : names) {
@@ -139,10 +169,11 @@ private:
         OwnScenario::Keyspace& keyspace = own_.keyspaces.emplace_back();
         TRY(read_toml_table(
             table, {{"name", keyspace.name}, admin::maybe({"settings", keyspace.settings})}));
-        TRY(demand(!is_on_dev_ || keyspace.name.starts_with("scenario-"),
-                   "on `distkv dev` its name must begin with scenario-, so the next run drops it"));
-        TRY(demand(!is_on_dev_ || admin::value_in(keyspace.settings, "parent").empty(),
-                   "on `distkv dev` it takes no parent: the next run would drop that one's keys"));
+        for (const std::string shared : {"parent", "database"}) {
+            TRY(demand(!venue_.is_real || admin::value_in(keyspace.settings, shared).empty(),
+                       "on real nodes it takes no " + shared +
+                           ": the keys of other clients would get into it, and be dropped"));
+        }
         admin::SettingValues values;
         for (const std::string& word : keyspace.settings) {
             static_cast<void>(TRY(values.take(word, true)));
@@ -222,13 +253,12 @@ private:
         return {};
     }
 
-    bool is_on_dev_;
-    play::Scenario scenario_;
+    Venue venue_;
+    play::Layout layout_;
     OwnScenario own_;
 };
 
-Result<play::Scenario> parse_scenario(const std::string& name, const std::string& text,
-                                      Plays where) {
+Result<Json> parse_scenario(const std::string& name, const std::string& text) {
     // Each dot in a key nests a table, and the parser has no limit for that.
     TRY(located(name,
                 demand(text.size() <= kOwnBytesMax && std::ranges::count(text, '.') <= kOwnDotsMax,
@@ -242,17 +272,29 @@ Result<play::Scenario> parse_scenario(const std::string& name, const std::string
                           fmt::format("{}:{}: {}; docs/guide/scenarios.md shows the format", name,
                                       error.source().begin.line, error.description()));
     }
-    const Json file = TRY(located(name, wire::parse_json(json.str())));
-    play::Scenario scenario = TRY(located(name, ScenarioFile(where).read(file)));
-    scenario.name = name;
-    return scenario;
+    return located(name, wire::parse_json(json.str()));
 }
 
 }  // namespace
 
-Result<play::Scenario> scenario_for(const StartScenario& wanted, Plays where) {
-    return wanted.file ? parse_scenario(wanted.name, *wanted.file, where)
-                       : play::find_scenario(wanted.name);
+Result<play::Scenario> scenario_for(const StartScenario& wanted, const Venue& venue) {
+    if (!wanted.file) {
+        TRY(demand(venue.regions.empty() || venue.regions.size() == 3,
+                   "the built-in scenarios need three regions; write a file for these nodes, as "
+                   "docs/guide/scenarios.md shows"));
+        return play::find_scenario(wanted.name);
+    }
+    const Json file = TRY(parse_scenario(wanted.name, *wanted.file));
+    play::Scenario scenario = TRY(located(wanted.name, ScenarioFile(venue).read(file)));
+    TRY(demand(file.find("load") != nullptr,
+               wanted.name + ": nothing would be checked; add a [[load]]"));
+    scenario.name = wanted.name;
+    return scenario;
+}
+
+Result<play::Layout> layout_in(const std::string& path) {
+    const Json file = TRY(parse_scenario(path, TRY(read_config_file(path))));
+    return TRY(located(path, ScenarioFile(Venue()).read(file))).layout;
 }
 
 }  // namespace distkv::cli

@@ -1,18 +1,26 @@
 // Reads a user's own scenario from TOML. docs/guide/scenarios.md describes the format.
 #pragma once
 
-#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cli/scenario/api.h"
 #include "play/scenarios.h"
 
 namespace distkv::cli {
 
-// On the planet of `distkv dev` a file must name its regions, and keyspaces like "scenario-...".
-enum class Plays : std::uint8_t { kInSimulator, kOnDev };
+inline constexpr std::size_t kOwnPlacesMax = 12;
+
+// Where a scenario is to play.
+struct Venue {
+    bool is_real = false;
+    std::vector<std::string> regions = {};  // Those of real nodes, if they are known yet.
+};
 
 // Without a file, returns the built-in scenario of that name.
-Result<play::Scenario> scenario_for(const StartScenario& wanted, Plays where);
+Result<play::Scenario> scenario_for(const StartScenario& wanted, const Venue& venue);
+
+// Returns the planet that a file describes. The file needs no load for that.
+Result<play::Layout> layout_in(const std::string& path);
 
 }  // namespace distkv::cli

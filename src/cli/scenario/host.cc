@@ -45,11 +45,11 @@ private:
     std::vector<play::Server> servers_;
 };
 
-Result<void> ScenarioHost::start(const DevPlan& plan, DevNodes& nodes, os::Together& together) {
+Result<void> ScenarioHost::start(DevNodes& nodes, os::Together& together) {
     node_ = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
-    node_->start([this, &plan, &nodes](world::World& world) -> Task<void> {
-        DevStage stage(*this, world, plan, nodes);
+    node_->start([this, &nodes](world::World& world) -> Task<void> {
+        DevStage stage(*this, world, plan_, nodes);
         co_await play_each(stage);
     });
     return {};
@@ -96,7 +96,7 @@ Task<ScenarioRun::State> ScenarioHost::play_one(DevStage& stage, play::Scenario 
 }
 
 Result<void> ScenarioHost::begin(const StartScenario& wanted, admin::Call& call) {
-    play::Scenario scenario = TRY(scenario_for(wanted, Plays::kOnDev));
+    play::Scenario scenario = TRY(scenario_for(wanted, {true, plan_.regions}));
     const std::scoped_lock lock(lock_);
     if (run_ && run_->state == ScenarioRun::State::kRunning) {
         return call.fail(http::Problem::kConflict,

@@ -16,11 +16,13 @@ namespace distkv::cli {
 
 class ScenarioHost {
 public:
+    explicit ScenarioHost(const DevPlan& plan) : plan_(plan) {}  // The plan must outlive it.
+
     // The host must outlive the nodes that have these.
     std::vector<http::HttpRoute> routes(world::World& world);
 
     // A run that was requested earlier begins now. The arguments must live until join() returns.
-    Result<void> start(const DevPlan& plan, DevNodes& nodes, os::Together& together);
+    Result<void> start(DevNodes& nodes, os::Together& together);
     // Returns when the process has been asked to stop.
     void join();
 
@@ -37,6 +39,7 @@ private:
     [[nodiscard]] ScenarioList list() const;
     [[nodiscard]] std::optional<play::Scenario> running() const;
 
+    const DevPlan& plan_;
     mutable std::mutex lock_;
     std::optional<ScenarioRun> run_;       // Guarded by the lock.
     play::Scenario scenario_;              // That of the run; guarded too.

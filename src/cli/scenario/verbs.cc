@@ -88,8 +88,7 @@ Result<Exit> run_scenario(const ScenarioOptions& options, const Output& output) 
     if (options.name.ends_with(".toml")) {
         wanted.file = TRY(read_config_file(options.name));
     }
-    const auto scenario =
-        TRY(scenario_for(wanted, options.dev ? Plays::kOnDev : Plays::kInSimulator));
+    const auto scenario = TRY(scenario_for(wanted, {.is_real = options.dev}));
     ScenarioRun run{.name = scenario.name};
     if (options.dev) {
         const Exit followed = TRY(converse(options.at, options.login, output,

@@ -7,14 +7,12 @@
 
 #include "access/tokens.h"
 #include "access/users.h"
-#include "base/version.h"
 #include "cli/server/clock_bound.h"
 #include "cli/server/enter.h"
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
 #include "cli/server/secrets.h"
 #include "cli/server/self_report.h"
-#include "node/assembly.h"
 #include "node/joining/identity.h"
 #include "node/settings/memory.h"
 #include "os/endpoint.h"
@@ -345,6 +343,9 @@ private:
         const bool is_exposed = options_.settings.is_exposed();
         people.spawn("identity", keep_identity(running, identity_, is_exposed));
         people.spawn("warnings", keep_warning(running, tls_, is_exposed));
+        if (options_.companion) {
+            people.spawn("companion", options_.companion(running));
+        }
         if (options_.read_again) {
             people.spawn("hangups", reload_on_sighup(running));
         }

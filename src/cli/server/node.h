@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "http/route.h"
+#include "node/assembly.h"
 #include "node/settings/settings.h"
 #include "os/node.h"
 
@@ -35,6 +36,7 @@ struct ServerOptions {
     std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
     std::function<std::vector<http::HttpRoute>(world::World&)> more_routes = nullptr;
+    node::Companion companion = nullptr;  // Runs on the first reactor, while the node does.
     // All nodes run on this machine, so its clock serves as true time (clock_bound.h).
     bool shares_its_clock = false;
 };

@@ -89,8 +89,11 @@ void add_router_verb(Verb program) {
 void add_dev_verb(Verb program) {
     auto& into = program.keep<Dev>();
     program.add("dev", "Run three regions on this machine", help::kDev, help::kDevExamples)
+        .option({"file", "FILE"}, into.file,
+                "A scenario's file, for its places, nodes and round trips (default: us-east, "
+                "eu-west and asia-pac)")
         .parsed({"--nodes-per-region", "1|3"}, into.nodes_per_region,
-                "In us-east, eu-west and asia-pac (default 1, or as many as --data has)",
+                "In each region (default 1, or as many as the file or --data has)",
                 [](const std::string& text) -> Result<std::uint64_t> {
                     return text == "1" || text == "3"
                                ? Result<std::uint64_t>(text == "1" ? 1 : 3)

@@ -38,6 +38,10 @@ std::string fault_text(const Fault& fault, const Stage& stage) {
         case Fault::Kind::kCrash:
             return fmt::format("Node {} in {} crashes", fault.server + 1,
                                stage.servers().at(fault.server).region);
+        case Fault::Kind::kDiskFull:
+            return "The disks of " + one + " are full";
+        case Fault::Kind::kDiskHang:
+            return "The disks of " + one + " hang";
         case Fault::Kind::kHeal:
             break;
     }
@@ -79,6 +83,11 @@ Director::Director(Stage& its_stage)
         if (std::ranges::count(regions, server.region) == 0) {
             regions.push_back(server.region);
         }
+    }
+    const bool is_usual = std::ranges::is_permutation(regions, kThreeRegions);
+    for (std::size_t i = 0; std::string* const part : {&virginia, &ireland, &tokyo}) {
+        *part = is_usual ? kThreeRegions.at(i) : regions[i % regions.size()];
+        ++i;
     }
 }
 

@@ -4,6 +4,7 @@
 // only guards against a hang.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <string>
 #include <vector>
@@ -15,6 +16,8 @@
 namespace distkv::play {
 
 using namespace std::chrono_literals;
+
+inline constexpr std::array<std::string_view, 3> kThreeRegions{"us-east", "eu-west", "asia-pac"};
 
 // "82 ms", "3.7 s", "5 min"
 std::string span_text(time::Duration span);
@@ -30,6 +33,11 @@ public:
     Stage& stage;
     world::World& world = stage.world();
     std::vector<std::string> regions;
+    // The regions that play these parts in a built-in story: those of kThreeRegions if the stage
+    // has them, and else its own, in their order.
+    std::string virginia;
+    std::string ireland;
+    std::string tokyo;
     admin::Calls admin;  // Asks the next node if one does not answer.
 
     [[nodiscard]] time::Duration now() const { return world.mono_now() - began_; }

@@ -1,5 +1,6 @@
 #include "play/own.h"
 
+#include <algorithm>
 #include <deque>
 
 #include "play/crowd.h"
@@ -17,10 +18,25 @@ void judge_load(Director& director, const std::string& name, const OwnScenario::
     }
 }
 
+// Returns the time from `at` until all faults end.
+time::Duration until_healed(const OwnScenario& own, decltype(own.faults.begin()) at) {
+    const auto heal = std::find_if(at, own.faults.end(), [](const auto& each) {
+        return each.second.kind == Fault::Kind::kHeal;
+    });
+    return (heal == own.faults.end() ? own.length : heal->first) - at->first;
+}
+
 }  // namespace
 
 Task<Result<void>> play_own(Director& director, OwnScenario own) {
-    for (const OwnScenario::Keyspace& keyspace : own.keyspaces) {
+    if (own.shapes_planet && director.stage.takes_real_time()) {
+        director.note("The nodes run already, so their number and round trips stay as they are");
+    }
+    for (OwnScenario::Keyspace& keyspace : own.keyspaces) {
+        // On real nodes, this prefix tells the keyspaces of scenarios from those of users.
+        if (director.stage.takes_real_time() && !keyspace.name.starts_with("scenario-")) {
+            keyspace.name.insert(0, "scenario-");
+        }
         CO_TRY(co_await director.create(keyspace.name, keyspace.settings));
     }
     CO_TRY(co_await director.settle());
@@ -38,8 +54,12 @@ Task<Result<void>> play_own(Director& director, OwnScenario own) {
             crowds.emplace_back(counters.back(), load.habits);
         }
     }
-    for (const auto& [at, fault] : own.faults) {
-        co_await director.world.sleep_until(began + at);
+    for (auto next = own.faults.begin(); next != own.faults.end(); ++next) {
+        Fault fault = next->second;
+        if (fault.kind == Fault::Kind::kDiskHang) {
+            fault.by = until_healed(own, next);
+        }
+        co_await director.world.sleep_until(began + next->first);
         CO_TRY(co_await director.cause(fault));
     }
     co_await director.world.sleep_until(began + own.length);

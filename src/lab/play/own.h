@@ -33,6 +33,7 @@ struct OwnScenario {
         std::vector<Load> loads = {};
     };
     time::Duration length{};
+    bool shapes_planet = false;  // The file gives round trips, or the number of nodes.
     std::vector<Keyspace> keyspaces;
     std::multimap<time::Duration, Fault> faults;  // By the time since the load began.
 };

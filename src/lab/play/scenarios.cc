@@ -1,5 +1,7 @@
 #include "play/scenarios.h"
 
+#include <algorithm>
+
 #include "admin/api/keyspaces.h"
 #include "play/stories/stories.h"
 
@@ -28,21 +30,31 @@ Task<Result<void>> play_from_the_start(Director& director, const Scenario& scena
     CO_TRY(co_await director.stage.cause({Fault::Kind::kHeal}));
     CO_TRY(co_await director.settle());
     CO_TRY(co_await director.until([&] { return drop_earlier_keyspaces(director); }));
+    if (!scenario.summary.empty() &&
+        !std::ranges::is_permutation(director.regions, kThreeRegions)) {
+        director.note(fmt::format("In this story {} is Virginia, {} is Ireland, and {} is Tokyo",
+                                  director.virginia, director.ireland, director.tokyo));
+    }
     co_return co_await scenario.story(director);
 }
 
 }  // namespace
 
-std::vector<Scenario> scenarios() {
-    std::vector<Region> three;
-    for (const char* name : {kVirginia, kIreland, kTokyo}) {
-        three.push_back({name, geo::find_place(name)->at});
+Layout three_regions(std::uint64_t nodes_per_region) {
+    Layout layout{.regions = {}, .nodes_per_region = nodes_per_region};
+    for (const std::string_view name : kThreeRegions) {
+        layout.regions.push_back({std::string(name), geo::find_place(name)->at});
     }
+    return layout;
+}
+
+std::vector<Scenario> scenarios() {
+    const Layout three = three_regions();
     return {
         {"shop", "A small shop in all regions, without faults: browse, cart, order", play_shop,
          three},
         {"prime-day", "Ten times the load, a hot key, a lock storm; a leader and a region die",
-         play_prime_day, three, 3},
+         play_prime_day, three_regions(3)},
         {"partition", "Regions are cut off: which level is still answered, and where?",
          play_partition, three},
         {"split-brain", "Two homes at once: a double charge, an oversold item, diverged counters",

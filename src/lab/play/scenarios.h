@@ -3,6 +3,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,14 +20,22 @@ struct Region {
     geo::Coordinates at;
 };
 
-struct Scenario {
-    std::string name;
-    std::string summary;
-    // An error ends the story, and counts as a failed check.
-    std::function<Task<Result<void>>(Director&)> story;
-    // The simulator builds this planet. Any other stage has its own.
+// The planet that the simulator or `distkv dev` builds.
+struct Layout {
     std::vector<Region> regions;
     std::uint64_t nodes_per_region = 1;
+    // By the names of both ends. The other links follow from their distance.
+    std::map<std::set<std::string>, time::Duration> round_trips = {};
+};
+// us-east, eu-west and asia-pac.
+Layout three_regions(std::uint64_t nodes_per_region = 1);
+
+struct Scenario {
+    std::string name;
+    std::string summary;  // Only a built-in one has it.
+    // An error ends the story, and counts as a failed check.
+    std::function<Task<Result<void>>(Director&)> story;
+    Layout layout;  // For the simulator. Any other stage runs already.
 };
 
 std::vector<Scenario> scenarios();

@@ -33,12 +33,17 @@ public:
                   [this](world::World& world) {
                       return world.node() == clients() ? direct(world) : serve(world);
                   }) {
+        const auto& trips = scenario.layout.round_trips;
         for (NodeId node{1}; node != clients(); ++node.value) {
             servers_.push_back({region_of(node).name, fmt::format("node-{}:6379", node),
                                 fmt::format("node-{}:8009", node)});
             planet_.fabric().set_link(node, clients(), {.delay = kToClients});
             planet_.fabric().set_link(clients(), node, {.delay = kToClients});
             for (NodeId to{1}; to != clients(); ++to.value) {
+                const auto given = trips.find({region_of(node).name, region_of(to).name});
+                if (given != trips.end()) {
+                    planet_.fabric().set_link(node, to, {.delay = given->second / 2});
+                }
                 usual_[{node, to}] = planet_.fabric().link(node, to);
             }
         }
@@ -67,10 +72,10 @@ public:
 private:
     // Servers are numbered round-robin over the regions, as those of `distkv dev` are.
     [[nodiscard]] NodeId clients() const {
-        return {(scenario_.regions.size() * scenario_.nodes_per_region) + 1};
+        return {(scenario_.layout.regions.size() * scenario_.layout.nodes_per_region) + 1};
     }
     [[nodiscard]] const Region& region_of(NodeId node) const {
-        return scenario_.regions[(node.value - 1) % scenario_.regions.size()];
+        return scenario_.layout.regions[(node.value - 1) % scenario_.layout.regions.size()];
     }
     [[nodiscard]] std::vector<sim::Site> sites() const {
         std::vector<sim::Site> all;
@@ -94,6 +99,12 @@ private:
             if (fault.kind == kSkew || fault.kind == kHeal) {
                 node.clock().correct(planet_.stage().now());
                 node.clock().jump(fault.by);
+            }
+            if (fault.kind == kDiskFull || fault.kind == kHeal) {
+                node.disk().set_full(fault.kind == kDiskFull);
+            }
+            if (fault.kind == kDiskHang) {
+                node.disk().hang_for(fault.by);
             }
             if (node.up() && (fault.kind == kKill || fault.kind == kCrash)) {
                 node.crash();

@@ -21,13 +21,15 @@ struct Server {
 
 struct Fault {
     enum class Kind : std::uint8_t {
-        kCut,     // The link between two regions, or all links of one.
-        kSlow,    // Adds `by` to the round trip between two regions.
-        kSkew,    // Sets the clocks of a region `by` ahead of the truth.
-        kKill,    // All nodes of a region.
-        kRevive,  // Starts them again, with their disks.
-        kHeal,    // Ends all faults.
-        kCrash,   // Kills one node until kHeal.
+        kCut,       // The link between two regions, or all links of one.
+        kSlow,      // Adds `by` to the round trip between two regions.
+        kSkew,      // Sets the clocks of a region `by` ahead of the truth.
+        kKill,      // All nodes of a region.
+        kRevive,    // Starts them again, with their disks.
+        kHeal,      // Ends all faults.
+        kCrash,     // Kills one node until kHeal.
+        kDiskFull,  // The disks of a region have no room until kHeal.
+        kDiskHang,  // They finish no work until kHeal. The simulator must know when: after `by`.
     };
     Kind kind = Kind::kHeal;
     std::vector<std::string> regions = {};
@@ -35,8 +37,8 @@ struct Fault {
     std::size_t server = 0;  // For kCrash: an index into Stage::servers().
 };
 inline admin::Choices choices_of(Fault::Kind /*any*/) {
-    static constexpr std::string_view kNames[] = {"cut",    "slow", "skew", "kill",
-                                                  "revive", "heal", "crash"};
+    static constexpr std::string_view kNames[] = {
+        "cut", "slow", "skew", "kill", "revive", "heal", "crash", "disk-full", "disk-hang"};
     return kNames;
 }
 

@@ -67,11 +67,11 @@ Task<Result<void>> play_clock_jump(Director& director) {
     CO_TRY(co_await open_shop(director));
     ShopDay day(director, "day");
     director.act("The home's clocks jump five minutes ahead");
-    CO_TRY(co_await jump(director, kVirginia, 5min));
+    CO_TRY(co_await jump(director, director.virginia, 5min));
     director.act("The home's clocks jump an hour ahead");
-    CO_TRY(co_await jump(director, kVirginia, 1h));
+    CO_TRY(co_await jump(director, director.virginia, 1h));
     director.act("Tokyo's clocks jump an hour back");
-    CO_TRY(co_await jump(director, kTokyo, -1h));
+    CO_TRY(co_await jump(director, director.tokyo, -1h));
 
     director.act("What did the customers see meanwhile?");
     const Tally tally = co_await day.close();

@@ -10,28 +10,28 @@ constexpr time::Duration kRealHour = 20s;  // For a person who watches.
 
 Task<Result<void>> by_the_detour(Director& director, time::Duration hour) {
     director.act("The Pacific cable is cut");
-    CO_TRY(co_await director.cause({Fault::Kind::kCut, {kVirginia, kTokyo}}));
+    CO_TRY(co_await director.cause({Fault::Kind::kCut, {director.virginia, director.tokyo}}));
     co_await director.world.sleep_for(hour);
-    Client virginia(director, kVirginia, kShop);
+    Client virginia(director, director.virginia, kShop);
     CO_TRY(co_await virginia.ask("SET price 90"));
     director.check(co_await until_all_agree(director, kShop, "GET price", Between{90}),
                    "Virginia's writes reach Tokyo by way of Ireland");
-    Client tokyo(director, kTokyo, kCarts);
+    Client tokyo(director, director.tokyo, kCarts);
     CO_TRY(co_await tokyo.ask("INCR wishes"));
     director.check(co_await until_all_agree(director, kCarts, "GET wishes", Between{1}),
                    "Tokyo's carts reach Virginia the same way");
-    Client buyer(director, kTokyo, kShop);
+    Client buyer(director, director.tokyo, kShop);
     director.check(co_await buyer.ask("SET order tea"), "Tokyo can still order at the home");
     co_return Result<void>();
 }
 
 Task<Result<void>> without_a_detour(Director& director, time::Duration hour) {
     director.act("The detour fails too");
-    CO_TRY(co_await director.cause({Fault::Kind::kCut, {kIreland, kTokyo}}));
-    Client virginia(director, kVirginia, kShop);
+    CO_TRY(co_await director.cause({Fault::Kind::kCut, {director.ireland, director.tokyo}}));
+    Client virginia(director, director.virginia, kShop);
     CO_TRY(co_await virginia.ask("SET price 80"));
     co_await director.world.sleep_for(hour);
-    Client tokyo(director, kTokyo, kShop);
+    Client tokyo(director, director.tokyo, kShop);
     const Certified old = CO_TRY(co_await tokyo.read("eventual", "price"));
     director.check(old.value == "90", "Tokyo browses its own copy, with the old price", old.value);
     const auto bounded = co_await tokyo.read("bounded 2s", "price", 3s);
@@ -50,9 +50,12 @@ Task<Result<void>> play_pacific_cut(Director& director) {
     const time::Duration pause = hour / 100;
     Counters orders{director, kShop, "sold"};
     Counters carts{.director = director, .keyspace = kCarts, .prefix = "cart", .is_active = true};
-    Crowd west(orders, {.regions = {kVirginia, kIreland}, .write_percent = 50, .pause = pause});
-    Crowd browsers(orders,
-                   {.regions = {kTokyo}, .write_percent = 0, .level = "eventual", .pause = pause});
+    Crowd west(
+        orders,
+        {.regions = {director.virginia, director.ireland}, .write_percent = 50, .pause = pause});
+    Crowd browsers(
+        orders,
+        {.regions = {director.tokyo}, .write_percent = 0, .level = "eventual", .pause = pause});
     Crowd cart_fillers(carts, {.write_percent = 50, .pause = pause});
     CO_TRY(co_await by_the_detour(director, hour));
     CO_TRY(co_await without_a_detour(director, hour));

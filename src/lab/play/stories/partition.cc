@@ -35,15 +35,17 @@ constexpr const char* kNoSnapshots = "yes yes no yes no no no no stale stale sta
 constexpr const char* kModes[][2] = {{"scenario-semi-sync", "acknowledge=semi-sync"},
                                      {"scenario-async", "acknowledge=async"},
                                      {"scenario-global", "mode=global"}};
+constexpr auto kHome = &Director::virginia;
+constexpr auto kFar = &Director::tokyo;
 struct MatrixRow {
-    std::string_view cut_off;
-    const char* client;
+    std::string Director::* cut_off;
+    std::string Director::* client;
     std::array<const char*, std::size(kModes)> answers;
 };
-constexpr MatrixRow kMatrix[] = {{kTokyo, kVirginia, {kAll, kAll, kAll}},
-                                 {kTokyo, kTokyo, {kOwnCopy, kOwnCopy, kNoSnapshots}},
-                                 {kVirginia, kVirginia, {kNoSnapshots, kNoSnapshots, kNoSnapshots}},
-                                 {kVirginia, kTokyo, {kAll, kOwnCopy, kAll}}};
+constexpr MatrixRow kMatrix[] = {{kFar, kHome, {kAll, kAll, kAll}},
+                                 {kFar, kFar, {kOwnCopy, kOwnCopy, kNoSnapshots}},
+                                 {kHome, kHome, {kNoSnapshots, kNoSnapshots, kNoSnapshots}},
+                                 {kHome, kFar, {kAll, kOwnCopy, kAll}}};
 
 Task<std::string> probe(Client& client, const Column& column, time::Duration patience) {
     if (column.level == nullptr) {
@@ -82,7 +84,7 @@ std::string row_text(const Words& cells) {
     return text;
 }
 
-Task<void> check_row(Director& director, const char* region, const char* keyspace,
+Task<void> check_row(Director& director, std::string region, const char* keyspace,
                      const char* answers) {
     const Words expected = words_of(answers);
     Words cells = expected;
@@ -110,9 +112,10 @@ Task<Result<void>> cut_and_probe(Director& director, std::string region) {
     }
     co_await director.world.sleep_for(kCutSettlesIn);
     for (const MatrixRow& row : kMatrix) {
-        for (std::size_t mode = 0; row.cut_off == region && mode < std::size(kModes); ++mode) {
-            rows.spawn("row",
-                       check_row(director, row.client, kModes[mode][0], row.answers.at(mode)));
+        for (std::size_t mode = 0; director.*row.cut_off == region && mode < std::size(kModes);
+             ++mode) {
+            rows.spawn("row", check_row(director, director.*row.client, kModes[mode][0],
+                                        row.answers.at(mode)));
         }
     }
     co_await rows.join();
@@ -124,13 +127,13 @@ Task<Result<void>> cut_and_probe(Director& director, std::string region) {
 
 Task<Result<void>> play_partition(Director& director) {
     for (const auto& [keyspace, setting] : kModes) {
-        CO_TRY(co_await director.create(keyspace, {"home=us-east", setting}));
+        CO_TRY(co_await director.create(keyspace, {"home=" + director.virginia, setting}));
     }
     CO_TRY(co_await director.settle());
     std::deque<Counters> counters;
     std::deque<Crowd> crowds;
     for (const auto& [keyspace, setting] : kModes) {
-        Client client(director, kVirginia, keyspace);
+        Client client(director, director.virginia, keyspace);
         CO_TRY(co_await client.ask("SET probe 7"));
         CO_TRY(co_await until_all_agree(director, keyspace, "GET probe", Between{7}));
         counters.push_back({director, keyspace, "count"});
@@ -141,9 +144,9 @@ Task<Result<void>> play_partition(Director& director) {
     }
     co_await director.world.sleep_for(3s);
     director.act("The far region is cut off");
-    CO_TRY(co_await cut_and_probe(director, kTokyo));
+    CO_TRY(co_await cut_and_probe(director, director.tokyo));
     director.act("The home is cut off");
-    CO_TRY(co_await cut_and_probe(director, kVirginia));
+    CO_TRY(co_await cut_and_probe(director, director.virginia));
 
     director.act("What did the clients see meanwhile?");
     for (Crowd& crowd : crowds) {

@@ -64,7 +64,7 @@ private:
         constexpr std::uint64_t kBuyers = 1000;
         constexpr std::uint64_t kConnections = 100;  // A process may have only 1,024 files.
         director_.act("1,000 buyers want the last console");
-        Client clerk(director_, kVirginia, kShop);
+        Client clerk(director_, director_.virginia, kShop);
         CO_TRY(co_await clerk.ask("RESERVATION STOCK console 1"));
         Words winners;
         std::uint64_t sold_out = 0;
@@ -94,7 +94,7 @@ private:
 
     Task<Result<void>> lock_storm() {
         director_.act("A lock storm: 30 buyers lock stock, order and payment, in any order");
-        Client clerk(director_, kVirginia, kShop);
+        Client clerk(director_, director_.virginia, kShop);
         CO_TRY(co_await clerk.ask(fmt::format("SET stock {}", kFirstStock)));
         Checkouts storm(director_, 30);
         CO_TRY(co_await storm.await_more(30));
@@ -104,7 +104,7 @@ private:
 
     // Only the leader of the home answers a strong read, so the certificate names both.
     Task<Result<Certified>> find_leader(const char* keyspace, const char* key) {
-        Client client(director_, kTokyo, keyspace);
+        Client client(director_, director_.tokyo, keyspace);
         client.roams = true;
         Certified read;
         CO_TRY(co_await director_.until([&]() -> Task<Result<void>> {
@@ -148,7 +148,7 @@ private:
 
     Task<Result<void>> ten_seconds_of_lag() {
         const std::string home = CO_TRY(co_await find_leader(kShop, "price")).region;
-        const std::string far = home == kTokyo ? kIreland : kTokyo;
+        const std::string far = home == director_.tokyo ? director_.ireland : director_.tokyo;
         director_.act(far + " lags by ten seconds");
         Client clerk(director_, home, kShop);
         CO_TRY(co_await clerk.ask("SET price 100"));

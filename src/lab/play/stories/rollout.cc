@@ -14,7 +14,7 @@ Task<Result<void>> fill_catalogue(Director& director) {
     for (int item = 0; item < kItems; ++item) {
         writes.push_back(words_of(fmt::format("SET item:{0} {0}", item)));
     }
-    Client client(director, kVirginia, kCatalogue);
+    Client client(director, director.virginia, kCatalogue);
     for (const Reply& reply : co_await client.ask_all(std::move(writes))) {
         CO_TRY(reply);
     }
@@ -57,20 +57,21 @@ Task<Result<void>> change_catalogue(Director& director, std::string setting) {
 
 Task<Result<void>> play_rollout(Director& director) {
     director.act("Stage 1: Virginia serves the world");
-    CO_TRY(co_await director.create(kCatalogue, {"regions=us-east", "partitions=2"}));
+    CO_TRY(co_await director.create(kCatalogue, {"regions=" + director.virginia, "partitions=2"}));
     CO_TRY(co_await director.settle());
     CO_TRY(co_await fill_catalogue(director));
     Counters sales{director, kCatalogue, "sold"};
     Crowd buyers(sales, {});
     Crowd clerks(sales, {.clients = 1, .level = "strong"});
-    CO_TRY(co_await pass_gate(director, kVirginia));
+    CO_TRY(co_await pass_gate(director, director.virginia));
 
     director.act("Stage 2: Ireland gets a copy, and becomes the standby");
-    CO_TRY(co_await change_catalogue(director, "regions=us-east,eu-west"));
-    CO_TRY(co_await pass_gate(director, kIreland));
+    const std::string two = "regions=" + director.virginia + "," + director.ireland;
+    CO_TRY(co_await change_catalogue(director, two));
+    CO_TRY(co_await pass_gate(director, director.ireland));
     director.act("Stage 3: Tokyo gets a copy");
-    CO_TRY(co_await change_catalogue(director, "regions=us-east,eu-west,asia-pac"));
-    CO_TRY(co_await pass_gate(director, kTokyo));
+    CO_TRY(co_await change_catalogue(director, two + "," + director.tokyo));
+    CO_TRY(co_await pass_gate(director, director.tokyo));
     Tally tally = co_await buyers.leave();
     tally.add(co_await clerks.leave());
     director.check(tally.failed == 0, "During the rollout, " + to_string(tally), tally.problem);
@@ -78,8 +79,8 @@ Task<Result<void>> play_rollout(Director& director) {
     director.act("The drill: can the catalogue do without its first region?");
     Crowd late_buyers(sales, {});
     co_await director.world.sleep_for(1s);
-    CO_TRY(co_await director.cause({Fault::Kind::kKill, {kVirginia}}));
-    Client tokyo(director, kTokyo, kCatalogue);
+    CO_TRY(co_await director.cause({Fault::Kind::kKill, {director.virginia}}));
+    Client tokyo(director, director.tokyo, kCatalogue);
     const auto can_write = [&]() -> Task<Result<void>> {
         CO_TRY(co_await tokyo.ask("SET drill done"));
         co_return Result<void>();

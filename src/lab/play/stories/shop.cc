@@ -14,7 +14,7 @@ constexpr time::Duration kShopDay = 30s;
 }  // namespace
 
 Task<Result<void>> open_shop(Director& director) {
-    CO_TRY(co_await director.create(kShop, {"home=us-east", "partitions=4"}));
+    CO_TRY(co_await director.create(kShop, {"home=" + director.virginia, "partitions=4"}));
     CO_TRY(co_await director.create(kCarts, {"mode=active"}));
     co_return co_await director.settle();
 }

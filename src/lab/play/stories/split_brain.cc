@@ -27,7 +27,8 @@ Task<Till> work_till(Director& director, std::string region, const char* keyspac
     Client client(director, region, keyspace);
     const std::vector<Reply> replies = co_await client.ask_all(
         {words_of("SET {till}order " + region + " NX"), words_of("DECR {till}stock"),
-         words_of(region == kVirginia ? "INCRBY {till}visits 7" : "INCRBY {till}visits 20")},
+         words_of(region == director.virginia ? "INCRBY {till}visits 7"
+                                              : "INCRBY {till}visits 20")},
         patience);
     const Till till{.charged = replies[0] && replies[0]->text == "OK",
                     .sold = replies[1] && replies[1]->integer >= 0,
@@ -40,16 +41,16 @@ Task<Till> work_till(Director& director, std::string region, const char* keyspac
 }
 
 Task<Result<Till>> work_at_new_home(Director& director, const char* keyspace) {
-    Client client(director, kIreland, keyspace);
+    Client client(director, director.ireland, keyspace);
     CO_TRY(co_await director.until([&]() -> Task<Result<void>> {
         const Certified read = CO_TRY(co_await client.read("strong", "{till}stock"));
-        co_return holds_if(read.region != kVirginia, "the home has not moved");
+        co_return holds_if(read.region != director.virginia, "the home has not moved");
     }));
-    co_return co_await work_till(director, kIreland, keyspace, kPatience);
+    co_return co_await work_till(director, director.ireland, keyspace, kPatience);
 }
 
 // Sells until it is refused. Returns how many.
-Task<std::int64_t> sell_seats(Director& director, const char* region, Between& sold) {
+Task<std::int64_t> sell_seats(Director& director, std::string region, Between& sold) {
     Client client(director, region, kMerged);
     const std::int64_t before = sold.least;
     for (std::int64_t tries = 0; tries <= kSeats && sold.least == before + tries; ++tries) {
@@ -61,18 +62,18 @@ Task<std::int64_t> sell_seats(Director& director, const char* region, Between& s
 }
 
 Task<Result<void>> stock_the_shelves(Director& director) {
-    CO_TRY(co_await director.create(kSafe, {"home=us-east"}));
-    CO_TRY(
-        co_await director.create(kRisky, {"home=us-east", "acknowledge=async", "failover=always"}));
+    CO_TRY(co_await director.create(kSafe, {"home=" + director.virginia}));
+    CO_TRY(co_await director.create(
+        kRisky, {"home=" + director.virginia, "acknowledge=async", "failover=always"}));
     CO_TRY(co_await director.create(kMerged, {"mode=active"}));
     CO_TRY(co_await director.settle());
     for (const char* keyspace : {kSafe, kRisky, kMerged}) {
-        Client client(director, kVirginia, keyspace);
+        Client client(director, director.virginia, keyspace);
         CO_TRY(co_await client.ask("INCR {till}stock"));
         CO_TRY(co_await client.ask("INCRBY {till}visits 100"));
         CO_TRY(co_await until_all_agree(director, keyspace, "GET {till}visits", Between{100}));
     }
-    Client client(director, kVirginia, kMerged);
+    Client client(director, director.virginia, kMerged);
     CO_TRY(co_await client.ask(fmt::format("BCOUNTER INCRBY seats {}", kSeats)));
     // Each region gets a third of the rights, and may sell half of those without asking.
     co_return co_await until_all_agree(
@@ -106,7 +107,7 @@ Task<Result<void>> repair_async(Director& director) {
     }
     CO_TRY(co_await director.until([&] { return has_open(0); }));
     director.check(
-        co_await until_books_show(director, kRisky, kVirginia, {-1}, {127}),
+        co_await until_books_show(director, kRisky, director.virginia, {-1}, {127}),
         fmt::format("{}: the first charge stands, a stock of -1 shows the oversold item, "
                     "and all 127 visitors count",
                     kRisky));
@@ -118,18 +119,18 @@ Task<Result<void>> repair_async(Director& director) {
 Task<Result<void>> play_split_brain(Director& director) {
     CO_TRY(co_await stock_the_shelves(director));
     director.act("Virginia is cut off, and does not know it yet");
-    CO_TRY(co_await director.cause({Fault::Kind::kCut, {kVirginia}}));
-    const Till risky_old = co_await work_till(director, kVirginia, kRisky, kPatience);
-    static_cast<void>(co_await work_till(director, kVirginia, kMerged, kPatience));
-    const Till safe_old = co_await work_till(director, kVirginia, kSafe, kTillWaits);
+    CO_TRY(co_await director.cause({Fault::Kind::kCut, {director.virginia}}));
+    const Till risky_old = co_await work_till(director, director.virginia, kRisky, kPatience);
+    static_cast<void>(co_await work_till(director, director.virginia, kMerged, kPatience));
+    const Till safe_old = co_await work_till(director, director.virginia, kSafe, kTillWaits);
     Between seats;
-    const std::int64_t in_virginia = co_await sell_seats(director, kVirginia, seats);
+    const std::int64_t in_virginia = co_await sell_seats(director, director.virginia, seats);
 
     director.act("The other side takes over, and the same customers come to Ireland");
     const Till safe_new = CO_TRY(co_await work_at_new_home(director, kSafe));
     const Till risky_new = CO_TRY(co_await work_at_new_home(director, kRisky));
-    static_cast<void>(co_await work_till(director, kIreland, kMerged, kPatience));
-    const std::int64_t in_ireland = co_await sell_seats(director, kIreland, seats);
+    static_cast<void>(co_await work_till(director, director.ireland, kMerged, kPatience));
+    const std::int64_t in_ireland = co_await sell_seats(director, director.ireland, seats);
     director.check(!safe_old.charged && !safe_old.sold && safe_new.charged && safe_new.sold,
                    fmt::format("{}: the card is charged once, and the item is sold once", kSafe));
     director.check(risky_old.charged && risky_old.sold && risky_new.charged && risky_new.sold,
@@ -140,10 +141,11 @@ Task<Result<void>> play_split_brain(Director& director) {
     director.act("Virginia returns");
     CO_TRY(co_await director.heal());
     // Virginia's till heard nothing, so its commands may still run at the new home.
-    director.check(co_await until_books_show(director, kSafe, kIreland, {-1, 0}, {120, 127}),
-                   fmt::format("{}: every region has Ireland's charge, sale and visitors", kSafe));
+    director.check(
+        co_await until_books_show(director, kSafe, director.ireland, {-1, 0}, {120, 127}),
+        fmt::format("{}: every region has Ireland's charge, sale and visitors", kSafe));
     CO_TRY(co_await repair_async(director));
-    director.check(co_await until_books_show(director, kMerged, kIreland, {-1}, {127}),
+    director.check(co_await until_books_show(director, kMerged, director.ireland, {-1}, {127}),
                    fmt::format("{}: the counters merge by themselves, to a stock of -1 and 127 "
                                "visitors; the last charge stands",
                                kMerged));

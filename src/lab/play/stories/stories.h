@@ -1,13 +1,9 @@
-// The built-in stories, one in each file. They expect us-east, eu-west and asia-pac.
+// The built-in stories, one in each file. They expect three regions.
 #pragma once
 
 #include "play/director.h"
 
 namespace distkv::play {
-
-inline constexpr const char* kVirginia = "us-east";
-inline constexpr const char* kIreland = "eu-west";
-inline constexpr const char* kTokyo = "asia-pac";
 
 Task<Result<void>> play_clock_jump(Director& director);
 Task<Result<void>> play_pacific_cut(Director& director);
