@@ -376,6 +376,7 @@ step_scenarios_page() { timeout 400 tests/system/try_page.py docs/guide/scenario
 step_scenario_seeds() { timeout 900 tests/system/scenarios.py seeds; }
 step_scenarios_dev() { timeout 900 tests/system/scenarios.py dev; }
 step_own_planet() { timeout 400 tests/system/scenarios.py planet; }
+step_real_scenarios() { timeout 900 tests/system/real_scenarios.py; }
 step_scenario_bugs() {
     PROGRAM=$PWD/build/planted/bin/distkv timeout 600 tests/system/scenarios.py bugs
 }

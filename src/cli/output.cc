@@ -1,5 +1,6 @@
 #include "cli/output.h"
 
+#include <istream>
 #include <ostream>
 #include <utility>
 
@@ -15,6 +16,15 @@ std::string Output::paint(std::string_view text, Tone tone) const {
         return std::string(text);
     }
     return std::string(kEscapes[std::to_underlying(tone)]).append(text).append("\x1b[0m");
+}
+
+bool person_agrees(const Output& output) {
+    std::string answer;
+    if (output.in_terminal && output.err_terminal) {
+        output.err << "Continue? [y/N] " << std::flush;
+        std::getline(*output.in, answer);
+    }
+    return answer == "y" || answer == "Y" || answer == "yes";
 }
 
 Exit complain(const Output& output, Exit code, std::string_view what) {

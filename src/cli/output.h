@@ -24,6 +24,9 @@ struct Output {
     [[nodiscard]] std::string paint(std::string_view text, Tone tone) const;
 };
 
+// Asks "Continue?" if a person is there. Returns whether the answer is yes.
+bool person_agrees(const Output& output);
+
 // What the shell sees.
 enum class Exit : std::uint8_t {
     kFine = 0,

@@ -189,16 +189,11 @@ Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOpti
 Result<void> get_consent(const KeyspaceOptions& options, bool is_mode, std::string lost,
                          const Output& output) {
     lost = lost.substr(0, lost.rfind(admin::kConsentNeeded));
-    std::string answer = options.yes ? "yes" : "";
     if (options.yes || (output.in_terminal && output.err_terminal)) {
         output.err << (is_mode ? "The new mode has a price: " : "This lowers the protection: ")
                    << printable(lost) << ".\n";
-        if (!options.yes) {
-            output.err << "Continue? [y/N] " << std::flush;
-            std::getline(*output.in, answer);
-        }
     }
-    return answer == "y" || answer == "Y" || answer == "yes"
+    return options.yes || person_agrees(output)
                ? Result<void>()
                : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }

@@ -2,6 +2,7 @@
 
 #include "cli/arguments.h"
 #include "cli/scenario/file.h"
+#include "cli/scenario/real_stage.h"
 
 namespace distkv::cli {
 
@@ -9,47 +10,43 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// One thread cannot wake a node of another, which may be dead by then.
-constexpr time::Duration kLookAtRunEvery = 50ms;
 constexpr std::size_t kRunLinesMax = 500;
+
+std::vector<play::Server> servers_of(const DevPlan& plan) {
+    std::vector<play::Server> all;
+    for (const node::Settings& node : plan.nodes) {
+        all.push_back({node.region, node.advertise_resp, node.advertise_http, {all.size() + 1}});
+    }
+    return all;
+}
 
 }  // namespace
 
-class ScenarioHost::DevStage final : public play::Stage {
+class ScenarioHost::DevStage final : public RealStage {
 public:
-    DevStage(ScenarioHost& host, world::World& world, const DevPlan& plan, DevNodes& nodes)
-        : host_(host), world_(world), nodes_(nodes) {
-        for (const node::Settings& node : plan.nodes) {
-            servers_.push_back({node.region, node.advertise_resp, node.advertise_http});
-        }
-    }
-
-    world::World& world() override { return world_; }
-    [[nodiscard]] const std::vector<play::Server>& servers() const override { return servers_; }
-    [[nodiscard]] bool takes_real_time() const override { return true; }
-    void show(play::ScenarioLine line) override { host_.add(std::move(line)); }
+    DevStage(ScenarioHost& host, world::World& world, DevNodes& nodes)
+        : RealStage(world, servers_of(host.plan_), std::bind_front(&ScenarioHost::add, &host)),
+          nodes_(nodes) {}
 
     Task<Result<void>> cause(play::Fault fault) override {
         if (fault.kind == play::Fault::Kind::kCrash) {
-            return nodes_.crash(world_, fault.server);
+            return nodes_.crash(world(), fault.server);
         }
-        const std::string by = (fault.by < 0s ? "-" : "") + exact_text(std::chrono::abs(fault.by));
-        return nodes_.take(world_,
-                           {admin::plain_text(admin::to_json(fault.kind)), fault.regions, by}, "");
+        return nodes_.take(
+            world(),
+            {admin::plain_text(admin::to_json(fault.kind)), fault.regions, exact_text(fault.by)},
+            "");
     }
 
 private:
-    ScenarioHost& host_;
-    world::World& world_;
     DevNodes& nodes_;
-    std::vector<play::Server> servers_;
 };
 
 Result<void> ScenarioHost::start(DevNodes& nodes, os::Together& together) {
     node_ = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
     node_->start([this, &nodes](world::World& world) -> Task<void> {
-        DevStage stage(*this, world, plan_, nodes);
+        DevStage stage(*this, world, nodes);
         co_await play_each(stage);
     });
     return {};
@@ -64,35 +61,12 @@ void ScenarioHost::join() {
 Task<void> ScenarioHost::play_each(DevStage& stage) {
     for (;; co_await stage.world().sleep_for(kLookAtRunEvery)) {
         if (const auto scenario = running()) {
-            const ScenarioRun::State state = co_await play_one(stage, *scenario);
+            const ScenarioRun::State state =
+                co_await stage.perform(*scenario, [this] { return must_stop_.load(); });
             const std::scoped_lock lock(lock_);
             run_->state = state;
         }
     }
-}
-
-Task<ScenarioRun::State> ScenarioHost::play_one(DevStage& stage, play::Scenario scenario) {
-    using enum ScenarioRun::State;
-    world::World& world = stage.world();
-    const time::MonoTime began = world.mono_now();
-    ScenarioRun::State state = kStopped;
-    const auto perform = [&]() -> Task<void> {
-        state = co_await play::perform(stage, scenario) ? kPassed : kFailed;
-    };
-    {
-        world::Scope playing(world.scheduler());
-        playing.spawn("scenario", perform());
-        while (playing.size() > 0 && !must_stop_) {
-            co_await world.sleep_for(kLookAtRunEvery);
-        }
-    }
-    if (const Result<void> healed = co_await play::clean_up(stage); !healed) {
-        add({static_cast<std::uint64_t>((world.mono_now() - began) / 1ms),
-             play::ScenarioLine::Kind::kFailed,
-             "The planet is not healed: " + healed.error().detail});
-        state = kFailed;
-    }
-    co_return state;
 }
 
 Result<void> ScenarioHost::begin(const StartScenario& wanted, admin::Call& call) {

@@ -30,7 +30,6 @@ private:
     class DevStage;
 
     Task<void> play_each(DevStage& stage);
-    Task<ScenarioRun::State> play_one(DevStage& stage, play::Scenario scenario);
 
     // Any thread may call these.
     Result<void> begin(const StartScenario& wanted, admin::Call& call);

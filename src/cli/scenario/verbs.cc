@@ -1,11 +1,15 @@
 #include "cli/scenario/verbs.h"
 
+#include <unistd.h>
+
+#include <filesystem>
 #include <ostream>
 
 #include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
 #include "cli/scenario/api.h"
+#include "cli/scenario/cluster.h"
 #include "cli/scenario/file.h"
 #include "cli/text/table.h"
 
@@ -38,16 +42,27 @@ void print_scenario_line(const ScenarioLine& line, const Output& output) {
                << (is_act ? "" : text) << std::endl;
 }
 
-Exit print_scenario_verdict(const ScenarioRun& run, std::optional<std::uint64_t> seed,
+void tell_line(ScenarioRun& run, const Output& output, ScenarioLine line) {
+    print_scenario_line(line, output);
+    run.lines.push_back(std::move(line));
+}
+
+Exit print_scenario_verdict(const ScenarioRun& run, const ScenarioOptions& options,
                             const Output& output) {
+    const auto seed =
+        options.dev || options.cluster ? std::nullopt : std::optional(options.seed.value_or(1));
+    const bool is_load_only = options.cluster && options.faults.empty();
     wire::Json::Object json = *admin::to_json(run).members();
     json.emplace_back("seed", admin::to_json(seed));
+    json.emplace_back("load_only", is_load_only);
     const bool is_stopped = run.state == ScenarioRun::State::kStopped;
     output.out << (output.json
                        ? wire::Json(std::move(json)).line()
                        : fmt::format("\n{} {}{}.{}", printable(run.name), is_stopped ? "was " : "",
                                      shown(run.state),
-                                     seed ? fmt::format(" --seed {} replays it.", *seed) : ""))
+                                     seed           ? fmt::format(" --seed {} replays it.", *seed)
+                                     : is_load_only ? " Only its load was played, without faults."
+                                                    : ""))
                << '\n';
     return run.state == ScenarioRun::State::kPassed ? Exit::kFine : Exit::kRefused;
 }
@@ -76,17 +91,65 @@ Task<Result<void>> follow_scenario(const AdminClient& client, const StartScenari
     }
 }
 
+Result<Exit> run_on_cluster(const ScenarioOptions& options, const StartScenario& wanted,
+                            const Output& output) {
+    std::error_code missing;
+    RealCluster cluster{.script = std::filesystem::canonical(options.faults, missing)};
+    if (!options.faults.empty() && (!std::filesystem::is_regular_file(cluster.script, missing) ||
+                                    ::access(cluster.script.c_str(), X_OK) != 0)) {
+        return base::fail(Errc::kInvalid, "--faults: cannot run " + in_quotes(options.faults) +
+                                              "; name a file that is executable");
+    }
+    const Exit surveyed = TRY(converse(options.at, options.login, output,
+                                       [&](const AdminClient& client, const Output& to) {
+                                           return survey_cluster(client, cluster, to);
+                                       }));
+    if (surveyed != Exit::kFine) {
+        return surveyed;
+    }
+    const play::Scenario scenario = TRY(scenario_for(wanted, cluster.venue));
+    const std::string plan = fmt::format(
+        "{} puts load on the cluster {} in {}, in new keyspaces that it drops afterwards. {}",
+        scenario.name, in_quotes(cluster.name), shown(cluster.venue.regions),
+        options.faults.empty()
+            ? "It causes no faults"
+            : "The faults of " + options.faults + " strike all keyspaces and their clients");
+    if (!options.yes && output.in_terminal && output.err_terminal) {
+        output.err << printable(plan) << ".\n";
+    }
+    if (!options.yes && !person_agrees(output)) {
+        return complain(output, Exit::kRefused, plan + "; add --yes to confirm");
+    }
+    ScenarioRun run{.name = scenario.name};
+    const auto state = play_on_cluster(
+        cluster, scenario, std::bind_front(tell_line, std::ref(run), std::cref(output)), output);
+    if (!state) {
+        return complain(output, Exit::kRefused, state.error().detail);
+    }
+    run.state = *state;
+    return print_scenario_verdict(run, options, output);
+}
+
+const char* mistake_in(const ScenarioOptions& options) {
+    const bool is_real = options.dev || options.cluster;
+    return options.dev && options.cluster    ? "use either --dev or --cluster"
+           : is_real && options.seed         ? "only the simulator replays a seed; leave out --seed"
+           : !is_real && !options.at.empty() ? "--at names real nodes; add --dev or --cluster"
+           : !options.cluster && !options.faults.empty()
+               ? "--faults is for a real cluster; add --cluster"
+               : nullptr;
+}
+
 Result<Exit> run_scenario(const ScenarioOptions& options, const Output& output) {
-    const char* const mistake =
-        options.dev && options.seed           ? "only the simulator replays a seed; leave out --dev"
-        : !options.dev && !options.at.empty() ? "--at names a planet of `distkv dev`; add --dev"
-                                              : nullptr;
-    if (mistake != nullptr) {
+    if (const char* const mistake = mistake_in(options)) {
         return complain(output, Exit::kBadUsage, mistake);
     }
     StartScenario wanted{options.name};
     if (options.name.ends_with(".toml")) {
         wanted.file = TRY(read_config_file(options.name));
+    }
+    if (options.cluster) {
+        return run_on_cluster(options, wanted, output);
     }
     const auto scenario = TRY(scenario_for(wanted, {.is_real = options.dev}));
     ScenarioRun run{.name = scenario.name};
@@ -95,15 +158,13 @@ Result<Exit> run_scenario(const ScenarioOptions& options, const Output& output) 
                                            [&](const AdminClient& client, const Output& to) {
                                                return follow_scenario(client, wanted, run, to);
                                            }));
-        return followed == Exit::kFine ? print_scenario_verdict(run, {}, output) : followed;
+        return followed == Exit::kFine ? print_scenario_verdict(run, options, output) : followed;
     }
-    const std::uint64_t seed = options.seed.value_or(1);
-    const bool has_passed = play::simulate(scenario, seed, [&](ScenarioLine line) {
-        print_scenario_line(line, output);
-        run.lines.push_back(std::move(line));
-    });
+    const bool has_passed =
+        play::simulate(scenario, options.seed.value_or(1),
+                       std::bind_front(tell_line, std::ref(run), std::cref(output)));
     run.state = has_passed ? ScenarioRun::State::kPassed : ScenarioRun::State::kFailed;
-    return print_scenario_verdict(run, seed, output);
+    return print_scenario_verdict(run, options, output);
 }
 
 void print_scenario_list(const ScenarioList& list, const Output& output) {
@@ -134,7 +195,7 @@ void add_scenario_verbs(Verb program) {
     Verb family = program.add(
         "scenario", "Play a story of load and faults, and judge it",
         "A scenario is told as a time line, and judged by what its clients saw. It plays in the "
-        "simulator, or on the planet of `distkv dev`.",
+        "simulator, on the planet of `distkv dev`, or against a real cluster.",
         "Try:\n  distkv scenario list\n  distkv scenario run prime-day");
     Verb list = family.add("list", "List the scenarios",
                            "Lists the built-in ones. `scenario run` also takes a file.",
@@ -147,12 +208,20 @@ void add_scenario_verbs(Verb program) {
         "run", "Play a scenario",
         "The exit code is 1 unless the scenario ends and all its checks pass. With --dev it heals "
         "the planet's faults and drops its keyspaces scenario-* first, and goes on if you "
-        "interrupt this program. docs/guide/scenarios.md describes the file.",
+        "interrupt this program. With --cluster it asks first, plays in new keyspaces, and drops "
+        "only those, also after Ctrl-C. Faults then come from your script, which is called like "
+        "`distkv planet`: SCRIPT cut us-east, SCRIPT heal. docs/guide/scenarios.md describes the "
+        "script and the file.",
         "Try:\n  distkv scenario run prime-day\n  distkv scenario run split-brain --seed 7\n"
-        "  distkv scenario run prime-day --dev\n  distkv scenario run mine.toml --json");
+        "  distkv scenario run prime-day --dev\n  distkv scenario run mine.toml --json\n"
+        "  distkv scenario run prime-day --cluster --at https://db1:8009 --faults faults.sh");
     run.option({"name", "NAME"}, into.name, "A scenario, or a file that ends in .toml").required();
     run.option({"--seed", "N"}, into.seed, "The seed of the simulator (default 1)");
     run.flag("--dev", into.dev, "Play on a running `distkv dev`, in real time");
+    run.flag("--cluster", into.cluster, "Play against a real cluster, in keyspaces of its own");
+    run.option({"--faults", "SCRIPT"}, into.faults,
+               "Causes the faults there (default: only the load is played)");
+    run.flag("--yes", into.yes, "Do not ask before playing against the cluster");
     run.runs(run_scenario, into);
     Verb stop = family.add("stop", "Stop the scenario on `distkv dev`",
                            "It also heals all faults. The scenario's keyspaces stay.",
@@ -162,7 +231,8 @@ void add_scenario_verbs(Verb program) {
     });
     for (Verb verb : {run, stop}) {
         verb.option({"--at", "URL"}, into.at,
-                    "The planet: HOST:PORT (DISTKV_AT; default localhost:8009)");
+                    "The planet, or any node: HOST:PORT or https://HOST:PORT (DISTKV_AT; default "
+                    "localhost:8009)");
         add_login_options(verb, into.login);
     }
     for (Verb verb : {list, run, stop}) {

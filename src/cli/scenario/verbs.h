@@ -1,4 +1,5 @@
-// `distkv scenario ...`: plays a scenario in the simulator, or follows one on `distkv dev`.
+// `distkv scenario ...`: plays a scenario in the simulator or against a real cluster, or follows
+// one on `distkv dev`.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,9 @@ struct ScenarioOptions {
     std::string name;
     std::optional<std::uint64_t> seed;
     bool dev = false;
+    bool cluster = false;
+    std::string faults;  // The script. Empty: none.
+    bool yes = false;
     std::string at;
     LoginOptions login;
 };

@@ -27,6 +27,16 @@ std::int64_t number_in(const RespValue& value) {
     return base::to_number<std::int64_t>(value.text).value_or(value.integer);
 }
 
+Task<Reply> Client::enter(const Server& server) {
+    Stage& stage = director_.stage;
+    CO_TRY(co_await link_.connect(stage.resp_endpoint(server), kConnectsWithin));
+    if (Words login = stage.login_command(); !login.empty()) {
+        CO_TRY(co_await link_.ask(std::move(login), kPatience));
+    }
+    Words select{"SELECT", stage.name_of(keyspace_)};
+    co_return co_await link_.ask(std::move(select), kPatience);
+}
+
 Task<Result<void>> Client::connect() {
     std::vector<Server> servers = director_.stage.servers();
     base::Rng& rng = director_.world.rng();
@@ -36,10 +46,7 @@ Task<Result<void>> Client::connect() {
     servers.erase(roams ? others.end() : others.begin(), others.end());
     std::string problem;
     for (const Server& server : servers) {
-        const auto connected = co_await link_.connect(server.resp, kConnectsWithin);
-        Words select{"SELECT", keyspace_};
-        const Reply selected = connected ? co_await link_.ask(std::move(select), kPatience)
-                                         : std::unexpected(connected.error());
+        const Reply selected = co_await enter(server);
         if (selected) {
             session_ = director_.new_session();
             co_return Result<void>();

@@ -48,6 +48,7 @@ public:
 
 private:
     Task<Result<void>> connect();
+    Task<Reply> enter(const Server& server);
 
     Director& director_;
     std::string region_;

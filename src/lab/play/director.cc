@@ -10,12 +10,12 @@ namespace {
 constexpr time::Duration kGiveUpAfter = 2min;
 constexpr time::Duration kLookEvery = 200ms;
 constexpr time::Duration kOperatorWaits = 15s;
+constexpr time::Duration kLoadInstead = 3s;
 
-Task<Result<admin::HttpCallResult>> ask_server(world::World& world, const Server& server,
+Task<Result<admin::HttpCallResult>> ask_server(Stage& stage, const Server& server,
                                                admin::HttpQuestion question) {
     question.endpoint = server.http;
-    return admin::http_call(world, std::move(question),
-                            time::Budget::starting(world.mono_now(), kOperatorWaits));
+    return stage.call(std::move(question));
 }
 
 std::string fault_text(const Fault& fault, const Stage& stage) {
@@ -36,7 +36,7 @@ std::string fault_text(const Fault& fault, const Stage& stage) {
         case Fault::Kind::kRevive:
             return one + " starts again";
         case Fault::Kind::kCrash:
-            return fmt::format("Node {} in {} crashes", fault.server + 1,
+            return fmt::format("Node {} in {} crashes", stage.servers().at(fault.server).node,
                                stage.servers().at(fault.server).region);
         case Fault::Kind::kDiskFull:
             return "The disks of " + one + " are full";
@@ -64,6 +64,11 @@ Result<void> is_ready(const admin::KeyspaceInfo& keyspace, const admin::LagList&
 }
 
 }  // namespace
+
+Task<Result<admin::HttpCallResult>> Stage::call(admin::HttpQuestion question) {
+    return admin::http_call(world(), std::move(question),
+                            time::Budget::starting(world().mono_now(), kOperatorWaits));
+}
 
 std::string span_text(time::Duration span) {
     const double ms = std::chrono::duration<double, std::milli>(span).count();
@@ -102,8 +107,18 @@ void Director::check(bool holds, const std::string& claim, const std::string& in
 }
 
 Task<Result<void>> Director::cause(Fault fault) {
-    tell(ScenarioLine::Kind::kFault, fault_text(fault, stage));
+    if (stage.has_faults()) {
+        tell(ScenarioLine::Kind::kFault, fault_text(fault, stage));
+    }
     co_return co_await stage.cause(std::move(fault));
+}
+
+Task<Result<void>> Director::with_faults(Task<Result<void>> part) {
+    if (stage.has_faults()) {
+        co_return co_await std::move(part);
+    }
+    co_await world.sleep_for(kLoadInstead);
+    co_return Result<void>();
 }
 
 Task<Result<void>> Director::until(std::function<Task<Result<void>>()> condition) {
@@ -116,7 +131,7 @@ Task<Result<void>> Director::until(std::function<Task<Result<void>>()> condition
 }
 
 Task<Result<admin::HttpCallResult>> Director::send(admin::HttpQuestion question) {
-    auto said = co_await ask_server(world, stage.servers()[asked_], std::move(question));
+    auto said = co_await ask_server(stage, stage.servers()[asked_], std::move(question));
     if (!said) {
         asked_ = (asked_ + 1) % stage.servers().size();
     }
@@ -124,6 +139,7 @@ Task<Result<admin::HttpCallResult>> Director::send(admin::HttpQuestion question)
 }
 
 Task<Result<void>> Director::create(std::string keyspace, admin::Settings settings) {
+    keyspace = stage.name_of(keyspace);
     std::string words;
     for (const std::string& word : settings) {
         words += " " + word;
@@ -144,7 +160,7 @@ Task<Result<void>> Director::settle() {
 Task<Result<void>> Director::is_settled() {
     for (const Server& server : stage.servers()) {
         admin::Calls node(world, [&](admin::HttpQuestion question) {
-            return ask_server(world, server, std::move(question));
+            return ask_server(stage, server, std::move(question));
         });
         const auto list = CO_TRY(co_await node.ask(admin::kListKeyspaces, {.rpo = false}));
         const auto lags = CO_TRY(co_await node.ask(admin::kReplicationLag, {}));

@@ -55,6 +55,8 @@ public:
 
     Task<Result<void>> cause(Fault fault);
     Task<Result<void>> heal() { return cause({Fault::Kind::kHeal}); }
+    // Plays a part of a story that needs faults. On a stage without any, only some time passes.
+    Task<Result<void>> with_faults(Task<Result<void>> part);
 
     // Asks again and again. Returns the last error if it has not succeeded after two minutes.
     Task<Result<void>> until(std::function<Task<Result<void>>()> condition);

@@ -32,6 +32,9 @@ Task<Result<void>> play_own(Director& director, OwnScenario own) {
     if (own.shapes_planet && director.stage.takes_real_time()) {
         director.note("The nodes run already, so their number and round trips stay as they are");
     }
+    if (!director.stage.has_faults()) {
+        own.faults.clear();
+    }
     for (OwnScenario::Keyspace& keyspace : own.keyspaces) {
         // On real nodes, this prefix tells the keyspaces of scenarios from those of users.
         if (director.stage.takes_real_time() && !keyspace.name.starts_with("scenario-")) {

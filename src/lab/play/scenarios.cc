@@ -11,11 +11,11 @@ namespace {
 Task<Result<std::vector<admin::KeyspaceInfo>>> keyspaces_of_scenarios(Director& director) {
     auto list = CO_TRY(co_await director.admin.ask(admin::kListKeyspaces, {.rpo = false}));
     std::erase_if(list.keyspaces,
-                  [](const auto& keyspace) { return !keyspace.name.starts_with("scenario-"); });
+                  [&](const auto& keyspace) { return !director.stage.owns(keyspace.name); });
     co_return std::move(list.keyspaces);
 }
 
-Task<Result<void>> drop_earlier_keyspaces(Director& director) {
+Task<Result<void>> drop_keyspaces(Director& director) {
     const auto left = CO_TRY(co_await keyspaces_of_scenarios(director));
     for (const admin::KeyspaceInfo& keyspace : left) {
         if (keyspace.state != "dropping") {
@@ -23,13 +23,26 @@ Task<Result<void>> drop_earlier_keyspaces(Director& director) {
             CO_TRY(co_await director.admin.ask(admin::kDropKeyspace, {keyspace.name}));
         }
     }
-    co_return holds_if(left.empty(), "the keyspaces of an earlier run are still there");
+    co_return holds_if(left.empty(), left.empty() ? "" : left.front().name + " is still there");
+}
+
+Task<Result<void>> resume_replication(Director& director) {
+    const auto keyspaces = CO_TRY(co_await keyspaces_of_scenarios(director));
+    for (const admin::KeyspaceInfo& keyspace : keyspaces) {
+        for (const std::string& region : keyspace.paused) {
+            CO_TRY(co_await director.admin.ask(admin::kResumeRegion, {region, keyspace.name}));
+        }
+    }
+    co_return Result<void>();
 }
 
 Task<Result<void>> play_from_the_start(Director& director, const Scenario& scenario) {
+    if (!director.stage.has_faults()) {
+        director.note("There is no script for faults (--faults), so only the load is played");
+    }
     CO_TRY(co_await director.stage.cause({Fault::Kind::kHeal}));
     CO_TRY(co_await director.settle());
-    CO_TRY(co_await director.until([&] { return drop_earlier_keyspaces(director); }));
+    CO_TRY(co_await director.until([&] { return drop_keyspaces(director); }));
     if (!scenario.summary.empty() &&
         !std::ranges::is_permutation(director.regions, kThreeRegions)) {
         director.note(fmt::format("In this story {} is Virginia, {} is Ireland, and {} is Tokyo",
@@ -86,16 +99,24 @@ Task<bool> perform(Stage& stage, const Scenario& scenario) {
     co_return !director.has_failed();
 }
 
-Task<Result<void>> clean_up(Stage& stage) {
-    CO_TRY(co_await stage.cause({Fault::Kind::kHeal}));
+Task<bool> clean_up(Stage& stage) {
     Director director(stage);
-    const auto keyspaces = CO_TRY(co_await keyspaces_of_scenarios(director));
-    for (const admin::KeyspaceInfo& keyspace : keyspaces) {
-        for (const std::string& region : keyspace.paused) {
-            CO_TRY(co_await director.admin.ask(admin::kResumeRegion, {region, keyspace.name}));
+    const auto tell_failure = [&director](const Result<void>& outcome, const char* claim) {
+        if (!outcome) {
+            director.check(outcome, claim);
         }
+    };
+    if (stage.is_shared()) {
+        director.act("The clean-up");
     }
-    co_return Result<void>();
+    tell_failure(co_await stage.cause({Fault::Kind::kHeal}), "All faults are healed");
+    if (stage.is_shared()) {
+        tell_failure(co_await director.until([&] { return drop_keyspaces(director); }),
+                     "The keyspaces of this run are dropped");
+    } else {
+        tell_failure(co_await resume_replication(director), "Replication is resumed");
+    }
+    co_return !director.has_failed();
 }
 
 }  // namespace distkv::play

@@ -41,11 +41,12 @@ struct Scenario {
 std::vector<Scenario> scenarios();
 Result<Scenario> find_scenario(const std::string& name);
 
-// Heals the stage, drops the keyspaces of earlier runs ("scenario-..."), and plays. Returns whether
+// Heals the stage, drops the keyspaces that it owns from earlier runs, and plays. Returns whether
 // all checks passed. The task may be cancelled; clean_up() must follow in any case.
 Task<bool> perform(Stage& stage, const Scenario& scenario);
-// Ends all faults, and resumes the replication that a scenario has paused.
-Task<Result<void>> clean_up(Stage& stage);
+// Ends all faults. Then it drops the run's keyspaces on a shared stage, and elsewhere resumes their
+// replication. It shows what fails, and returns false then. The times of its lines begin anew.
+Task<bool> clean_up(Stage& stage);
 
 // Performs it on a simulated planet of whole nodes. The same seed shows the same lines.
 bool simulate(const Scenario& scenario, std::uint64_t seed, std::function<void(ScenarioLine)> show);

@@ -36,7 +36,7 @@ public:
         const auto& trips = scenario.layout.round_trips;
         for (NodeId node{1}; node != clients(); ++node.value) {
             servers_.push_back({region_of(node).name, fmt::format("node-{}:6379", node),
-                                fmt::format("node-{}:8009", node)});
+                                fmt::format("node-{}:8009", node), node});
             planet_.fabric().set_link(node, clients(), {.delay = kToClients});
             planet_.fabric().set_link(clients(), node, {.delay = kToClients});
             for (NodeId to{1}; to != clients(); ++to.value) {

@@ -1,6 +1,6 @@
-// The planet on which a scenario is played: a simulated one (simulate.cc), or that of `distkv dev`.
-// A scenario reaches it only as clients and operators do, over RESP and HTTP, and through faults.
-// Clients stand beside the node that they ask, and no fault separates them from a living node.
+// The planet on which a scenario is played: a simulated one (simulate.cc), that of `distkv dev`, or
+// a real cluster. A scenario reaches it only as clients and operators do, over RESP and HTTP, and
+// through faults. No fault separates the clients from a living node.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "admin/api/fields.h"
+#include "admin/http_call.h"
 #include "time/instant.h"
 #include "world/world.h"
 
@@ -17,6 +18,7 @@ struct Server {
     std::string region;
     std::string resp;
     std::string http;
+    base::NodeId node;
 };
 
 struct Fault {
@@ -69,6 +71,22 @@ public:
 
     virtual Task<Result<void>> cause(Fault fault) = 0;
     virtual void show(ScenarioLine line) = 0;
+
+    // A real cluster overrides the rest. It has other users, so a run leaves nothing behind there.
+    [[nodiscard]] virtual bool is_shared() const { return false; }
+    [[nodiscard]] virtual bool has_faults() const { return true; }
+    // Returns the stage's name for a keyspace of the story. Every request must use that one.
+    virtual std::string name_of(const std::string& keyspace) { return keyspace; }
+    // Whether the keyspace with that name on the stage may be dropped.
+    [[nodiscard]] virtual bool owns(const std::string& name) const {
+        return name.starts_with("scenario-");
+    }
+    // How clients and the operator get in. An empty command means that no login is needed.
+    [[nodiscard]] virtual std::string resp_endpoint(const Server& server) const {
+        return server.resp;
+    }
+    [[nodiscard]] virtual std::vector<std::string> login_command() const { return {}; }
+    virtual Task<Result<admin::HttpCallResult>> call(admin::HttpQuestion question);
 };
 
 }  // namespace distkv::play

@@ -61,17 +61,22 @@ Task<Result<void>> jump(Director& director, std::string region, time::Duration b
     co_return Result<void>();
 }
 
-}  // namespace
-
-Task<Result<void>> play_clock_jump(Director& director) {
-    CO_TRY(co_await open_shop(director));
-    ShopDay day(director, "day");
+Task<Result<void>> three_jumps(Director& director) {
     director.act("The home's clocks jump five minutes ahead");
     CO_TRY(co_await jump(director, director.virginia, 5min));
     director.act("The home's clocks jump an hour ahead");
     CO_TRY(co_await jump(director, director.virginia, 1h));
     director.act("Tokyo's clocks jump an hour back");
     CO_TRY(co_await jump(director, director.tokyo, -1h));
+    co_return Result<void>();
+}
+
+}  // namespace
+
+Task<Result<void>> play_clock_jump(Director& director) {
+    CO_TRY(co_await open_shop(director));
+    ShopDay day(director, "day");
+    CO_TRY(co_await director.with_faults(three_jumps(director)));
 
     director.act("What did the customers see meanwhile?");
     const Tally tally = co_await day.close();

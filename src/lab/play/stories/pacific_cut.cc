@@ -39,12 +39,25 @@ Task<Result<void>> without_a_detour(Director& director, time::Duration hour) {
     co_return Result<void>();
 }
 
+Task<Result<void>> cut_and_repair(Director& director, time::Duration hour) {
+    CO_TRY(co_await by_the_detour(director, hour));
+    CO_TRY(co_await without_a_detour(director, hour));
+
+    director.act("The cable is repaired");
+    const time::Duration repaired = director.now();
+    CO_TRY(co_await director.heal());
+    const auto caught_up = co_await until_all_agree(director, kShop, "GET price", Between{80});
+    director.check(caught_up,
+                   "Tokyo has the new price after " + span_text(director.now() - repaired));
+    co_return Result<void>();
+}
+
 }  // namespace
 
 Task<Result<void>> play_pacific_cut(Director& director) {
     CO_TRY(co_await open_shop(director));
     const time::Duration hour = director.stage.takes_real_time() ? kRealHour : 1h;
-    if (hour != 1h) {
+    if (hour != 1h && director.stage.has_faults()) {
         director.note("On this planet each hour lasts " + span_text(hour));
     }
     const time::Duration pause = hour / 100;
@@ -57,15 +70,7 @@ Task<Result<void>> play_pacific_cut(Director& director) {
         orders,
         {.regions = {director.tokyo}, .write_percent = 0, .level = "eventual", .pause = pause});
     Crowd cart_fillers(carts, {.write_percent = 50, .pause = pause});
-    CO_TRY(co_await by_the_detour(director, hour));
-    CO_TRY(co_await without_a_detour(director, hour));
-
-    director.act("The cable is repaired");
-    const time::Duration repaired = director.now();
-    CO_TRY(co_await director.heal());
-    const auto caught_up = co_await until_all_agree(director, kShop, "GET price", Between{80});
-    director.check(caught_up,
-                   "Tokyo has the new price after " + span_text(director.now() - repaired));
+    CO_TRY(co_await director.with_faults(cut_and_repair(director, hour)));
     for (const auto& [who, crowd] : {std::pair("Orders in Virginia and Ireland", &west),
                                      std::pair("Browsing in Tokyo", &browsers),
                                      std::pair("Carts in all regions", &cart_fillers)}) {

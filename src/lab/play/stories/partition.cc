@@ -123,6 +123,14 @@ Task<Result<void>> cut_and_probe(Director& director, std::string region) {
     co_return co_await director.settle();
 }
 
+Task<Result<void>> two_cuts(Director& director) {
+    director.act("The far region is cut off");
+    CO_TRY(co_await cut_and_probe(director, director.tokyo));
+    director.act("The home is cut off");
+    CO_TRY(co_await cut_and_probe(director, director.virginia));
+    co_return Result<void>();
+}
+
 }  // namespace
 
 Task<Result<void>> play_partition(Director& director) {
@@ -143,10 +151,7 @@ Task<Result<void>> play_partition(Director& director) {
         }
     }
     co_await director.world.sleep_for(3s);
-    director.act("The far region is cut off");
-    CO_TRY(co_await cut_and_probe(director, director.tokyo));
-    director.act("The home is cut off");
-    CO_TRY(co_await cut_and_probe(director, director.virginia));
+    CO_TRY(co_await director.with_faults(two_cuts(director)));
 
     director.act("What did the clients see meanwhile?");
     for (Crowd& crowd : crowds) {

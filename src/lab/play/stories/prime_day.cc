@@ -25,9 +25,9 @@ public:
         co_await one_hot_key();
         CO_TRY(co_await one_winner());
         CO_TRY(co_await lock_storm());
-        CO_TRY(co_await a_leader_dies());
-        CO_TRY(co_await ten_seconds_of_lag());
-        CO_TRY(co_await the_home_dies());
+        CO_TRY(co_await director_.with_faults(a_leader_dies()));
+        CO_TRY(co_await director_.with_faults(ten_seconds_of_lag()));
+        CO_TRY(co_await director_.with_faults(the_home_dies()));
         director_.note("The ordinary customers: " + to_string(co_await ordinary.close()));
         co_await ordinary.judge();
         co_return Result<void>();
@@ -50,7 +50,7 @@ private:
         Crowd buyers(deal, {.clients = 5, .write_percent = 100});
         co_await director_.world.sleep_for(2s);
         const auto is_named = [&]() -> Task<Result<void>> {
-            const auto hot = CO_TRY(co_await director_.admin.ask(admin::kListHot, {kShop}));
+            const auto hot = CO_TRY(co_await director_.admin.ask(admin::kListHot, {shop_}));
             co_return holds_if(!hot.keys.empty() && hot.keys.front().key == deal.key(0),
                                "it names no key, or another one");
         };
@@ -153,8 +153,8 @@ private:
         Client clerk(director_, home, kShop);
         CO_TRY(co_await clerk.ask("SET price 100"));
         CO_TRY(co_await until_all_agree(director_, kShop, "GET price", Between{100}));
-        director_.note("distkv region pause " + far + " --keyspace " + kShop);
-        CO_TRY(co_await director_.admin.ask(admin::kPauseRegion, {far, kShop}));
+        director_.note("distkv region pause " + far + " --keyspace " + shop_);
+        CO_TRY(co_await director_.admin.ask(admin::kPauseRegion, {far, shop_}));
         co_await director_.world.sleep_for(5s);
         CO_TRY(co_await clerk.ask("SET price 80"));
         co_await director_.world.sleep_for(5s);
@@ -169,8 +169,8 @@ private:
         const Certified bounded = CO_TRY(co_await reader.read("bounded 2s", "price"));
         director_.check(bounded.value == "80" && bounded.region == home,
                         "A read bounded by 2 s goes to the home: " + told(bounded));
-        director_.note("distkv region resume " + far + " --keyspace " + kShop);
-        CO_TRY(co_await director_.admin.ask(admin::kResumeRegion, {far, kShop}));
+        director_.note("distkv region resume " + far + " --keyspace " + shop_);
+        CO_TRY(co_await director_.admin.ask(admin::kResumeRegion, {far, shop_}));
         const auto is_local = [&]() -> Task<Result<void>> {
             const Certified read = CO_TRY(co_await reader.read("bounded 2s", "price"));
             co_return holds_if(read.value == "80" && read.region == far, told(read));
@@ -214,7 +214,8 @@ private:
         CO_TRY(co_await director_.heal());
         director_.check(co_await until_all_agree(director_, kViews, "GET views", views_),
                         fmt::format("Every region counts all {} page views", views_.least));
-        const auto lost = CO_TRY(co_await director_.admin.ask(admin::kListOrphans, {kViews}));
+        const auto lost = CO_TRY(
+            co_await director_.admin.ask(admin::kListOrphans, {director_.stage.name_of(kViews)}));
         director_.note(fmt::format("{} listed {} lost writes, and the rule `sum` added them", home,
                                    lost.orphans.size()));
         orders_ = CO_TRY(co_await checkouts.judge(orders_));
@@ -222,6 +223,7 @@ private:
     }
 
     Director& director_;
+    std::string shop_ = director_.stage.name_of(kShop);
     std::int64_t orders_ = 0;
     Between views_;
 };

@@ -49,8 +49,26 @@ Task<Result<void>> pass_gate(Director& director, std::string region) {
 }
 
 Task<Result<void>> change_catalogue(Director& director, std::string setting) {
-    director.note(fmt::format("distkv keyspace set {} {}", kCatalogue, setting));
-    return director.admin.set(kCatalogue, std::move(setting));
+    const std::string name = director.stage.name_of(kCatalogue);
+    director.note(fmt::format("distkv keyspace set {} {}", name, setting));
+    return director.admin.set(name, std::move(setting));
+}
+
+Task<Result<void>> drill(Director& director, Counters& sales) {
+    director.act("The drill: can the catalogue do without its first region?");
+    Crowd late_buyers(sales, {});
+    co_await director.world.sleep_for(1s);
+    CO_TRY(co_await director.cause({Fault::Kind::kKill, {director.virginia}}));
+    Client tokyo(director, director.tokyo, kCatalogue);
+    const auto can_write = [&]() -> Task<Result<void>> {
+        CO_TRY(co_await tokyo.ask("SET drill done"));
+        co_return Result<void>();
+    };
+    director.check(co_await director.until(can_write), "Tokyo writes without Virginia");
+    co_await director.world.sleep_for(2s);
+    CO_TRY(co_await director.heal());
+    director.note("During the drill, " + to_string(co_await late_buyers.leave()));
+    co_return Result<void>();
 }
 
 }  // namespace
@@ -76,19 +94,7 @@ Task<Result<void>> play_rollout(Director& director) {
     tally.add(co_await clerks.leave());
     director.check(tally.failed == 0, "During the rollout, " + to_string(tally), tally.problem);
 
-    director.act("The drill: can the catalogue do without its first region?");
-    Crowd late_buyers(sales, {});
-    co_await director.world.sleep_for(1s);
-    CO_TRY(co_await director.cause({Fault::Kind::kKill, {director.virginia}}));
-    Client tokyo(director, director.tokyo, kCatalogue);
-    const auto can_write = [&]() -> Task<Result<void>> {
-        CO_TRY(co_await tokyo.ask("SET drill done"));
-        co_return Result<void>();
-    };
-    director.check(co_await director.until(can_write), "Tokyo writes without Virginia");
-    co_await director.world.sleep_for(2s);
-    CO_TRY(co_await director.heal());
-    director.note("During the drill, " + to_string(co_await late_buyers.leave()));
+    CO_TRY(co_await director.with_faults(drill(director, sales)));
     co_await sales.judge();
     co_return Result<void>();
 }

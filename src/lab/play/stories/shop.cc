@@ -47,10 +47,10 @@ Task<Result<void>> play_shop(Director& director) {
     CO_TRY(co_await open_shop(director));
     director.act("Customers in all regions browse, fill carts and order");
     auto today = std::make_unique<ShopDay>(director, "day-1");
-    // On a real planet the user may cause any fault meanwhile. So only the answers are judged
+    // On `distkv dev` the user may cause any fault meanwhile. So only the answers are judged
     // there, day by day, which also bounds the history.
-    for (std::uint64_t next = 2; director.stage.takes_real_time() && !director.has_failed();
-         ++next) {
+    const bool is_endless = director.stage.takes_real_time() && !director.stage.is_shared();
+    for (std::uint64_t next = 2; is_endless && !director.has_failed(); ++next) {
         co_await director.world.sleep_for(kShopDay);
         const auto yesterday =
             std::exchange(today, std::make_unique<ShopDay>(director, fmt::format("day-{}", next)));

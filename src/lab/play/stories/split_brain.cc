@@ -94,16 +94,17 @@ Task<Result<void>> until_books_show(Director& director, const char* keyspace, st
 }
 
 Task<Result<void>> repair_async(Director& director) {
+    const std::string name = director.stage.name_of(kRisky);
     const auto has_open = [&](std::uint64_t wanted) -> Task<Result<void>> {
-        const auto list = CO_TRY(co_await director.admin.ask(admin::kListOrphans, {kRisky}));
+        const auto list = CO_TRY(co_await director.admin.ask(admin::kListOrphans, {name}));
         co_return holds_if(list.open == wanted, fmt::format("{} orphans are open", list.open));
     };
     director.check(co_await director.until([&] { return has_open(3); }),
                    fmt::format("{}: the three lost writes are listed as orphans", kRisky));
     for (const char* rule : {"sum", "first-write"}) {
-        director.note(fmt::format("distkv orphans resolve --keyspace {} --rule {}", kRisky, rule));
-        CO_TRY(co_await director.admin.ask(admin::kResolveOrphans,
-                                           {.keyspace = kRisky, .rule = rule}));
+        director.note(fmt::format("distkv orphans resolve --keyspace {} --rule {}", name, rule));
+        CO_TRY(
+            co_await director.admin.ask(admin::kResolveOrphans, {.keyspace = name, .rule = rule}));
     }
     CO_TRY(co_await director.until([&] { return has_open(0); }));
     director.check(
@@ -114,10 +115,25 @@ Task<Result<void>> repair_async(Director& director) {
     co_return Result<void>();
 }
 
+Task<Result<void>> sell_without_a_split(Director& director) {
+    director.act("The same customers come to Virginia, and then to Ireland");
+    for (const char* keyspace : {kSafe, kRisky}) {
+        const Till first = co_await work_till(director, director.virginia, keyspace, kPatience);
+        const Till second = co_await work_till(director, director.ireland, keyspace, kPatience);
+        director.check(
+            first.charged && first.sold && second.counted && !second.charged && !second.sold,
+            fmt::format("{}: the card is charged once, and the item is sold once", keyspace));
+    }
+    co_return Result<void>();
+}
+
 }  // namespace
 
 Task<Result<void>> play_split_brain(Director& director) {
     CO_TRY(co_await stock_the_shelves(director));
+    if (!director.stage.has_faults()) {
+        co_return co_await sell_without_a_split(director);
+    }
     director.act("Virginia is cut off, and does not know it yet");
     CO_TRY(co_await director.cause({Fault::Kind::kCut, {director.virginia}}));
     const Till risky_old = co_await work_till(director, director.virginia, kRisky, kPatience);
