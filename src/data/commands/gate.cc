@@ -53,8 +53,11 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
         name += "|" + lower_case(words[1].substr(0, kNameBytesMax));
     }
     if (!words[0].contains('|') && is_not_built(name)) {
-        return refuse(fmt::format("ERR {} is not implemented yet; COMMAND LIST shows what is",
-                                  in_quotes(is_subcommand ? ByteView(name) : words[0])));
+        return refuse(fmt::format(
+            "ERR {} is {}; COMMAND LIST shows what is",
+            in_quotes(is_subcommand ? ByteView(name) : words[0]),
+            name.contains('.') ? "a command of a Redis module, and is not built into DistKV"
+                               : "not implemented yet"));
     }
     if (is_script(caller)) {
         return is_only_for_nodes(name) ? not_for_scripts(name)

@@ -29,10 +29,15 @@ constexpr ByteView kNames[] = {
 // clang-format on
 static_assert(std::ranges::is_sorted(kNames));
 
+// The modules that come with Redis 8: JSON, search, probabilistic types and time series.
+constexpr ByteView kPrefixesOfModules[] = {"_ft.",  "bf.",      "cf.",   "cms.", "ft.",
+                                           "json.", "tdigest.", "topk.", "ts."};
+
 }  // namespace
 
 bool is_not_built(ByteView name) {
-    return std::ranges::binary_search(kNames, name);
+    return std::ranges::binary_search(kNames, name) ||
+           std::ranges::count(kPrefixesOfModules, name.substr(0, name.find('.') + 1)) > 0;
 }
 
 }  // namespace distkv::commands

@@ -102,6 +102,19 @@ TEST(Connections, UnknownCommandsSayWhatTheyWere) {
     });
 }
 
+TEST(Connections, TheCommandsOfModulesAreNotBuilt) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        for (const char* const line :
+             {"JSON.GET a", "ft.search i *", "FT._LIST", "BF.ADD a b", "CF.ADD a b", "CMS.INFO a",
+              "TOPK.LIST a", "TDIGEST.MIN a", "TS.GET a", "EVAL \"redis.call('ts.get')\" 0"}) {
+            EXPECT_TRUE((co_await client.ask(line)).contains("is not built")) << line;
+        }
+        for (const char* const line : {"JSON", "JSONS.GET a", ".", "GET.a"}) {
+            EXPECT_TRUE((co_await client.ask(line)).contains("unknown command")) << line;
+        }
+    });
+}
+
 TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
     const std::string is_not = " is not implemented yet; COMMAND LIST shows what is";
     expect_dialogue({
