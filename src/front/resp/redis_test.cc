@@ -92,6 +92,12 @@ std::uint64_t compared_database() {
     return number_from("DISTKV_COMPARE_DATABASE", 0);
 }
 
+// Redis 7.0 would carry that command out. The comparison with a newer server checks the refusal.
+bool is_refused_since_7_2(const RespValue& answer) {
+    return answer.text.ends_with("than current max_deleted_entry_id") &&
+           std::getenv("DISTKV_COMPARE_NEWER") == nullptr;
+}
+
 // The names keep their length, because patterns count on it.
 Line without_tags(Line line) {
     for (std::size_t at = 0; (at = line.text.find("{t}", at)) != std::string::npos;) {
@@ -135,6 +141,9 @@ Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& gra
             co_await tell_both(ours, redis, "DISCARD");
             in_transaction = false;
             queued.clear();
+            continue;
+        }
+        if (is_refused_since_7_2(answer)) {
             continue;
         }
         const RespValue expected = co_await ask(redis, line.text);
@@ -236,6 +245,24 @@ TEST(Redis, AnswersTheSameWhenTypesAreMixedUp) {
 
 TEST(Redis, AnswersTheSameOnLargeCollections) {
     compare_families({"large"}, 4);
+}
+
+// A stream that is trimmed only with `~` has its nodes at the same entries on both sides.
+TEST(Redis, TrimsRoughlyTheSame) {
+    beside_redis([](World&, Client& ours, Client& redis) -> Task<void> {
+        for (const int bytes : {1, 500, 1000, 5000}) {
+            const std::string key = " s" + std::to_string(bytes);
+            for (const std::string& line :
+                 {"EVAL \"for i = 1, 550 do redis.call('xadd', KEYS[1], i, 'f', ('v'):rep(" +
+                      std::to_string(bytes) + ")) end\" 1" + key,
+                  "XTRIM" + key + " MAXLEN ~ 0 LIMIT 3", "XTRIM" + key + " MAXLEN ~ 0 LIMIT 130",
+                  "XTRIM" + key + " MAXLEN ~ 401", "XTRIM" + key + " MINID ~ 333",
+                  "XADD" + key + " MAXLEN ~ 70 999 f v", "XLEN" + key,
+                  "XTRIM" + key + " MAXLEN ~ 0 LIMIT 0"}) {
+                EXPECT_EQ(co_await ours.ask(line), co_await redis.ask(line)) << line;
+            }
+        }
+    });
 }
 
 TEST(Redis, PutsEachCommandInTheSameCategories) {

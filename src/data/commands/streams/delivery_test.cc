@@ -96,7 +96,7 @@ TEST(Streams, AnIdThatIsUsedAgainLeavesNothingOfItsFormerEntry) {
     const std::string back = "XSETID s " + ms + "-0";
     const Client::Words endings[] = {{"DEL s", first},
                                      {"PEXPIRE s 1", first},
-                                     {"XDEL s " + ms + "-1", "XTRIM s MAXLEN 0", back},
+                                     {"XDEL s " + ms + "-0", "XTRIM s MAXLEN 0", back},
                                      {"XTRIM s MAXLEN 0", back}};
     for (const std::size_t entries : {1U, 1000U}) {  // One request sweeps only some 250.
         for (const Client::Words& ending : endings) {

@@ -1,5 +1,6 @@
 // The commands that add, read and trim the entries of a stream.
 #include "commands/families.h"
+#include "commands/streams/group.h"
 #include "commands/streams/words.h"
 #include "commands/words.h"
 #include "consistency/need.h"
@@ -13,8 +14,9 @@ namespace {
 
 // ---- Adding and trimming
 
-// With `~`, entries go a hundred at a time: they share the nodes of the index that are written.
-constexpr std::uint64_t kTrimmedTogether = 100;
+// With `~`, Redis removes only whole nodes of its tree. These are its default bounds on a node.
+constexpr std::uint64_t kRedisNodeEntriesMax = 100;
+constexpr std::uint64_t kRedisNodeBytesMax = 4096;
 // One command trims no more than this, as in Redis. Each removal repeats the key in the log.
 constexpr std::uint64_t kTrimmedMax = 10'000;
 constexpr std::uint64_t kTrimmedKeyBytesMax = std::uint64_t{1} << 20;
@@ -24,6 +26,7 @@ struct Trimming {
     std::optional<EntryId> id_min;
     bool is_rough = false;
     std::optional<std::uint64_t> limit;  // 0: none.
+    std::optional<References> references;
 
     [[nodiscard]] bool is_asked() const { return length_max || id_min; }
 };
@@ -38,11 +41,8 @@ Result<std::uint64_t> not_negative_in(ByteView word, const std::string& option) 
 
 // Takes one option off the front of the words. Returns false if none is there.
 Result<bool> take_trim_option(RespArguments& words, Trimming& trimming) {
-    if (says(words[0], "DELREF") || says(words[0], "ACKED")) {
-        return refuse("ERR trimming with " + upper_case(words[0]) +
-                      " is not implemented yet; XDELEX and XACKDEL have that option");
-    }
-    if (says(words[0], "KEEPREF")) {  // It is the default.
+    if (const auto named = references_in(words[0]); named && !trimming.references) {
+        trimming.references = named;
         words = words.subspan(1);
         return true;
     }
@@ -72,7 +72,10 @@ Result<bool> take_trim_option(RespArguments& words, Trimming& trimming) {
     return true;
 }
 
-Result<void> check_options(const Trimming& trimming, bool is_needed) {
+Result<void> check_options(const Workspace& keys, const Trimming& trimming, bool is_needed) {
+    if (trimming.references > References::kKeep && !keys.rules().has_one_order) {
+        return consistency::needs_primary("trimming with DELREF or ACKED");
+    }
     if (trimming.limit.value_or(0) > 0 && !trimming.is_asked()) {
         return refuse(
             "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
@@ -86,6 +89,18 @@ Result<void> check_options(const Trimming& trimming, bool is_needed) {
     return {};
 }
 
+// Returns how many entries like the oldest would share a node in Redis. That stores the names of
+// fields once, and adds a few bytes to each value, to each entry and to the node.
+Result<std::uint64_t> entries_of_redis_node(XStream& stream, Ranks all) {
+    const Bytes oldest = TRY(stream.read(all.first(1))).front().stored.value_or("");
+    const std::vector<ByteView> words = TRY(fields_and_values_in(oldest));
+    std::uint64_t bytes = 8;
+    for (std::size_t value = 1; value < words.size(); value += 2) {
+        bytes += words[value].size() + (words[value].size() < 64 ? 2 : 4);
+    }
+    return std::clamp<std::uint64_t>((kRedisNodeBytesMax - 16) / bytes, 1, kRedisNodeEntriesMax);
+}
+
 Result<Ranks> entries_to_trim(XStream& stream, ByteView key, const Trimming& trimming) {
     const Ranks all = TRY(stream.entries());
     std::uint64_t count = 0;
@@ -97,14 +112,63 @@ Result<Ranks> entries_to_trim(XStream& stream, ByteView key, const Trimming& tri
     if (!trimming.is_rough) {
         return all.first(count);
     }
-    count -= count < all.count ? count % kTrimmedTogether : 0;
-    const std::uint64_t most = std::min(kTrimmedMax, kTrimmedKeyBytesMax / (key.size() + 1));
-    return all.first(count).first(most).first(trimming.limit > 0U ? *trimming.limit : most);
+    count = std::min({count, kTrimmedMax, trimming.limit > 0U ? *trimming.limit : kTrimmedMax});
+    // With DELREF or ACKED, Redis goes entry by entry.
+    if (count > 0 && count < all.count && trimming.references <= References::kKeep) {
+        count -= count % TRY(entries_of_redis_node(stream, all));
+    }
+    return all.first(count).first(kTrimmedKeyBytesMax / (key.size() + 1));
+}
+
+// Has the pending entries with these ids loaded together.
+Result<void> load_pending(Workspace& keys, std::span<StreamGroup> groups,
+                          std::span<const EntryId> ids) {
+    TRY(keys.count_walked(ids.size() * groups.size()));
+    for (StreamGroup& group : groups) {
+        std::ranges::for_each(ids, [&group](EntryId id) { group.want(id); });
+    }
+    return keys.check_unspoiled();
+}
+
+// Returns up to `count` of the oldest entries that no group needs. Later ones go in place of those
+// that are pending, but only if they are below `id_min`.
+Result<std::vector<EntryId>> oldest_acknowledged(Workspace& keys, XStream& stream,
+                                                 std::span<StreamGroup> groups, std::uint64_t count,
+                                                 std::optional<EntryId> id_min) {
+    EntryId last = id_min ? id_min->previous() : kHighestId;
+    for (StreamGroup& group : groups) {
+        last = std::min(last, TRY(group.facts()).value_or(GroupFacts{}).last_id);
+    }
+    std::vector<EntryId> found;
+    Ranks left = TRY(stream.entries({.last = last}));
+    // Pages grow, so that a long search among pending entries takes few of them.
+    for (std::uint64_t page = count; left.count > 0 && found.size() < count; page *= 2) {
+        const std::vector<EntryId> ids = TRY(stream.ids(left.first(page)));
+        TRY(load_pending(keys, groups, ids));
+        for (const EntryId id : ids) {
+            bool stays = found.size() == count;
+            for (StreamGroup& group : groups) {
+                stays = stays || TRY(group.read(id)).has_value();
+            }
+            if (!stays) {
+                found.push_back(id);
+            }
+        }
+        left = left.last(left.count - ids.size());
+    }
+    return found;
 }
 
 Result<std::int64_t> trim(Invocation& call, XStream& stream, const Trimming& trimming) {
+    const Ranks surplus = TRY(entries_to_trim(stream, call.words[1], trimming));
+    std::vector<StreamGroup> groups;
+    if (trimming.references > References::kKeep) {
+        groups = TRY(StreamGroup::read_all(stream));
+    }
     const std::vector<EntryId> ids =
-        TRY(stream.ids(TRY(entries_to_trim(stream, call.words[1], trimming))));
+        TRY(trimming.references == References::kAwait
+                ? oldest_acknowledged(call.keys, stream, groups, surplus.count, trimming.id_min)
+                : stream.ids(surplus));
     if (ids.empty()) {
         return 0;
     }
@@ -112,12 +176,15 @@ Result<std::int64_t> trim(Invocation& call, XStream& stream, const Trimming& tri
     for (const EntryId id : ids) {
         stream.want(id);
     }
-    TRY(call.keys.check_unspoiled());
+    TRY(load_pending(call.keys, groups, ids));
     StreamFacts facts = TRY(stream.facts());
     facts.removed += ids.size();
     TRY(stream.put(facts));
     for (const EntryId id : ids) {
         static_cast<void>(TRY(stream.remove(id)));
+        for (StreamGroup& group : groups) {
+            static_cast<void>(TRY(group.acknowledge(id)));
+        }
     }
     call.keys.notify('t', "xtrim", call.words[1]);
     return std::ssize(ids);
@@ -181,7 +248,7 @@ Result<void> xadd(Invocation& call) {
         }
     }
     const WantedId wanted = rest.empty() ? WantedId{} : TRY(wanted_id_in(rest[0]));
-    TRY(check_options(trimming, false));
+    TRY(check_options(call.keys, trimming, false));
     if (rest.size() < 3 || rest.size() % 2 == 0) {
         return wrong_arity(call.words[0]);
     }
@@ -217,7 +284,7 @@ Result<void> xtrim(Invocation& call) {
             return refuse(kSyntaxError);
         }
     }
-    TRY(check_options(trimming, true));
+    TRY(check_options(call.keys, trimming, true));
     XStream stream = TRY(XStream::open_to_change(call.keys, call.words[1]));
     call.out.integer(TRY(trim(call, stream, trimming)));
     return {};
@@ -261,6 +328,12 @@ Result<void> xsetid(Invocation& call) {
     if (!stream.exists()) {
         return refuse(kNoSuchStream);
     }
+    StreamFacts facts = TRY(stream.facts());
+    // In a fill the time stands at 0. It may repeat a command of Redis 7.0, which lacks this check.
+    if (setting.last_id < facts.deleted_id_max && call.keys.now_ms() > 0) {
+        return refuse(
+            "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
+    }
     const std::uint64_t length = TRY(stream.entries()).count;
     if (TRY(stream.entries_after(setting.last_id)).count > 0) {
         return refuse("ERR The ID specified in XSETID is smaller than the target stream top item");
@@ -269,7 +342,6 @@ Result<void> xsetid(Invocation& call) {
         return refuse(
             "ERR The entries_added specified in XSETID is smaller than the target stream length");
     }
-    StreamFacts facts = TRY(stream.facts());
     facts.last_id = setting.last_id;
     facts.removed = setting.added ? *setting.added - length : facts.removed;
     if (setting.deleted_id_max != kLowestId) {

@@ -11,13 +11,6 @@ using namespace flag;
 
 namespace {
 
-// What to do about the groups that still need an entry.
-enum class References : std::uint8_t {
-    kKeep,    // KEEPREF: the entry goes, and its id stays pending.
-    kDelete,  // DELREF: it is no longer pending in any group.
-    kAwait,   // ACKED: it stays unless each group has read and acknowledged it.
-};
-
 // The reply for one id.
 enum class EntryFate : std::int8_t { kMissing = -1, kDeleted = 1, kNeeded = 2 };
 
@@ -90,12 +83,8 @@ Result<RemovalWords> removal_in(RespArguments words) {
     std::optional<References> references;
     RespArguments ids;
     for (std::size_t at = 0; at < words.size(); ++at) {
-        if (!references && says(words[at], "KEEPREF")) {
-            references = References::kKeep;
-        } else if (!references && says(words[at], "DELREF")) {
-            references = References::kDelete;
-        } else if (!references && says(words[at], "ACKED")) {
-            references = References::kAwait;
+        if (const auto named = references_in(words[at]); named && !references) {
+            references = named;
         } else if (says(words[at], "IDS") && at + 1 < words.size()) {
             const std::int64_t count = integer_in(words[++at]).value_or(0);
             if (count < 1) {

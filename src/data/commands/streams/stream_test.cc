@@ -85,9 +85,9 @@ TEST_F(XStreamTest, RoughTrimmingGoesByTheHundredAndIsBounded) {
     add(1509);
     EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "1410"}), "0");
     EXPECT_EQ(ask({"XTRIM", "s", "MINID", "~", "1000-199"}), "100");
-    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "30"}), "30");
-    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "0"}), "1300");
-    EXPECT_EQ(ask({"XLEN", "s"}), "79");
+    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "130"}), "100");
+    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "0"}), "1200");
+    EXPECT_EQ(ask({"XLEN", "s"}), "109");
     const std::string long_key(60'000, 'k');
     add(101, long_key);
     EXPECT_EQ(ask({"XTRIM", long_key, "MAXLEN", "~", "1"}), "17");

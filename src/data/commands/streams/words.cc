@@ -10,7 +10,10 @@ using wire::RespArguments;
 
 namespace {
 
+// Like Redis, it lets blanks and a plus sign precede the digits.
 Result<std::uint64_t> part_of_id_in(ByteView text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
+    text.remove_prefix(text.starts_with('+') ? 1 : 0);
     const auto number = base::to_number<std::uint64_t>(text);
     if (!number) {
         return refuse("ERR Invalid stream ID specified as stream command argument");
@@ -54,8 +57,10 @@ Result<void> check_is_of_group(RespArguments words, const std::string& option) {
 // ---- Ids
 
 Result<EntryId> id_in(ByteView word) {
+    constexpr std::size_t kIdTextBytesMax = 127;  // As Redis.
     const std::size_t dash = word.find('-');
-    const std::uint64_t ms = TRY(part_of_id_in(word.substr(0, dash)));
+    const std::uint64_t ms =
+        TRY(part_of_id_in(word.size() > kIdTextBytesMax ? ByteView() : word.substr(0, dash)));
     return EntryId{ms, dash == ByteView::npos ? 0 : TRY(part_of_id_in(word.substr(dash + 1)))};
 }
 
@@ -89,6 +94,13 @@ Result<IdRange> range_in(ByteView start, ByteView end) {
 
 Result<std::uint64_t> count_in(ByteView word) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(TRY(integer_in(word)), 0));
+}
+
+std::optional<References> references_in(ByteView word) {
+    return says(word, "KEEPREF")  ? std::optional(References::kKeep)
+           : says(word, "DELREF") ? std::optional(References::kDelete)
+           : says(word, "ACKED")  ? std::optional(References::kAwait)
+                                  : std::nullopt;
 }
 
 // ---- XREAD and XREADGROUP

@@ -17,6 +17,14 @@ Result<IdRange> range_in(ByteView start, ByteView end);
 // A negative number counts as 0.
 Result<std::uint64_t> count_in(ByteView word);
 
+// What to do about the groups that still need an entry that is to be removed.
+enum class References : std::uint8_t {
+    kKeep,    // KEEPREF: the entry goes, and its id stays pending.
+    kDelete,  // DELREF: it is no longer pending in any group.
+    kAwait,   // ACKED: it stays unless each group has read and acknowledged it.
+};
+std::optional<References> references_in(ByteView word);
+
 // The words of XREAD and XREADGROUP.
 struct StreamReading {
     std::uint64_t count = UINT64_MAX;
