@@ -67,7 +67,7 @@ def main(stack):
     expect("a user writes far from the home", says(far, "app", "app-secret", "SET", "app:a", "1") is True)
     admin.set("other", "1")
     expect("a script obeys its caller at the home, far away",
-           "no permissions" in says(far, "app", "app-secret", "EVAL", "return redis.call('get', 'other')", 0))
+           "No permissions" in says(far, "app", "app-secret", "EVAL", "return redis.call('get', 'other')", 0))
     traffic = json.loads(http(far.http, "/v1/traffic", headers=basic("default:root-secret"))[1])
     expect("a node asks the others in its caller's name",
            [node["reads"] is not None for node in traffic["nodes"]] == [True] * 3)

@@ -40,4 +40,7 @@ std::span<const Command> counter_commands();
 std::span<const Command> sibling_commands();
 std::span<const Command> flag_and_rwset_commands();
 
+// Whether a node answers that command itself, so that no family has a row for scripts.
+bool is_only_for_nodes(ByteView name);
+
 }  // namespace distkv::commands

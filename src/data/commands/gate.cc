@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/format.h"
+#include "commands/families.h"
 #include "commands/not_built.h"
 #include "commands/words.h"
 
@@ -35,16 +36,14 @@ constexpr ByteView kOnlyForNodes[] = {
 // clang-format on
 static_assert(std::ranges::is_sorted(kOnlyForNodes));
 
+constexpr ByteView kNotForScripts = "ERR This Redis command is not allowed from script";
+
+}  // namespace
+
 bool is_only_for_nodes(ByteView name) {
     return name.ends_with("|help") || std::ranges::binary_search(kOnlyForNodes, name) ||
            std::ranges::binary_search(kOnlyForNodes, name.substr(0, name.find('|')));
 }
-
-std::unexpected<base::Error> not_for_scripts(ByteView name) {
-    return refuse("ERR This Redis command is not allowed from script: " + in_quotes(name));
-}
-
-}  // namespace
 
 std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
                                              Caller caller) {
@@ -53,15 +52,15 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
         name += "|" + lower_case(words[1].substr(0, kNameBytesMax));
     }
     if (!words[0].contains('|') && is_not_built(name)) {
-        return refuse(fmt::format(
-            "ERR {} is {}; COMMAND LIST shows what is",
-            in_quotes(is_subcommand ? ByteView(name) : words[0]),
-            name.contains('.') ? "a command of a Redis module, and is not built into DistKV"
-                               : "not implemented yet"));
+        return refuse(fmt::format("ERR {} is {}; COMMAND LIST shows what is",
+                                  in_quotes(is_subcommand ? ByteView(name) : words[0]),
+                                  name.contains('.')
+                                      ? "a command of a Redis module, and is not built into DistKV"
+                                      : "not implemented yet"));
     }
     if (is_script(caller)) {
-        return is_only_for_nodes(name) ? not_for_scripts(name)
-                                       : refuse("ERR Unknown Redis command called from script");
+        return refuse(is_only_for_nodes(name) ? kNotForScripts
+                                              : "ERR Unknown Redis command called from script");
     }
     if (is_subcommand) {
         return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", in_quotes(words[1]),
@@ -78,7 +77,7 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
 
 std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller) {
     if (is_script(caller) && is_only_for_nodes(name)) {
-        return not_for_scripts(name);
+        return refuse(kNotForScripts);
     }
     return is_script(caller) ? refuse("ERR Wrong number of args calling Redis command from script")
                              : wrong_arity(name);
@@ -95,7 +94,7 @@ Result<void> check_caller(ByteView name, unsigned flags, Caller caller) {
         return refuse("ERR Command not allowed inside a transaction");
     }
     if (is_script(caller) && (flags & flag::kNoScript) != 0) {
-        return refuse("ERR This Redis command is not allowed from script");
+        return refuse(kNotForScripts);
     }
     if (caller == Caller::kReadOnlyScript && (flags & flag::kWrite) != 0) {
         return refuse("ERR Write commands are not allowed from read-only scripts.");

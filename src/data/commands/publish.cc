@@ -41,10 +41,32 @@ Result<void> publish(Invocation& call) {
     return {};
 }
 
+// For scripts. A node answers its clients itself.
+template <model::Audience::Kind Kind>
+Result<void> count_subscribers(Invocation& call) {
+    TRY(call.keys.count_walked((call.words.size() - 2) * (1 + call.audiences.size() / 64)));
+    call.out.array(2 * (call.words.size() - 2));
+    for (const ByteView channel : call.words.subspan(2)) {
+        const auto found = std::ranges::find_if(call.audiences, [&](const model::Audience& each) {
+            return each.kind == Kind && each.name == channel;
+        });
+        call.out.bulk(channel);
+        call.out.integer(found == call.audiences.end() ? 0
+                                                       : static_cast<std::int64_t>(found->clients));
+    }
+    return {};
+}
+
 constexpr Command kPublishCommands[] = {
     {"publish", -3, kWrite, kNoKeys, "pubsub", "2.0.0",
      "Publishes a message; returns the number of receivers on this node.",
      publish<Event::Kind::kPublished>},
+    {"pubsub", -2, 0, kNoKeys, "pubsub", "2.8.0",
+     "A container for commands about this node's subscribers.", Container{}},
+    {"pubsub|numsub", -2, 0, kNoKeys, "pubsub", "2.8.0", "Counts the subscribers of channels.",
+     count_subscribers<model::Audience::Kind::kChannel>},
+    {"pubsub|shardnumsub", -2, 0, kNoKeys, "pubsub", "7.0.0",
+     "Counts the subscribers of shard channels.", count_subscribers<model::Audience::Kind::kShard>},
     {"spublish", -3, kWrite, kNoKeys, "pubsub", "7.0.0", "Publishes a message to a shard channel.",
      publish<Event::Kind::kShardPublished>},
 };

@@ -7,6 +7,7 @@
 #include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
+#include "model/slot.h"
 
 namespace distkv::commands {
 
@@ -20,6 +21,14 @@ constexpr KeyWords kScriptKeys{.find = keys_counted_by_second};
 // A run that has missed a part will be thrown away. It still continues for this many commands, to
 // find what else is missing. Otherwise a loop over 1,000 keys on the disk would run 1,000 times.
 constexpr int kLostCommandsMax = 5000;
+
+// These are the texts of Redis 7.2, but for the user's name, which a partition is not told.
+std::unexpected<base::Error> denied_in_script(const Denial& denial) {
+    return refuse("ERR ACL failure in script: " +
+                  (denial.reason == Denial::Reason::kCommand
+                       ? "User " + denial.text()
+                       : "No permissions to access a " + Bytes(denial.reason_name())));
+}
 
 class ScriptCommands final : public lua::Commands {
 public:
@@ -47,14 +56,15 @@ public:
     }
 
     [[nodiscard]] bool knows(RespArguments words) const override {
-        return row_for(words) != nullptr;
+        return row_for(words) != nullptr ||
+               is_only_for_nodes(lower_case(words[0].substr(0, kNameBytesMax)));
     }
 
-    // Its keys can be found only if it has the right number of words.
+    // Its keys can be found only if it has a row here, and the right number of words.
     [[nodiscard]] bool allows(RespArguments words) override {
-        const Command& row = *row_for(words);
+        const Command* const row = row_for(words);
         return permit_.is_unlimited() ||
-               (row.takes(words.size()) && !permit_.check(table(), row, words));
+               (row != nullptr && row->takes(words.size()) && !permit_.check(table(), *row, words));
     }
 
     Result<void> spend(std::uint64_t work) override { return keys_.spend(work); }
@@ -73,9 +83,9 @@ private:
     Result<void> run_row(Invocation& call) {
         const Command* const row = TRY(admit(table(), call.words, caller_));
         if (const auto denial = permit_.check(table(), *row, call.words)) {
-            return refuse("NOPERM The user of this script " + denial->text());
+            return denied_in_script(*denial);
         }
-        if (row->group == "pubsub" && call.words.size() > 3) {
+        if (row->name.ends_with("publish") && call.words.size() > 3) {
             return wrong_arity(row->name, caller_);  // Only a node adds a fourth word (publish.cc).
         }
         return call.keys.run(*row, call);
@@ -107,6 +117,11 @@ Result<void> run_script(Invocation& call) {
     return ran ? Result<void>() : call.keys.spoil(std::move(ran).error());
 }
 
+Result<void> script_keyslot(Invocation& call) {
+    call.out.integer(static_cast<std::int64_t>(model::slot_of(call.words[2]).value));
+    return {};
+}
+
 Result<void> script_echo(Invocation& call) {
     call.out.bulk(call.words[1]);
     return {};
@@ -129,6 +144,10 @@ Result<void> script_time(Invocation& call) {
 // For clients, rows of resp/command_table.cc replace all these.
 // clang-format off: a table is read by its columns.
 constexpr Command kScriptCommands[] = {
+    {"cluster", -2, 0, kNoKeys, "cluster", "3.0.0",
+     "A container for Redis Cluster commands.", Container{}},
+    {"cluster|keyslot", 3, 0, kNoKeys, "cluster", "3.0.0",
+     "Returns the slot of a key.", script_keyslot},
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",
      "Returns its argument.", script_echo},
     {"eval", -4, kWrite | kNoScript | kAnyKeys, kScriptKeys, "scripting", "2.6.0",

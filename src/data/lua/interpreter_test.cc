@@ -48,10 +48,11 @@ private:
 };
 
 TEST_F(Scripts, ReachNothingOutside) {
-    for (const char* name : {"os", "io", "debug", "package", "require", "module", "dofile",
-                             "loadfile", "print", "getfenv", "setfenv", "newproxy"}) {
+    for (const char* name : {"io", "debug", "package", "require", "module", "dofile", "loadfile",
+                             "print", "getfenv", "setfenv", "newproxy"}) {
         EXPECT_TRUE(run(std::string("return ") + name).contains("nonexistent global")) << name;
     }
+    expect_all({"os.exit()", "os.execute('true')", "os.getenv('HOME')"}, "a nil value");
 }
 
 TEST_F(Scripts, LoadNoBinaryChunks) {
@@ -70,9 +71,11 @@ TEST_F(Scripts, CannotChangeWhatOthersSee) {
                 "table.insert(table, 1)", "table.insert(struct, 1, 1)", "loadstring('x = 1')()",
                 "coroutine.wrap(function() x = 1 end)()"},
                "Attempt to modify a readonly table");
-    expect_all({"setmetatable(_G, nil)", "setmetatable(cmsgpack, {})"}, "protected metatable");
+    expect_all({"setmetatable(_G, nil)", "setmetatable(cmsgpack, {})", "getmetatable('').x = 1",
+                "rawset(getmetatable(_G), 'x', 1)", "setmetatable(getmetatable(_G), nil)"},
+               "Attempt to modify a readonly table");
     expect_all({"getmetatable('').__index.rep = 1", "getmetatable(_G).__index.x = 1"},
-               "attempt to index a boolean");
+               "attempt to index field '__index' (a nil value)");
 }
 
 TEST_F(Scripts, LeaveNothingBehind) {

@@ -56,6 +56,9 @@ void run_words(Run& run) {
 template <bool kRaises>
 int call_command(lua_State* lua) {
     Run& run = state_of(lua).run;
+    if (kRaises && run.is_registering) {  // Redis gives a library a table without this function.
+        return luaL_error(lua, "Script attempted to access nonexistent global variable 'call'");
+    }
     if (const ByteView wrong = take_words(lua, run); !wrong.empty()) {
         return kRaises ? raise_error(lua, wrong) : push_error(lua, wrong);
     }
@@ -150,6 +153,16 @@ int say_true(lua_State* lua) {
     return 1;
 }
 
+// Only Redis's debugger gives redis.breakpoint and redis.debug an effect.
+int say_false(lua_State* lua) {
+    lua_pushboolean(lua, 0);
+    return 1;
+}
+
+int say_nothing(lua_State* /*lua*/) {
+    return 0;
+}
+
 }  // namespace
 
 int raise_error(lua_State* lua, ByteView text) {
@@ -168,6 +181,8 @@ int push_redis(lua_State* lua) {
                                        {"log", log_message},
                                        {"set_repl", set_replication},
                                        {"replicate_commands", say_true},
+                                       {"breakpoint", say_false},
+                                       {"debug", say_nothing},
                                        {}};
     constexpr std::pair<const char*, int> kNumbers[] = {
         {"LOG_DEBUG", 0},    {"LOG_VERBOSE", 1},

@@ -83,6 +83,7 @@ TEST(Reducer, AFailureNamesItsVersionAndItsReason) {
         {"return {[true] = 1}", "neither all strings nor 1 to n"},
         {"return {event, event}", "one table twice"},
         {"return setmetatable({}, {})", "a metatable"},
+        {"return os.clock()", "reads no clock"},
         {"for i = 1, 33 do state = {state} end return state", "more than 32 levels"},
         {"return string.rep('x', 2^20)", "more than 1048576 bytes"}};
     for (const auto& [body, why] : rows) {

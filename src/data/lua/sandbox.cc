@@ -24,8 +24,14 @@ int refuse_missing_global(lua_State* lua) {
                       luaL_checkstring(lua, 2));
 }
 
+// In its place, getmetatable() returns an empty table that refuses writes.
 void hide_metatable(lua_State* lua) {
+    lua_newtable(lua);
+    lua_pushcfunction(lua, refuse_write);
+    put_in_table(lua, "__newindex");
     lua_pushboolean(lua, 0);
+    lua_setfield(lua, -2, "__metatable");
+    lua_setmetatable(lua, -2);
     lua_setfield(lua, -2, "__metatable");
 }
 
@@ -204,6 +210,17 @@ int seed(lua_State* lua) {
     return 0;
 }
 
+// Only the difference of two readings means anything. It is all that `os` has, as in Redis.
+int read_clock(lua_State* lua) {
+    const State& state = state_of(lua);
+    if (state.run.reduction != nullptr) {
+        return luaL_error(lua, "a reducer reads no clock; use the time of the event instead");
+    }
+    const time::Duration passed = state.clock ? state.clock() - time::MonoTime() : time::Duration();
+    lua_pushnumber(lua, std::chrono::duration<double>(passed).count());
+    return 1;
+}
+
 // ---- Opening
 
 // Leaves the library on top.
@@ -225,6 +242,7 @@ void open_base(lua_State* lua) {
                                  {"gcinfo", say_zero},      {}};
     luaL_register(lua, nullptr, kOwn);
     guard(lua, "rawset", write_raw);
+    guard(lua, "setmetatable", write_raw);
     guard(lua, "unpack", unpack_table);
     guard(lua, "tostring", pay_for_results<32, 20>);
     lua_pop(lua, 1);
@@ -260,6 +278,9 @@ void open_others(lua_State* lua) {
     open(lua, luaopen_bit);
     guard(lua, "tohex", to_hex);
     set_library(lua, "bit");
+    lua_pushcfunction(lua, read_clock);
+    put_in_table(lua, "clock");
+    set_library(lua, "os");
     constexpr luaL_Reg kOurs[] = {{"redis", push_redis},
                                   {"cjson", push_json},
                                   {"cmsgpack", push_msgpack},

@@ -194,11 +194,12 @@ TEST(Rights, ScriptsTransactionsPrefixesAndSortObeyThem) {
             co_await hears(admin, {{"SET secret 1", "OK"}, {"RPUSH app:list secret", "1"}});
             co_await hears(
                 app, {{"EVAL \"return redis.call('set', 'app:a', 1)\" 1 app:a", "OK"},
-                      {"EVAL \"return redis.call('get', 'secret')\" 0", "NOPERM"},
-                      {"EVAL \"return redis.call('set', 'ro:a', 1)\" 0", "NOPERM"},
-                      {"EVAL \"return redis.call('incr', 'app:a')\" 0", "NOPERM"},
-                      {"EVAL \"return redis.call('publish', 'other', 1)\" 0", "NOPERM"},
-                      {"EVAL \"return redis.call('sort', 'app:list', 'get', '*')\" 0", "NOPERM"},
+                      {"EVAL \"return redis.call('get', 'secret')\" 0", "ERR ACL failure"},
+                      {"EVAL \"return redis.call('set', 'ro:a', 1)\" 0", "ERR ACL failure"},
+                      {"EVAL \"return redis.call('incr', 'app:a')\" 0", "ERR ACL failure"},
+                      {"EVAL \"return redis.call('publish', 'other', 1)\" 0", "ERR ACL failure"},
+                      {"EVAL \"return redis.call('sort', 'app:list', 'get', '*')\" 0",
+                       "ERR ACL failure"},
                       {"EVAL \"return 1\" 1 secret", "NOPERM"},
                       {"EVAL \"return tostring(redis.acl_check_cmd('get', 'ro:a'))\" 0", "true"},
                       {"EVAL \"return tostring(redis.acl_check_cmd('get', 'b'))\" 0", "false"},
@@ -237,7 +238,7 @@ TEST(Rights, EachSelectorHasItsOwnKeyspaces) {
                             {"SELECT other", "OK"},
                             {"GET a", "(nil)"},
                             {"SET a 1", "NOPERM"},
-                            {"EVAL \"return redis.call('set', 'a', 1)\" 0", "NOPERM"}});
+                            {"EVAL \"return redis.call('set', 'a', 1)\" 0", "ERR ACL failure"}});
               });
 }
 

@@ -57,6 +57,7 @@ constexpr std::pair<ByteView, Problem> kProblemOfCode[] = {
     {"OOM ", Problem::kNoRoom},
     {"WRONGTYPE ", Problem::kWrongType},
     {"NOPERM ", Problem::kForbidden},
+    {"ERR ACL failure in script: ", Problem::kForbidden},
     {"CONFLICT ", Problem::kConflict},
     {"FENCED ", Problem::kFenced},
     {"MISMATCH ", Problem::kMismatch},

@@ -19,10 +19,10 @@ using namespace flag;
 
 namespace {
 
-// Hides what could differ between regions: the database, and the addresses of tables, which also
-// decide the order of pairs(). It is one line, so that errors name the user's lines.
+// Hides what could differ between regions: the database, the clock, and the addresses of tables,
+// which also decide the order of pairs(). It is one line, so that errors name the user's lines.
 constexpr ByteView kMergePrelude =
-    "local merge, _G, load, loadstring, redis, cmsgpack, next "
+    "local merge, _G, load, loadstring, redis, cmsgpack, next, os "
     "local table = {concat = table.concat, insert = table.insert, remove = table.remove, "
     "  sort = table.sort} "
     "local tostring = function(x) return type(x) == 'string' and x or "

@@ -82,6 +82,11 @@ TEST(Channels, AScriptCountsTheSubscribers) {
             writer, {{R"lua(EVAL "return redis.call('publish', 'ne' .. 'ws', 1)" 0)lua", "2"},
                      {R"lua(EVAL "return redis.call('publish', 'other', 1)" 0)lua", "0"},
                      {R"lua(EVAL "return redis.call(unpack(ARGV))" 0 SPUBLISH news 1)lua", "1"}});
+        co_await speak(
+            writer, {{R"lua(EVAL "return redis.call('pubsub', 'numsub', 'news', 'n*')" 0)lua",
+                      R"(["news", 1, "n*", 0])"},
+                     {R"lua(EVAL "return redis.call(unpack(ARGV))" 0 PUBSUB SHARDNUMSUB news)lua",
+                      R"(["news", 1])"}});
         Client crowd = co_await stage.connect();
         for (int n = 0; n < 1000; ++n) {
             static_cast<void>(co_await crowd.ask("SUBSCRIBE a" + std::to_string(n)));

@@ -154,7 +154,7 @@ TEST(Guards, TheNameAndTheCommandAreJudged) {
                                {"IDEMPOTENT app:1 GET secret", "NOPERM"},
                                {peek, "its reply is withheld"},
                                {"IDEMPOTENT app:4 EVAL \"return redis.call('get', 'secret')\" 0",
-                                "no permissions"},
+                                "No permissions"},
                                {own, "1"},
                                {own, "1"},
                                {"MULTI", "OK"},

@@ -307,7 +307,7 @@ TEST(Sagas, ObeyTheRightsOfTheirUser) {
             {"SAGA RUN app:1 STEP 2 GET secret", "NOPERM"},
             {"SAGA RUN app:1 STEP 2 INCR app:n UNDO 2 DEL app:n", "NOPERM"},
             {R"x(SAGA RUN app:1 STEP 3 EVAL "return redis.call('get', 'secret')" 0)x",
-             "step 1: NOPERM"},
+             "step 1: ERR ACL failure"},
             {"SAGA ABANDON app:1", "NOPERM"}};
         co_await saga_hears(app, dialogue);
     });

@@ -25,16 +25,17 @@ Result<lua::Script> keys_and_arguments(wire::RespArguments words) {
     return lua::Script{.keys = rest.first(count), .arguments = rest.subspan(count)};
 }
 
-bool mentions_publish(ByteView text) {
-    return text.contains("publish") || text.contains("PUBLISH") || text.contains("Publish");
+bool mentions_channels(ByteView text) {
+    constexpr ByteView kWords[] = {"publish", "PUBLISH", "Publish", "pubsub", "PUBSUB", "PubSub"};
+    return std::ranges::any_of(kWords, [text](ByteView word) { return text.contains(word); });
 }
 
 // Other scripts do not pay for the subscribers of this node.
 std::vector<model::Audience> audiences_for(const Turn& turn, const lua::Script& script) {
     const Channels& channels = turn.service.channels();
     if (!keyspace_of(turn) || !channels.has_subscribers(*turn.client.keyspace) ||
-        !(mentions_publish(script.code) ||
-          std::ranges::any_of(script.arguments, mentions_publish))) {
+        !(mentions_channels(script.code) ||
+          std::ranges::any_of(script.arguments, mentions_channels))) {
         return {};
     }
     return channels.audiences(*turn.client.keyspace, turn.words.subspan(3));
