@@ -281,6 +281,7 @@ Task<void> EventWatch::pass_on(Source source, Partition& partition, const model:
         }
         listener_.hear(source.keyspace, event);
     }
+    listener_.end_page();
     partition.passed_on = std::max(partition.passed_on, page.until);
     passed_on_.wake_all();
 }

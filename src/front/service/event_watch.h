@@ -26,6 +26,8 @@ public:
         // Events come once, in the order of their partition's log. A message also comes after the
         // previous one of its connection.
         virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
+        // Follows the events that a partition has sent together, such as those of one command.
+        virtual void end_page() {}
         // Events of these slots may be missing, or the partition has not answered for long. For
         // changes it is also called when a loop begins, the home changes, or a loop leaves it.
         virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;

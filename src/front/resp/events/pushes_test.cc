@@ -227,6 +227,15 @@ TEST(Tracking, BroadcastsPrefixesButNotOwnWrites) {
     });
 }
 
+TEST(Tracking, BroadcastsTheKeysOfAPrefixTogether) {
+    with_two_clients([](Stage& stage, Client& reader, Client& writer) -> Task<void> {
+        co_await track(reader, "BCAST PREFIX b PREFIX a");
+        co_await speak(writer, {{"MSET b2{k} 1 a1{k} 1 c{k} 1 b1{k} 1 b2{k} 2", "OK"}});
+        EXPECT_EQ(co_await pushed(stage, reader),
+                  R"(["invalidate", ["a1{k}"]]["invalidate", ["b1{k}", "b2{k}"]])");
+    });
+}
+
 TEST(Tracking, IsRedirectedToASubscriberInResp2) {
     with_two_clients([](Stage& stage, Client& listener, Client& reader) -> Task<void> {
         const std::string id = co_await listener.ask("CLIENT ID");

@@ -19,7 +19,11 @@ namespace {
 constexpr std::size_t kTrackedBytesMax = std::size_t{128} << 20;
 constexpr std::size_t kBytesOfReader = 128;
 
-void push_invalidation(Connection& told, std::optional<ByteView> key) {
+bool skips_writes_of(const Connection& client, ByteView writer) {
+    return client.tracked->skips_own && writer == client.tracked->own_name;
+}
+
+void push_invalidation(Connection& told, const std::set<Bytes>& keys) {
     const bool is_resp3 = told.version == wire::RespVersion::k3;
     Bytes push;
     wire::RespWriter out(push, told.version);
@@ -28,13 +32,11 @@ void push_invalidation(Connection& told, std::optional<ByteView> key) {
     if (!is_resp3) {
         out.bulk("__redis__:invalidate");
     }
-    if (key) {
-        out.array(1);
-        out.bulk(*key);
-    } else {
-        out.null();
+    keys.empty() ? out.null() : out.array(keys.size());
+    for (const Bytes& key : keys) {
+        out.bulk(key);
     }
-    if (key || !told.pushes.ends_with(push)) {  // Each partition reports a FLUSHDB.
+    if (!keys.empty() || !told.pushes.ends_with(push)) {  // Each partition reports a FLUSHDB.
         told.push(push);
     }
 }
@@ -112,7 +114,7 @@ void Tracking::note_write(Watch& watch, const Connection& client, ByteView key) 
     if (found->second.empty()) {
         watch.readers.erase(found);
     }
-    invalidate(client.id, key, {});
+    invalidate(client.id, {Bytes(key)});
 }
 
 void Tracking::note_read(Watch& watch, std::uint64_t client, ByteView key) {
@@ -162,10 +164,20 @@ void Tracking::hear(KeyspaceId keyspace, const model::Event& event) {
     }
     for (const std::uint64_t id : watch.broadcast) {
         const Connection& client = *clients_.at(id);
-        if (std::ranges::any_of(client.tracked->prefixes,
-                                [&](ByteView each) { return event.name.starts_with(each); }) &&
+        const std::vector<Bytes>& prefixes = client.tracked->prefixes;
+        const auto prefix = std::ranges::find_if(
+            prefixes, [&](ByteView each) { return event.name.starts_with(each); });
+        if (prefix != prefixes.end() && !skips_writes_of(client, event.text) &&
             client.may_see(*command_table().find("client|tracking"), watch.keyspace, event.name)) {
-            invalidate(id, event.name, event.text);
+            gathered_[{id, *prefix}].insert(event.name);
+        }
+    }
+}
+
+void Tracking::end_page() {
+    for (auto& [client_and_prefix, keys] : std::exchange(gathered_, {})) {
+        if (clients_.contains(client_and_prefix.first)) {
+            invalidate(client_and_prefix.first, std::move(keys));
         }
     }
 }
@@ -173,7 +185,7 @@ void Tracking::hear(KeyspaceId keyspace, const model::Event& event) {
 void Tracking::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
     if (wants(keyspace)) {
         for (const std::uint64_t id : watches_[keyspace].clients) {
-            invalidate(id, std::nullopt, {});
+            invalidate(id, {});
         }
         if (cluster_.partitions(keyspace).empty()) {  // It was dropped.
             watches_.erase(keyspace);
@@ -183,39 +195,37 @@ void Tracking::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
 
 void Tracking::forget(Watch& watch, Readers::iterator key, ByteView writer) {
     for (const std::uint64_t id : key->second) {
-        if (watch.clients.contains(id) && !watch.broadcast.contains(id)) {
-            invalidate(id, key->first, writer);
+        if (watch.clients.contains(id) && !watch.broadcast.contains(id) &&
+            !skips_writes_of(*clients_.at(id), writer)) {
+            invalidate(id, {key->first});
         }
         watch.bytes -= kBytesOfReader + key->first.size();
     }
     watch.readers.erase(key);
 }
 
-// Without a key, the client drops all that it has.
-void Tracking::invalidate(std::uint64_t id, std::optional<ByteView> key, ByteView writer) {
+// Without keys, the client drops all that it has.
+void Tracking::invalidate(std::uint64_t id, std::set<Bytes> keys) {
     Connection& client = *clients_.at(id);
     const Tracked& how = *client.tracked;
-    if (how.skips_own && writer == how.own_name) {
-        return;
-    }
     if (how.redirect != 0) {
         reactors_.tell(sessions_.reactor_of(how.redirect),
-                       [id, to = how.redirect, key = std::optional<Bytes>(key)](Tracking& there) {
-                           there.redirect(id, to, key);
+                       [id, to = how.redirect, keys = std::move(keys)](Tracking& there) {
+                           there.redirect(id, to, keys);
                        });
     } else if (client.version == wire::RespVersion::k3) {
-        push_invalidation(client, key);
+        push_invalidation(client, keys);
     }
 }
 
-void Tracking::redirect(std::uint64_t from, std::uint64_t to, std::optional<ByteView> key) {
+void Tracking::redirect(std::uint64_t from, std::uint64_t to, const std::set<Bytes>& keys) {
     RespSession* const other = sessions_.find(to);
     if (other == nullptr) {
         reactors_.tell(sessions_.reactor_of(from),
                        [from](Tracking& there) { there.tell_of_broken_redirect(from); });
     } else if (Connection& told = other->client();
                told.version == wire::RespVersion::k3 || !told.subscribed.empty()) {
-        push_invalidation(told, key);
+        push_invalidation(told, keys);
     }
 }
 

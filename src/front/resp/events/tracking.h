@@ -3,6 +3,9 @@
 // A key is noted before it is read, and the read is made to see every change that this node has
 // heard of. So each later change is heard, and its push follows the reply. When changes may have
 // been missed, the clients are told to drop everything.
+//
+// As in Redis, a push names one key. With BCAST it names all keys of one prefix that have changed
+// together.
 #pragma once
 
 #include <map>
@@ -59,6 +62,7 @@ private:
 
     [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
     void hear(model::KeyspaceId keyspace, const model::Event& event) override;
+    void end_page() override;
     void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
 
     Watch& join(const Connection& client);
@@ -66,14 +70,16 @@ private:
     void note_read(Watch& watch, std::uint64_t client, ByteView key);
     void note_write(Watch& watch, const Connection& client, ByteView key);
     void forget(Watch& watch, Readers::iterator key, ByteView writer);
-    void invalidate(std::uint64_t id, std::optional<ByteView> key, ByteView writer);
-    void redirect(std::uint64_t from, std::uint64_t to, std::optional<ByteView> key);
+    void invalidate(std::uint64_t id, std::set<Bytes> keys);
+    void redirect(std::uint64_t from, std::uint64_t to, const std::set<Bytes>& keys);
     void tell_of_broken_redirect(std::uint64_t id);
 
     service::Cluster& cluster_;
     const RespSessions& sessions_;
     std::map<std::uint64_t, Connection*> clients_;
     std::map<model::KeyspaceId, Watch> watches_;
+    // The changed keys of the present page, by client and prefix.
+    std::map<std::pair<std::uint64_t, Bytes>, std::set<Bytes>> gathered_;
     service::EventWatch watch_;
     world::Counterparts<Tracking> reactors_;
 };
