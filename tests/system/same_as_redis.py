@@ -118,7 +118,7 @@ def play(ports, lines, database, is_spread=False):
                             for word in shlex.split(text)])
         if verb == " waits":
             watcher = watchers[port_of(name)]
-            wait(line, lambda: "flags=b" in watcher.ask(["CLIENT", "LIST", "ID", ids[name]]))
+            wait(line, lambda: re.search("flags=x?b", watcher.ask(["CLIENT", "LIST", "ID", ids[name]])))
         elif text.startswith("HELLO"):
             clients[name].read()
         else:

@@ -28,13 +28,27 @@ WaitingLines::Kind kind_of(const Command& command) {
 
 }  // namespace
 
+// An operator's request over HTTP is never held.
+bool RespSession::is_held_by_pause(const Command& command, wire::RespArguments words) {
+    wire::RespWriter out(replies_, client_.version);
+    return client_.outer == nullptr &&
+           service_.pause().holds({service_, client_, command, words, out});
+}
+
 // Returns false if the connection is to be closed. A node that stops does not wait for the pause.
-Task<bool> RespSession::sit_out_pause(const Command& command) {
+// The command of a client that has gone is dropped: it may have sent it elsewhere by now.
+Task<bool> RespSession::sit_out_pause(const Command& command, wire::RespArguments words) {
     if (!co_await send() || leaving_) {
         co_return false;
     }
     become_idle();
-    co_await service_.pause().await_turn(command);
+    world::Scope watching(service_.world().scheduler());
+    watching.spawn("watch_client", watch_client([this] { cancel(); }));
+    sits_out_pause_ = true;
+    while (is_paused(command, words)) {
+        co_await service_.pause().await_end();
+    }
+    sits_out_pause_ = false;
     idle_ = false;
     stopwatch_.received(service_.world());
     co_return true;
@@ -82,7 +96,8 @@ Task<void> RespSession::block(Turn& turn) {
                 call.words = model::CallWords::of(wait.words);
             }
             if (is_first) {
-                watching.spawn("watch_client", watch_client(waiter));
+                watching.spawn("watch_client",
+                               watch_client([&waiter] { waiter.release(Release::kClientIsGone); }));
             }
             const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
             if (co_await await_keys(waiter, began + std::chrono::milliseconds(ms))) {
@@ -131,11 +146,11 @@ Task<bool> RespSession::await_keys(Waiters::Waiter& waiter, time::MonoTime due) 
 }
 
 // A client that has gone must not take an element. What it sends meanwhile is kept for later.
-Task<void> RespSession::watch_client(Waiters::Waiter& waiter) {
+Task<void> RespSession::watch_client(std::function<void()> on_gone) {
     while (early_.size() < kEarlyBytesMax) {
         const auto received = co_await stream_.read(kReadBytes);
         if (!received || received->empty()) {
-            waiter.release(Release::kClientIsGone);
+            on_gone();
             co_return;
         }
         service_.statistics().traffic.bytes_in += received->size();

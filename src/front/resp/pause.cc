@@ -2,18 +2,36 @@
 
 #include <algorithm>
 
-#include "resp/command.h"
+#include "resp/answer.h"
 #include "world/deadline.h"
 
 namespace distkv::resp {
 
 namespace {
 
-// These have no flag that says so, but may write.
-constexpr ByteView kMayWrite[] = {"commit", "exec", "explain", "with"};
-// An operator must be able to log in, see the pause, and end it.
-constexpr ByteView kNeverPaused[] = {"auth",  "client|pause", "client|unpause",
-                                     "hello", "info",         "shutdown"};
+// These have no flag that says so, but may write. PFCOUNT does only in Redis.
+constexpr ByteView kMayWrite[] = {"commit", "explain", "pfcount", "with"};
+
+// A script may write unless it has declared `no-writes`, which its plan shows.
+bool may_write(const Command& command, const Plan& plan) {
+    return command.group == "scripting" && !plan.ops.empty()
+               ? plan.writes()
+               : (command.flags & flag::kWrite) != 0 ||
+                     std::ranges::count(kMayWrite, command.name) > 0;
+}
+
+bool may_write(const Turn& turn) {
+    if (turn.command.name == "exec" && turn.client.transaction) {
+        return std::ranges::any_of(turn.client.transaction->queue, [](const Queued& each) {
+            return may_write(*each.command, each.plan);
+        });
+    }
+    Plan plan;
+    if (turn.command.group == "scripting" && is_planned(turn.command) && !make_plan(turn, plan)) {
+        plan.clear();
+    }
+    return may_write(turn.command, plan);
+}
 
 }  // namespace
 
@@ -36,13 +54,10 @@ time::Duration Pause::left() {
     return until_.value_or(now) - now;
 }
 
-bool Pause::still_holds(const Command& command) {
-    if (left() == time::Duration::zero()) {
-        return false;
-    }
-    return holds_reads_ ? std::ranges::count(kNeverPaused, command.name) == 0
-                        : (command.flags & flag::kWrite) != 0 ||
-                              std::ranges::count(kMayWrite, command.name) > 0;
+// Redis holds even CLIENT UNPAUSE, so that only a restart ends a pause that was set too long.
+bool Pause::holds(const Turn& turn) {
+    return left() > time::Duration::zero() &&
+           (holds_reads_ ? turn.command.name != "client|unpause" : may_write(turn));
 }
 
 Task<Result<void>> Pause::await_lift() {
@@ -52,10 +67,8 @@ Task<Result<void>> Pause::await_lift() {
     co_return Result<void>();
 }
 
-Task<void> Pause::await_turn(const Command& command) {
-    while (holds(command)) {
-        static_cast<void>(co_await world::with_deadline(world_.scheduler(), *until_, await_lift()));
-    }
+Task<void> Pause::await_end() {
+    static_cast<void>(co_await world::with_deadline(world_.scheduler(), *until_, await_lift()));
 }
 
 }  // namespace distkv::resp

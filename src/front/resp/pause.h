@@ -7,7 +7,7 @@
 
 namespace distkv::resp {
 
-struct Command;
+struct Turn;
 
 class Pause {
 public:
@@ -17,14 +17,15 @@ public:
     void begin(time::Duration length, bool holds_reads);
     void lift();
 
-    [[nodiscard]] bool holds(const Command& command) { return until_ && still_holds(command); }
-    Task<void> await_turn(const Command& command);
+    [[nodiscard]] bool may_hold() const { return until_.has_value(); }  // The fast path of holds().
+    [[nodiscard]] bool holds(const Turn& turn);
+    // Call it only while the pause holds something. Another one may have begun when it returns.
+    Task<void> await_end();
 
     [[nodiscard]] time::Duration left();  // Zero if there is no pause.
     [[nodiscard]] bool holds_reads() const { return holds_reads_; }
 
 private:
-    bool still_holds(const Command& command);
     Task<Result<void>> await_lift();
 
     world::World& world_;

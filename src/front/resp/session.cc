@@ -177,7 +177,7 @@ Task<bool> RespSession::answer_all() {
     RespArguments words;
     RespRequestDecoder::Found found{};
     for (;;) {
-        found = decoder_.find(words);
+        found = find_request(words);
         if (found != RespRequestDecoder::Found::kRequest) {
             if (found == RespRequestDecoder::Found::kError || !may_have_more_ ||
                 pipeline_.is_empty() || pipeline_.is_full() || !co_await read_on()) {
@@ -186,14 +186,15 @@ Task<bool> RespSession::answer_all() {
             continue;
         }
         Result<const Command*> command = admit(service_, client_, words);
-        if (const bool is_held = command && is_paused(**command);
+        if (const bool is_held = command && is_paused(**command, words);
             is_held || !pipeline_.is_empty()) {
             if (command && !is_held && join_pipeline(**command, words)) {
                 continue;
             }
             const std::uint64_t rights_version = client_.rights_version;
             if ((!pipeline_.is_empty() && !co_await answer_pipeline()) ||
-                (command && is_paused(**command) && !co_await sit_out_pause(**command))) {
+                (command && is_paused(**command, words) &&
+                 !co_await sit_out_pause(**command, words))) {
                 co_return false;
             }
             if (rights_version != client_.rights_version) {
@@ -318,7 +319,6 @@ Task<void> RespSession::wait_for(Turn& turn) {
         stopwatch_.count(turn.inner == nullptr ? service::Measured::kNot : measured(*turn.inner));
     } else if (blocks(*command_)) {
         co_await block(turn);
-        decoder_.feed(std::exchange(early_, {}));
     } else {
         // begin() has found the keyspace.
         co_await answer_plan(turn, plan_, *context_of(turn, plan_.ops));

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 #include "resp/command.h"
@@ -35,6 +36,11 @@ public:
     [[nodiscard]] Connection& client() { return client_; }
     [[nodiscard]] const CommandWatch& watch() const { return watch_; }
 
+    // Whether it waits for a key, or for the end of a CLIENT PAUSE.
+    [[nodiscard]] bool is_blocked() const {
+        return sits_out_pause_ || service_.waiters().find(client_.id) != nullptr;
+    }
+
     Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
     void leave() override { leaving_ = true; }
@@ -59,11 +65,17 @@ private:
     void become_idle();
     Task<void> send_pushes();
 
+    wire::RespRequestDecoder::Found find_request(wire::RespArguments& words) {
+        if (!early_.empty()) {
+            decoder_.feed(std::exchange(early_, {}));
+        }
+        return decoder_.find(words);
+    }
     [[nodiscard]] std::size_t bytes_held() const {
         return client_.queued_bytes() + decoder_.pending();
     }
-    [[nodiscard]] bool is_paused(const Command& command) const {
-        return service_.pause().holds(command) && client_.outer == nullptr;
+    [[nodiscard]] bool is_paused(const Command& command, wire::RespArguments words) {
+        return service_.pause().may_hold() && is_held_by_pause(command, words);
     }
 
     // pipelining.cc
@@ -75,17 +87,18 @@ private:
     Task<bool> answer_pipeline();
 
     // blocking.cc
-    Task<bool> sit_out_pause(const Command& command);
+    bool is_held_by_pause(const Command& command, wire::RespArguments words);
+    Task<bool> sit_out_pause(const Command& command, wire::RespArguments words);
     Task<void> block(Turn& turn);
     Task<Result<model::Done>> attempt(Turn& turn, Waiters::Waiter& waiter);
     Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
-    Task<void> watch_client(Waiters::Waiter& waiter);
+    Task<void> watch_client(std::function<void()> on_gone);
 
     RespService& service_;
     world::Stream& stream_;
     Connection client_;
     wire::RespRequestDecoder decoder_;
-    Bytes early_;  // Received while a command blocks, whose words are in the decoder.
+    Bytes early_;  // Received while a command waits, whose words are in the decoder.
     Bytes replies_;
     std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
     Plan plan_;
@@ -98,6 +111,7 @@ private:
     bool is_greeted_ = false;
     bool idle_ = false;
     bool leaving_ = false;
+    bool sits_out_pause_ = false;
 
     // Replies and pushes take turns: a stream has one write under way.
     bool writing_ = false;

@@ -41,7 +41,7 @@ Totals totals_of_reactor(RespService& service) {
     std::uint64_t& subscribed = own.fields["pubsub_clients"];
     std::uint64_t& tracked = own.fields["tracking_clients"];
     for (const auto& [id, session] : service.sessions().by_id) {
-        blocked += service.waiters().find(id) == nullptr ? 0 : 1;
+        blocked += session->is_blocked() ? 1 : 0;
         subscribed += session->client().subscribed.empty() ? 0 : 1;
         tracked += session->client().tracked ? 1 : 0;
     }

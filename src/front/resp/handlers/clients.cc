@@ -14,11 +14,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::string flags_of(RespService& service, const Connection& client) {
-    const std::string flags =
-        std::string(client.subscribed.empty() ? "" : "P") + (client.transaction ? "x" : "") +
-        (service.waiters().find(client.id) == nullptr ? "" : "b") + (client.tracked ? "t" : "") +
-        (service.sessions().monitors.contains(client.id) ? "O" : "");
+std::string flags_of(RespService& service, RespSession& session) {
+    const Connection& client = session.client();
+    const std::string flags = std::string(client.subscribed.empty() ? "" : "P") +
+                              (client.transaction ? "x" : "") + (session.is_blocked() ? "b" : "") +
+                              (client.tracked ? "t" : "") +
+                              (service.sessions().monitors.contains(client.id) ? "O" : "");
     return flags.empty() ? "N" : flags;
 }
 
@@ -34,7 +35,7 @@ std::string line_of(RespService& service, RespSession& session, distkv::time::Mo
         "id={} addr={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
         "watch={} cmd={} user={} resp={} lib-name={} lib-ver={}\n",
         client.id, client.peer, client.name, (now - client.since) / 1s,
-        (now - session.watch().last_began()) / 1s, flags_of(service, client), client.database,
+        (now - session.watch().last_began()) / 1s, flags_of(service, session), client.database,
         names.at(Subscriptions::kChannel).size(), names.at(Subscriptions::kPattern).size(),
         names.at(Subscriptions::kShard).size(),
         client.transaction ? std::ssize(client.transaction->queue) : -1, client.watched.size(),
@@ -169,7 +170,8 @@ void client_pause(Turn& turn) {
     const auto ms = integer_in(turn.words[2]);
     const ByteView mode = turn.words.size() > 3 ? turn.words[3] : "ALL";
     if (turn.words.size() > 4) {
-        turn.out.error(kSyntaxError);
+        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
+                       in_quotes(turn.words[1]) + ". Try CLIENT HELP.");
     } else if (!says(mode, "ALL") && !says(mode, "WRITE")) {
         turn.out.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
     } else if (!ms || *ms > kPauseMsMax) {

@@ -161,17 +161,48 @@ TEST(ServerCommands, APauseHoldsWritesUntilItEndsOrIsLifted) {
         EXPECT_EQ(co_await client.reply(), "(nil)");
         co_await speak(admin, {{"GET a", "(nil)"}});
         co_await expect_in(admin, "INFO clients", "paused_actions:write");
+        co_await expect_in(admin, "INFO clients", "blocked_clients:1");
         EXPECT_EQ(co_await client.reply(), "1");
         EXPECT_EQ(co_await client.reply(), "2");
         EXPECT_GE(stage.world.mono_now() - began, 5s);
 
         co_await speak(admin, {{"CLIENT PAUSE 900000", "OK"}});
+        co_await client.send("INFO clients\r\n");
+        co_await stage.world.sleep_for(1s);
         co_await client.send("GET a\r\n");
         co_await stage.world.sleep_for(1s);
-        co_await expect_in(admin, "INFO commandstats", "cmdstat_get:calls=2,");
         co_await speak(admin, {{"CLIENT UNPAUSE", "OK"}});
+        EXPECT_TRUE((co_await client.reply()).contains("paused_actions:none"));
         EXPECT_EQ(co_await client.reply(), "\"2\"");
         EXPECT_LT(stage.world.mono_now() - began, 60s);
+    });
+}
+
+TEST(ServerCommands, APauseOfWritesLetsScriptsPassThatDeclareNone) {
+    talk([](Stage& stage, Client& client) -> Task<void> {
+        const time::MonoTime began = stage.world.mono_now();
+        const std::string reads = R"(EVAL "#!lua flags=no-writes\nreturn 1" 0)";
+        co_await speak(client, {{"CLIENT PAUSE 60000 WRITE", "OK"},
+                                {reads, "1"},
+                                {"MULTI", "OK"},
+                                {reads, "QUEUED"},
+                                {"EXEC", "[1]"}});
+        EXPECT_LT(stage.world.mono_now() - began, 60s);
+        co_await speak(client, {{R"(EVAL "return 1" 0)", "1"}});
+        EXPECT_GE(stage.world.mono_now() - began, 60s);
+    });
+}
+
+TEST(ServerCommands, AHeldCommandGoesWithItsClient) {
+    talk([](Stage& stage, Client& admin) -> Task<void> {
+        co_await speak(admin, {{"CLIENT PAUSE 5000 WRITE", "OK"}});
+        {
+            Client leaves = co_await stage.connect();
+            co_await leaves.send("INCR a\r\n");
+            co_await stage.world.sleep_for(1s);
+        }
+        co_await stage.world.sleep_for(10s);
+        co_await speak(admin, {{"GET a", "(nil)"}});
     });
 }
 
