@@ -234,6 +234,11 @@ step_monitoring() {
     timeout 300 tests/system/monitoring.py
 }
 
+step_exporter() {
+    command -v prometheus-redis-exporter >/dev/null || unpack prometheus-redis-exporter
+    timeout 120 tests/system/exporter.py
+}
+
 step_regions() { timeout 300 tests/system/try_page.py docs/operate/regions.md; }
 
 step_failover() { timeout 300 tests/system/try_page.py docs/operate/failover.md; }

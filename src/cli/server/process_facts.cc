@@ -27,6 +27,7 @@ std::optional<service::ProcessFacts> ask_process(std::uint64_t limit_bytes) {
     return service::ProcessFacts{
         .id = ::getpid(),
         .resident_bytes = resident_pages * static_cast<std::uint64_t>(::getpagesize()),
+        .resident_bytes_peak = static_cast<std::uint64_t>(usage.ru_maxrss) * 1024,
         .limit_bytes = limit_bytes,
         .user_time = span(usage.ru_utime),
         .system_time = span(usage.ru_stime)};

@@ -74,6 +74,7 @@ Task<void> RespSession::block(Turn& turn) {
          .wanted = {client_.keyspace->id, {keys.begin(), keys.end()}, kind_of(*command_)},
          .takes = plan_.writes()});
     client_.blocked_in = &turn;
+    has_timeout_ = false;
     world::Scope watching(service_.world().scheduler());
     for (bool is_first = true;; is_first = false) {
         const Result<model::Done> done = co_await attempt(turn, waiter);
@@ -99,6 +100,7 @@ Task<void> RespSession::block(Turn& turn) {
                 watching.spawn("watch_client",
                                watch_client([&waiter] { waiter.release(Release::kClientIsGone); }));
             }
+            has_timeout_ = wait.timeout_ms > 0;
             const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
             if (co_await await_keys(waiter, began + std::chrono::milliseconds(ms))) {
                 continue;
@@ -153,7 +155,7 @@ Task<void> RespSession::watch_client(std::function<void()> on_gone) {
             on_gone();
             co_return;
         }
-        service_.statistics().traffic.bytes_in += received->size();
+        service_.statistics().traffic.count_read(*received, decoder_.pending() + early_.size());
         early_ += *received;
     }
 }

@@ -78,7 +78,7 @@ Task<bool> RespSession::read_on() {
     if (!received || received->empty()) {
         co_return false;
     }
-    service_.statistics().traffic.bytes_in += received->size();
+    service_.statistics().traffic.count_read(*received, decoder_.pending());
     may_have_more_ = received->size() == kReadBytes;
     decoder_.feed(*received);
     co_return true;

@@ -127,7 +127,7 @@ bool RespSession::take_in(ByteView received, const Result<void>& room) {
     stopwatch_.received(service_.world());
     service_.statistics().traffic.sample(service_.world().pass_began(),
                                          service_.counters().commands);
-    service_.statistics().traffic.bytes_in += received.size();
+    service_.statistics().traffic.count_read(received, decoder_.pending());
     may_have_more_ = received.size() == kReadBytes;
     decoder_.feed(received);
     replies_.reserve(std::min(sent_last_, kReadBytes));
@@ -355,7 +355,7 @@ Task<bool> RespSession::send() {
     }
     writing_ = true;
     sent_last_ = replies_.size();
-    service_.statistics().traffic.bytes_out += sent_last_;
+    service_.statistics().traffic.count_write(replies_);
     const auto sent = co_await stream_.write(std::exchange(replies_, {}));
     client_.mute.keep(replies_);
     writing_ = false;
@@ -393,7 +393,8 @@ Task<void> RespSession::send_pushes() {
             continue;
         }
         writing_ = true;
-        service_.statistics().traffic.bytes_out += client_.pushes.size();
+        sent_last_ = client_.pushes.size();
+        service_.statistics().traffic.count_write(client_.pushes);
         const auto sent = co_await stream_.write(std::exchange(client_.pushes, {}));
         writing_ = false;
         written_.wake_all();

@@ -40,6 +40,13 @@ public:
     [[nodiscard]] bool is_blocked() const {
         return sits_out_pause_ || service_.waiters().find(client_.id) != nullptr;
     }
+    [[nodiscard]] bool awaits_timeout() const {
+        return has_timeout_ && service_.waiters().find(client_.id) != nullptr;
+    }
+    [[nodiscard]] std::size_t buffered_bytes() const {
+        return bytes_held() + early_.size() + replies_.size() + client_.pushes.size() +
+               (writing_ ? sent_last_ : 0);
+    }
 
     Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
@@ -112,6 +119,7 @@ private:
     bool idle_ = false;
     bool leaving_ = false;
     bool sits_out_pause_ = false;
+    bool has_timeout_ = false;  // Its last blocking command.
 
     // Replies and pushes take turns: a stream has one write under way.
     bool writing_ = false;

@@ -1,6 +1,7 @@
 // What INFO, SLOWLOG and LATENCY tell about the commands that this node has answered over RESP.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -58,6 +59,8 @@ struct Spikes {
 struct Traffic {
     std::uint64_t bytes_in = 0;
     std::uint64_t bytes_out = 0;
+    std::uint64_t reads = 0;  // From sockets.
+    std::uint64_t writes = 0;
     std::uint64_t hits = 0;  // These two count reads of single keys, outside transactions.
     std::uint64_t misses = 0;
 
@@ -67,11 +70,23 @@ struct Traffic {
         std::uint64_t commands = 0;
         std::uint64_t bytes_in = 0;
         std::uint64_t bytes_out = 0;
+        std::size_t input_bytes_max = 0;  // The fullest buffers of a client since then.
+        std::size_t output_bytes_max = 0;
     };
     Sample older;
     Sample newer;
 
     void sample(time::MonoTime now, std::uint64_t commands);  // Call it before each count.
+    void count_read(ByteView received, std::size_t bytes_before) {
+        ++reads;
+        bytes_in += received.size();
+        newer.input_bytes_max = std::max(newer.input_bytes_max, bytes_before + received.size());
+    }
+    void count_write(ByteView sent) {
+        ++writes;
+        bytes_out += sent.size();
+        newer.output_bytes_max = std::max(newer.output_bytes_max, sent.size());
+    }
 };
 
 struct Statistics {

@@ -18,6 +18,8 @@ Totals totals_of_reactor(RespService& service) {
     const auto per_second = [&](std::uint64_t count) {
         return count * 1000 / std::max<std::uint64_t>(1, time::to_micros(now - before.at) / 1000);
     };
+    const Traffic::Sample& since = statistics.traffic.newer;
+    const Tracking::Sizes tracking = service.tracking().sizes();
     Totals own{
         .fields = {{"connected_clients", service.counters().connections_open},
                    {"total_connections_received", since_reset(&Counters::connections_accepted)},
@@ -27,6 +29,16 @@ Totals totals_of_reactor(RespService& service) {
                    {"protocol_errors", since_reset(&Counters::protocol_errors)},
                    {"total_net_input_bytes", statistics.traffic.bytes_in},
                    {"total_net_output_bytes", statistics.traffic.bytes_out},
+                   {"total_reads_processed", statistics.traffic.reads},
+                   {"total_writes_processed", statistics.traffic.writes},
+                   {"client_recent_max_input_buffer",
+                    std::max(before.input_bytes_max, since.input_bytes_max)},
+                   {"client_recent_max_output_buffer",
+                    std::max(before.output_bytes_max, since.output_bytes_max)},
+                   {"tracking_total_keys", tracking.keys},
+                   {"tracking_total_items", tracking.readers},
+                   {"tracking_total_prefixes", tracking.prefixes},
+                   {"used_memory_scripts", service.scripts().code_bytes()},
                    {"instantaneous_ops_per_sec",
                     per_second(service.counters().commands - before.commands)},
                    {"instantaneous_input_kbps",
@@ -40,8 +52,12 @@ Totals totals_of_reactor(RespService& service) {
     std::uint64_t& blocked = own.fields["blocked_clients"];
     std::uint64_t& subscribed = own.fields["pubsub_clients"];
     std::uint64_t& tracked = own.fields["tracking_clients"];
+    std::uint64_t& timed = own.fields["clients_in_timeout_table"];
+    std::uint64_t& buffered = own.fields["mem_clients_normal"];
     for (const auto& [id, session] : service.sessions().by_id) {
         blocked += session->is_blocked() ? 1 : 0;
+        timed += session->awaits_timeout() ? 1 : 0;
+        buffered += session->buffered_bytes();
         subscribed += session->client().subscribed.empty() ? 0 : 1;
         tracked += session->client().tracked ? 1 : 0;
     }
@@ -62,7 +78,8 @@ Task<Totals> totals_of_node(RespService& service) {
     Totals all;
     for (const Totals& one : each) {
         for (const auto& [name, count] : one.fields) {
-            all.fields[name] += count;
+            std::uint64_t& total = all.fields[name];
+            total = name.contains("_max_") ? std::max(total, count) : total + count;
         }
         for (const auto& [code, count] : one.errors) {
             all.errors[code] += count;

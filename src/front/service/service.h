@@ -20,6 +20,7 @@ namespace distkv::service {
 struct ProcessFacts {
     std::int64_t id = 0;
     std::uint64_t resident_bytes = 0;
+    std::uint64_t resident_bytes_peak = 0;
     std::uint64_t limit_bytes = 0;  // Its memory.limit.
     time::Duration user_time{};
     time::Duration system_time{};

@@ -110,6 +110,7 @@ void Tracking::note_write(Watch& watch, const Connection& client, ByteView key) 
         found->second.erase(client.id) == 0) {
         return;
     }
+    --watch.reader_count;
     watch.bytes -= kBytesOfReader + key.size();
     if (found->second.empty()) {
         watch.readers.erase(found);
@@ -119,6 +120,7 @@ void Tracking::note_write(Watch& watch, const Connection& client, ByteView key) 
 
 void Tracking::note_read(Watch& watch, std::uint64_t client, ByteView key) {
     if (watch.readers[Bytes(key)].insert(client).second) {
+        ++watch.reader_count;
         watch.bytes += kBytesOfReader + key.size();
     }
     while (watch.bytes > kTrackedBytesMax) {
@@ -148,6 +150,20 @@ time::Duration Tracking::age(const Connection& client) {
         }
     }
     return oldest;
+}
+
+Tracking::Sizes Tracking::sizes() const {
+    Sizes all;
+    for (const auto& [keyspace, watch] : watches_) {
+        all.keys += watch.readers.size();
+        all.readers += watch.reader_count;
+    }
+    std::set<ByteView> prefixes;
+    for (const auto& [id, client] : clients_) {
+        prefixes.insert(client->tracked->prefixes.begin(), client->tracked->prefixes.end());
+    }
+    all.prefixes = prefixes.size();
+    return all;
 }
 
 bool Tracking::wants(KeyspaceId keyspace) const {
@@ -201,6 +217,7 @@ void Tracking::forget(Watch& watch, Readers::iterator key, ByteView writer) {
         }
         watch.bytes -= kBytesOfReader + key->first.size();
     }
+    watch.reader_count -= key->second.size();
     watch.readers.erase(key);
 }
 

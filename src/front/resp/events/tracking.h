@@ -48,6 +48,12 @@ public:
     time::Duration age(const Connection& client);
 
     [[nodiscard]] std::size_t clients() const { return clients_.size(); }
+    struct Sizes {
+        std::size_t keys = 0;
+        std::size_t readers = 0;  // A client counts once for each key that it has read.
+        std::size_t prefixes = 0;
+    };
+    [[nodiscard]] Sizes sizes() const;
 
 private:
     // Clients that have stopped stay among the readers until the key changes.
@@ -57,6 +63,7 @@ private:
         std::set<std::uint64_t> clients;
         std::set<std::uint64_t> broadcast;
         Readers readers;
+        std::size_t reader_count = 0;
         std::size_t bytes = 0;
     };
 

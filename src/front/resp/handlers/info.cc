@@ -84,7 +84,9 @@ std::string clients(const Facts& facts) {
     const Duration paused = service.pause().left();
     return totals(facts, {"connected_clients"}) +
            line("maxclients", service.counters().connections_max) +
-           totals(facts, {"blocked_clients", "pubsub_clients", "tracking_clients"}) +
+           totals(facts, {"client_recent_max_input_buffer", "client_recent_max_output_buffer",
+                          "blocked_clients", "pubsub_clients", "tracking_clients",
+                          "clients_in_timeout_table"}) +
            line("paused_actions", paused == 0s                    ? "none"
                                   : service.pause().holds_reads() ? "all"
                                                                   : "write") +
@@ -92,11 +94,21 @@ std::string clients(const Facts& facts) {
 }
 
 std::string memory(const Facts& facts) {
-    std::string text = facts.selected ? size_lines("used_memory", facts.selected->usage.bytes) : "";
-    if (facts.process) {
-        text += size_lines("used_memory_rss", facts.process->resident_bytes) +
-                size_lines("memory_limit", facts.process->limit_bytes);
+    std::string text;
+    if (facts.selected) {
+        text = size_lines("used_memory", facts.selected->usage.bytes) +
+               line("used_memory_dataset", facts.selected->usage.bytes);
     }
+    if (const auto& process = facts.process) {
+        // The kernel updates the peak only now and then.
+        text += size_lines("used_memory_rss", process->resident_bytes) +
+                size_lines("used_memory_peak",
+                           std::max(process->resident_bytes_peak, process->resident_bytes)) +
+                size_lines("memory_limit", process->limit_bytes);
+    }
+    text += size_lines("used_memory_scripts", facts.totals.fields.at("used_memory_scripts")) +
+            line("number_of_cached_scripts", facts.turn.service.scripts().size()) +
+            totals(facts, {"mem_clients_normal"});
     if (const auto keyspace = keyspace_of(facts.turn)) {
         const model::MemoryLimit limit = facts.turn.service.cluster().limit_of(*keyspace);
         text += size_lines("maxmemory", limit.bytes) +
@@ -133,7 +145,8 @@ std::string stats(const Facts& facts) {
            subscribed("pubsub_channels", Subscriptions::kChannel) +
            subscribed("pubsub_patterns", Subscriptions::kPattern) +
            subscribed("pubsubshard_channels", Subscriptions::kShard) +
-           totals(facts, {"expired_keys"}) +
+           totals(facts, {"total_reads_processed", "total_writes_processed", "tracking_total_keys",
+                          "tracking_total_items", "tracking_total_prefixes", "expired_keys"}) +
            (facts.selected ? line("evicted_keys", facts.selected->usage.evicted) : "");
 }
 

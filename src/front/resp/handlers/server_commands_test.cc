@@ -152,6 +152,30 @@ TEST(ServerCommands, AMonitorSeesCommandsAndNoPasswords) {
     });
 }
 
+TEST(ServerCommands, InfoCountsWhatClientsLeaveOnTheNode) {
+    talk([](Stage& stage, Client& one) -> Task<void> {
+        Client two = co_await stage.connect();
+        Client three = co_await stage.connect();
+        co_await speak(one, {{"CLIENT TRACKING ON", "OK"}, {"MGET a b", "[(nil), (nil)]"}});
+        co_await speak(two, {{"CLIENT TRACKING ON", "OK"}, {"GET a", "(nil)"}});
+        co_await speak(three, {{"CLIENT TRACKING ON BCAST PREFIX x", "OK"},
+                               {R"(EVAL "return 1" 0)", "1"},
+                               {"SET c " + std::string(5000, 'v'), "OK"}});
+        co_await expect_in(one, "INFO", "client_recent_max_input_buffer:5008\r");
+        co_await expect_in(one, "INFO", "tracking_total_items:3\r");
+        co_await speak(three, {{"SET a 1", "OK"}});
+        co_await three.send("BLPOP list 0\r\n");
+        co_await two.send("BLPOP list 100\r\n");
+        co_await stage.world.sleep_for(5s);
+        for (const char* const part :
+             {"blocked_clients:2", "clients_in_timeout_table:1", "tracking_total_prefixes:1",
+              "number_of_cached_scripts:1", "used_memory_scripts:8", "tracking_total_keys:1",
+              "tracking_total_items:1", "client_recent_max_input_buffer:6"}) {
+            co_await expect_in(one, "INFO", part + std::string("\r"));
+        }
+    });
+}
+
 TEST(ServerCommands, APauseHoldsWritesUntilItEndsOrIsLifted) {
     talk([](Stage& stage, Client& admin) -> Task<void> {
         Client client = co_await stage.connect();

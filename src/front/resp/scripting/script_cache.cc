@@ -57,6 +57,16 @@ std::vector<Bytes> words_of_first_line(ByteView code) {
     }
 }
 
+std::size_t ScriptCache::code_bytes() const {
+    std::size_t bytes = 0;
+    for (const Scripts* const scripts : {&recent_, &older_}) {
+        for (const auto& [sha, script] : *scripts) {
+            bytes += script.code.size();
+        }
+    }
+    return bytes;
+}
+
 const KnownScript* ScriptCache::find(ByteView sha) {
     if (const auto found = recent_.find(sha); found != recent_.end()) {
         return &found->second;

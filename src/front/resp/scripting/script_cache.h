@@ -34,6 +34,8 @@ public:
         }
     }
     [[nodiscard]] std::uint64_t loads() const { return loads_; }  // Of code that was new.
+    [[nodiscard]] std::size_t size() const { return recent_.size() + older_.size(); }
+    [[nodiscard]] std::size_t code_bytes() const;
 
 private:
     const KnownScript* keep(KnownScript script);
