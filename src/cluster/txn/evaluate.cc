@@ -66,6 +66,7 @@ Result<void> Attempt::follow_true_time() {
 void Attempt::prepare_start() {
     start_.first.hlc = time::Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
     start_.notified = parts_.partitions.replicas.options().notified();
+    start_.feature_level = parts_.partitions.replicas.options().feature_level();
     const auto here = parts_.partitions.replicas.here(group_);
     start_.has_journal = here && here->machine.now().state.journal_ms > 0;
 }

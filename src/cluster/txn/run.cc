@@ -27,6 +27,7 @@ Run::Run(FetchedKeys& fetched, Start start) : fetched_(fetched) {
     keys_.begin(start.now, start.first, std::move(start.seen));
     keys_.set_lag(start.lag);
     keys_.set_notified(start.notified);
+    keys_.set_feature_level(start.feature_level);
     if (start.is_large) {
         keys_.set_large();
     }

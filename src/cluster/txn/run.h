@@ -30,6 +30,7 @@ public:
         bool has_journal = false;
         bool is_large = false;
         time::Duration lag = {};  // See Workspace::set_lag().
+        std::uint64_t feature_level = model::kFeatureLevelKnown;
 
         bool operator==(const Start&) const = default;
     };

@@ -12,6 +12,7 @@ Result<Bytes> Client::evaluate(const std::vector<Words>& commands) {
     WholeKeys source([this](ByteView key) { return &keys_[Bytes(key)]; });
     Workspace workspace(source);
     workspace.begin(now_, {now_, {model::RegionId{1}, 1}}, seen_);
+    workspace.set_feature_level(feature_level.value_or(model::kFeatureLevelKnown));
     if (is_large) {
         workspace.set_large();
     }

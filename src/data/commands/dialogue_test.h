@@ -18,6 +18,7 @@ public:
     using Words = std::vector<std::string>;
 
     bool is_large = false;  // Its requests are evaluated as large ones.
+    std::optional<std::uint64_t> feature_level;
 
     // Returns the reply as one line.
     std::string ask(std::string line) { return to_string(value(std::move(line))); }

@@ -20,6 +20,7 @@
 #include "commands/table.h"
 #include "crdt/writer.h"
 #include "model/event.h"
+#include "model/feature_level.h"
 #include "model/mode.h"
 #include "storage/change_set.h"
 
@@ -134,6 +135,9 @@ public:
     // that may have expired by then can only be replaced or deleted.
     void set_lag(time::Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
 
+    // The cluster's level. An owner must set it if other nodes will read what is written.
+    void set_feature_level(std::uint64_t level) { feature_level_ = level; }
+
     // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(ByteView kinds) { notified_ = kinds; }
     // The next message that is published takes this, and names it as its previous one.
@@ -189,6 +193,7 @@ public:
     [[nodiscard]] const model::ModeRules& rules() const {
         return rules_of(branch_ ? model::Mode::kActive : model::Mode::kPrimary);
     }
+    [[nodiscard]] std::uint64_t feature_level() const { return feature_level_; }
     [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
     [[nodiscard]] time::Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
@@ -261,6 +266,7 @@ private:
     OpenKey* last_opened_ = nullptr;  // A command asks for its key several times.
     time::Hlc now_;
     std::int64_t lag_ms_ = 0;
+    std::uint64_t feature_level_ = model::kFeatureLevelKnown;
     time::Hlc first_;
     model::Dot dot_;
     model::VersionVector seen_;

@@ -70,6 +70,19 @@ void blur_stream_facts(RespValue& value) {
     }
 }
 
+// Redis 7.0 does not know when a consumer was active.
+void drop_active_times(RespValue& ours, const RespValue& theirs) {
+    const auto name = std::ranges::find_if(ours.items, [](const RespValue& each) {
+        return each.text == "inactive" || each.text == "active-time";
+    });
+    if (name != ours.items.end() && ours.items.size() == theirs.items.size() + 2) {
+        ours.items.erase(name, name + 2);
+    }
+    for (std::size_t i = 0; i < std::min(ours.items.size(), theirs.items.size()); ++i) {
+        drop_active_times(ours.items[i], theirs.items[i]);
+    }
+}
+
 // Where Redis 7.0 shows a negative lag, DistKV must not (docs/reference/commands.md).
 void mend_negative_lags(const RespValue& ours, RespValue& theirs) {
     for (std::size_t i = 0; i < std::min(ours.items.size(), theirs.items.size()); ++i) {
@@ -193,6 +206,7 @@ Line Grammar::any_line(base::Rng& rng) const {
 }
 
 bool are_alike(RespValue one, RespValue other, const std::set<std::string>& marks) {
+    drop_active_times(one, other);
     mend_negative_lags(one, other);
     if (marks.contains("stream")) {
         blur_stream_facts(one);

@@ -394,6 +394,7 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const Loc
                                      leading.writes.seen_);
     }
     evaluation.workspace().set_notified(options_.notified());
+    evaluation.workspace().set_feature_level(options_.feature_level());
     Result<bool> ran = evaluation.run(request, request.id.sequence, leading.writes.gone_, reply);
     batch.work += evaluation.work();
     if (ran && !*ran) {

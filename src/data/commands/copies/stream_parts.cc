@@ -76,7 +76,7 @@ Result<std::optional<Part>> part_in(const model::Change::Element& element) {
         case 'c': {
             const Bytes group(TRY(name.bytes(base::limits::kElementBytesMax)));
             return Consumer{group, Bytes(name.rest()),
-                            TRY(from_stream_value<std::uint64_t>(value))};
+                            TRY(from_stream_value<ConsumerTimes>(value)).seen_ms};
         }
         case 'p': {
             const Bytes group(TRY(name.bytes(base::limits::kElementBytesMax)));

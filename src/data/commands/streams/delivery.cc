@@ -110,7 +110,8 @@ Result<void> xreadgroup(Invocation& call) {
             TRY(wants_new ? deliver_new(call.keys, open, reading)
                           : deliver_again(call.keys, open, reading, ids[i]));
         if (!wants_new || !entries.empty()) {
-            TRY(open.group.see(call.keys, open.key, reading.consumer));
+            TRY(open.group.see(call.keys, open.key, reading.consumer,
+                               wants_new && reading.needs_ack));
             found.push_back({open.key, std::move(entries)});
         }
     }
@@ -249,7 +250,7 @@ Result<void> try_to_take(Workspace& keys, OpenGroup& open, EntryId id, Claim& cl
         return {};
     }
     if (claim.taken.empty()) {
-        TRY(open.group.see(keys, open.key, claim.consumer));
+        TRY(open.group.see(keys, open.key, claim.consumer, true));
     }
     claim.taken.push_back(std::move(entry));
     const std::uint64_t counted = (before ? before->deliveries : 1) + (claim.says_only_ids ? 0 : 1);

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/dialogue_test.h"
+#include "commands/streams/fields.h"
 
 namespace distkv::commands {
 namespace {
@@ -41,6 +42,42 @@ TEST(Streams, EntriesAreIdleSinceTheirLastDelivery) {
     EXPECT_EQ(consumers.items.at(1).items.at(5).integer / 1000, 3);
     client.ask("XREADGROUP GROUP g bob STREAMS s 0");
     EXPECT_EQ(idle_seconds_of_first(client), 0);
+}
+
+TEST(Streams, AConsumerIsInactiveSinceItLastTookAnEntry) {
+    for (const std::uint64_t level : {1, 2}) {
+        Client client = with_pending(1);
+        client.feature_level = level;
+        client.wait(10s);
+        client.ask("XREADGROUP GROUP g ann STREAMS s 0");
+        client.ask("XGROUP CREATECONSUMER s g bob");
+        const auto inactive_ms = [&client](std::size_t consumer) {
+            return client.value("XINFO CONSUMERS s g").items.at(consumer).items.at(7).integer;
+        };
+        // Release 1.0 could not read a second time, so at its level both are the same.
+        EXPECT_EQ(inactive_ms(0) / 1000, level == 1 ? 0 : 10);
+        EXPECT_EQ(inactive_ms(1) == -1, level == 2);
+        client.ask("XCLAIM s g bob 0 1");
+        client.wait(3s);
+        EXPECT_EQ(inactive_ms(1) / 1000, 3);
+    }
+}
+
+TEST(Streams, TheTimesOfAConsumerKeepTheirBytes) {
+    EXPECT_EQ(to_stream_value(ConsumerTimes{.seen_ms = 7, .active_ms = 5}), "\1\7\5");
+    EXPECT_EQ(to_stream_value(ConsumerTimes{.seen_ms = 7, .active_ms = 7}), "\1\7");
+    EXPECT_EQ(from_stream_value<ConsumerTimes>("\1\7")->active_ms, 7U);
+}
+
+TEST(Streams, TrimmingCanSpareWhatAGroupNeeds) {
+    Client client = with_pending(6);
+    speak(client, {{"XADD s 7 f v", R"("7-0")"},
+                   {"XACK s g 2 4 5 6", "4"},
+                   {"XTRIM s MINID 3 ACKED", "1"},
+                   {"XTRIM s MAXLEN 4 ACKED", "2"},
+                   {"XTRIM s MAXLEN 0 ACKED", "1"},
+                   {"XTRIM s MAXLEN 2 DELREF", "1"},
+                   {"XPENDING s g", R"([1, "3-0", "3-0", [["ann", "1"]]])"}});
 }
 
 TEST(Streams, AnEntryStaysUntilEveryGroupHasAcknowledgedIt) {

@@ -40,6 +40,15 @@ void fields(auto& f, base::Like<GroupFacts> auto& facts) {
     f.derive(facts.entries_read, read > 0 ? std::optional(read - 1) : std::nullopt);
 }
 
+void fields(auto& f, base::Like<ConsumerTimes> auto& times) {
+    f(times.seen_ms);
+    if (f.goes_on(times.active_ms != times.seen_ms)) {
+        f(times.active_ms);
+    } else {
+        f.derive(times.active_ms, times.seen_ms);
+    }
+}
+
 // Its id is in the name of the element.
 void fields(auto& f, base::Like<PendingEntry> auto& entry) {
     f.bytes(entry.consumer, base::limits::kValueBytesMax);

@@ -139,7 +139,7 @@ Result<std::vector<Consumer>> StreamGroup::read_consumers() {
     std::vector<Consumer> found;
     for (const Item& item : TRY(stream_.all().items(ranks.from, ranks.count))) {
         found.push_back(
-            {item.element.substr(prefix_bytes), TRY(from_stream_value<std::uint64_t>(item.value))});
+            {item.element.substr(prefix_bytes), TRY(from_stream_value<ConsumerTimes>(item.value))});
     }
     return found;
 }
@@ -148,9 +148,14 @@ Result<bool> StreamGroup::has_consumer(ByteView consumer) {
     return TRY(stream_.all().get(prefix(kConsumer).append(consumer))).has_value();
 }
 
-Result<void> StreamGroup::see(Workspace& keys, ByteView key, ByteView consumer) {
-    if (TRY(stream_.all().put(prefix(kConsumer).append(consumer),
-                              to_stream_value(delivery_ms(keys))))) {
+Result<void> StreamGroup::see(Workspace& keys, ByteView key, ByteView consumer, bool has_taken) {
+    const Bytes element = prefix(kConsumer).append(consumer);
+    ConsumerTimes times{.seen_ms = delivery_ms(keys), .active_ms = delivery_ms(keys)};
+    if (!has_taken && keys.feature_level() >= model::kFeatureLevel2) {
+        const model::MaybeBytes stored = TRY(stream_.all().get(element));
+        times.active_ms = stored ? TRY(from_stream_value<ConsumerTimes>(*stored)).active_ms : 0;
+    }
+    if (TRY(stream_.all().put(element, to_stream_value(times)))) {
         keys.notify('t', "xgroup-createconsumer", key);
     }
     return {};

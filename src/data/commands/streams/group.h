@@ -1,7 +1,8 @@
 // The consumer groups of a stream. They are further elements of its collection (stream.h):
 //
 //     element                              value, after a version byte (1)
-//     'c' bytes group, consumer            varint when it was seen last, in ms
+//     'c' bytes group, consumer            varint when it was seen last, in ms; from feature
+//                                          level 2 on, if it differs: varint when it was active
 //     'g' group                            id delivered last; varint entries read + 1, 0: unknown
 //     'o' bytes group, bytes consumer, id  nothing: the consumer owns that pending entry
 //     'p' bytes group, id                  bytes consumer; varint delivered at; varint deliveries
@@ -18,9 +19,14 @@ struct GroupFacts {
     std::optional<std::uint64_t> entries_read;
 };
 
+struct ConsumerTimes {
+    std::uint64_t seen_ms = 0;
+    std::uint64_t active_ms = 0;  // When an entry last became pending for it. 0: never.
+};
+
 struct Consumer {
     Bytes name;
-    std::uint64_t seen_ms = 0;
+    ConsumerTimes times;
 };
 
 // An entry that was delivered, and is not acknowledged yet.
@@ -73,7 +79,7 @@ public:
     Result<std::vector<Consumer>> read_consumers();
     Result<bool> has_consumer(ByteView consumer);
     // Notes that the consumer is seen now. If it is new, that is an event of the key.
-    Result<void> see(Workspace& keys, ByteView key, ByteView consumer);
+    Result<void> see(Workspace& keys, ByteView key, ByteView consumer, bool has_taken);
     // Returns how many pending entries went with it.
     Result<std::uint64_t> remove_consumer(ByteView consumer);
 

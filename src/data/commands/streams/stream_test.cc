@@ -144,7 +144,7 @@ TEST_F(XStreamTest, EveryValueThatIsCutOrOfAnotherVersionIsAnError) {
             continue;  // Its value is never read.
         }
         for (const Bytes& wrong :
-             {value.substr(0, value.size() - 1), value + "\7", "\2" + value.substr(1), Bytes()}) {
+             {value.substr(0, value.size() - 1), value + "\7\7", "\2" + value.substr(1), Bytes()}) {
             ASSERT_TRUE(elements().put(element, wrong));
             EXPECT_EQ(ask({"XINFO", "STREAM", "s", "FULL"}), damaged) << element;
         }
