@@ -33,13 +33,14 @@ const collections = {
 async function readString(read, key) {
   try {
     const [length, start] = await read(['STRLEN', key], ['GETRANGE', key, 0, bytesMax - 1]);
-    return {size: size(length), text: textOf(start),
-            note: length > bytesMax && `The first ${size(bytesMax)} are shown.`};
-  } catch (error) {
-    if (error.message.startsWith('WRONGTYPE')) {
-      const [members] = await read(['PFCOUNT', key]);
+    const text = textOf(start);
+    const [members] = text.startsWith('HYLL') ? await read(['PFCOUNT', key]).catch(() => []) : [];
+    if (members !== undefined) {
       return {type: 'HyperLogLog', text: `about ${count(members, 'distinct member')}`};
     }
+    return {size: size(length), text,
+            note: length > bytesMax && `The first ${size(bytesMax)} are shown.`};
+  } catch (error) {
     if (error.message.startsWith('SIBLINGS')) {
       const [{values}] = await read(['SIBLINGS', 'GET', key]);
       return {size: count(values.length, 'sibling'), columns: ['Concurrent value'],

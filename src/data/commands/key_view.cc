@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "crdt/counted.h"
 #include "crdt/liveness.h"
+#include "crdt/types/hyperloglog.h"
 #include "crdt/types/sibling_values.h"
 
 namespace distkv::commands {
@@ -28,6 +29,9 @@ model::MaybeBytes KeyView::text() const {
                                              .value()
                                              .back()
                                              .value);
+    }
+    if (type == crdt::Type::kHyperLogLog) {
+        return crdt::sketch_of(state, now).value().to_redis_string();  // Merging has checked it.
     }
     return exists() ? crdt::counted_text(state, Tag::kRegister, {}, header) : std::nullopt;
 }

@@ -16,12 +16,15 @@ struct KeyView {
     const Bytes* merged = nullptr;  // or this.
 
     [[nodiscard]] bool exists() const { return type != crdt::Type::kNone; }
-    // Whether it may be read as a string: it is one, or it is missing.
-    [[nodiscard]] bool readable() const { return !exists() || type == crdt::Type::kString; }
+    // Whether it may be read as a string: it is one, or a HyperLogLog, or it is missing.
+    [[nodiscard]] bool readable() const {
+        return !exists() || type == crdt::Type::kString || type == crdt::Type::kHyperLogLog;
+    }
 
     [[nodiscard]] std::uint64_t now_ms() const { return now.micros() / 1000; }
 
-    // Returns the value of a string; nullopt if there is no such key.
+    // Returns the value of a string, or a HyperLogLog in the format of Redis; nullopt if there is
+    // no such key.
     [[nodiscard]] model::MaybeBytes text() const;
 
     [[nodiscard]] model::Version version() const;

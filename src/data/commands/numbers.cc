@@ -15,6 +15,9 @@ StepResult write(const model::Increment& action, const KeyView& key_view,
     if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
+    if (key_view.type == crdt::Type::kHyperLogLog) {
+        return Step{.answer = error("ERR value is not an integer or out of range")};
+    }
     if (key_view.has_siblings && writer.may_set_sum()) {  // They date from the active time.
         auto sum = crdt::parse_integer(key_view.text().value());
         if (!sum || __builtin_add_overflow(*sum, action.by, &*sum)) {

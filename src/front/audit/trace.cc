@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "commands/active/cells.h"
 #include "commands/copies/shown.h"
+#include "commands/plan.h"
 #include "geo/light.h"
 #include "model/slot.h"
 #include "service/conflict_search.h"
@@ -36,8 +37,8 @@ std::string element_text(ByteView name, ByteView value) {
 }
 
 std::string value_text(const model::Change& change) {
-    std::string text = change.value.value_or("");
-    const bool is_list = commands::shown_type(change) == "list";  // Its names only sort.
+    std::string text = commands::shown_text(change).value_or("");
+    const bool is_list = commands::type_name(change.type) == "list";  // Its names only sort.
     for (const commands::ShownElement& element : commands::shown_elements(change)) {
         text += (text.empty() ? "" : " ") + std::string(element.is_removed ? "-" : "") +
                 element_text(is_list ? "" : element.name,

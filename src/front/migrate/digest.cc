@@ -1,10 +1,12 @@
 #include "migrate/digest.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/format.h"
 #include "base/overloaded.h"
 #include "crdt/field.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::migrate {
 
@@ -42,6 +44,14 @@ std::uint64_t hash_of_part(const model::Change::Element& element, const parts::P
 Result<void> Digest::add(const model::Change& piece) {
     if (piece.is_whole) {
         *this = {piece.type, piece.expires_ms, hash_of("", piece.value.value_or(""))};
+    }
+    // One side may hold a HyperLogLog as a plain string, and only its registers must be equal.
+    if (piece.is_whole && piece.value &&
+        static_cast<crdt::Type>(piece.type) == crdt::Type::kString) {
+        if (const auto sketch = crdt::Sketch::from_redis_string(*piece.value)) {
+            *this = {std::to_underlying(crdt::Type::kHyperLogLog), piece.expires_ms,
+                     hash_of("", sketch->encode())};
+        }
     }
     for (const model::Change::Element& element : piece.elements) {
         if (static_cast<crdt::Type>(piece.type) == crdt::Type::kStream) {

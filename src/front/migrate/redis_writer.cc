@@ -4,7 +4,7 @@
 #include "base/overloaded.h"
 #include "commands/copies/shown.h"
 #include "commands/words.h"
-#include "migrate/hyperloglog.h"
+#include "crdt/types/sketch.h"
 #include "wire/resp.h"
 
 namespace distkv::migrate {
@@ -40,8 +40,9 @@ Result<void> RedisWriter::add(const model::Change& change) {
     expires_ms_ = change.expires_ms;
     if (type == Type::kString || type == Type::kHyperLogLog) {
         const Bytes value = change.value.value_or("");
-        command({"SET", change.key,
-                 type == Type::kString ? value : string_for(TRY(crdt::Sketch::decode(value)))});
+        command(
+            {"SET", change.key,
+             type == Type::kString ? value : TRY(crdt::Sketch::decode(value)).to_redis_string()});
         return {};
     }
     if (type != Type::kNone && type < Type::kAddWinsSet) {

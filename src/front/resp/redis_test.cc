@@ -251,7 +251,7 @@ TEST(Redis, AnswersTheSameOnLargeCollections) {
 TEST(Redis, TrimsRoughlyTheSame) {
     beside_redis([](World&, Client& ours, Client& redis) -> Task<void> {
         for (const int bytes : {1, 500, 1000, 5000}) {
-            const std::string key = " s" + std::to_string(bytes);
+            const std::string key = " {t}" + std::to_string(bytes);
             for (const std::string& line :
                  {"EVAL \"for i = 1, 550 do redis.call('xadd', KEYS[1], i, 'f', ('v'):rep(" +
                       std::to_string(bytes) + ")) end\" 1" + key,
@@ -261,6 +261,19 @@ TEST(Redis, TrimsRoughlyTheSame) {
                   "XTRIM" + key + " MAXLEN ~ 0 LIMIT 0"}) {
                 EXPECT_EQ(co_await ours.ask(line), co_await redis.ask(line)) << line;
             }
+        }
+    });
+}
+
+TEST(Redis, HasTheSameStringsForLargeHyperLogLogs) {
+    beside_redis([](World&, Client& ours, Client& redis) -> Task<void> {
+        for (int thousand = 0; thousand < 3; ++thousand) {  // The second makes it dense.
+            std::string line = "PFADD {t}";
+            for (int i = 0; i < 1000; ++i) {
+                line += " " + std::to_string((thousand * 1000) + i);
+            }
+            co_await tell_both(ours, redis, line);
+            EXPECT_EQ(co_await ours.ask("GET {t}"), co_await redis.ask("GET {t}"));
         }
     });
 }

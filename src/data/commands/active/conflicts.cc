@@ -276,7 +276,7 @@ Result<void> log_difference(Workspace& keys, ByteView name) {
     const Conflict::Side side{
         .type = view.type,
         .dot = {std::max(crdt::last_written(view.state), time::Hlc{1}), keys.branch().origin},
-        .value = view.readable() ? view.text().value_or("") : ""};
+        .value = view.type == Type::kString ? view.text().value_or("") : ""};
     return log_conflict(
         keys,
         {.key = Bytes(name), .loser = side, .winner = side, .rule = Conflict::Rule::kDiffers});

@@ -2,9 +2,9 @@
 
 #include "base/digits.h"
 #include "base/format.h"
-#include "commands/plan.h"
 #include "commands/streams/stream.h"
 #include "crdt/elements.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::commands {
 
@@ -36,9 +36,13 @@ std::vector<ShownElement> shown_elements(const model::Change& change) {
     return all;
 }
 
-ByteView shown_type(const model::Change& change) {
-    return static_cast<Type>(change.type) == Type::kHyperLogLog ? "hyperloglog"
-                                                                : type_name(change.type);
+model::MaybeBytes shown_text(const model::Change& change) {
+    if (change.value && static_cast<Type>(change.type) == Type::kHyperLogLog) {
+        if (const auto sketch = crdt::Sketch::decode(*change.value)) {
+            return sketch->to_redis_string();
+        }
+    }
+    return change.value;
 }
 
 }  // namespace distkv::commands

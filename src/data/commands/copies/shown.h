@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "model/journal.h"
+#include "model/op.h"
 
 namespace distkv::commands {
 
@@ -23,7 +24,7 @@ struct ShownElement {
 // Leaves out what a stream knows beside its entries, such as its consumer groups.
 std::vector<ShownElement> shown_elements(const model::Change& change);
 
-// Returns the type as TYPE says it, or "hyperloglog".
-ByteView shown_type(const model::Change& change);
+// Returns the value of a key without elements. That of a HyperLogLog is the string of Redis.
+model::MaybeBytes shown_text(const model::Change& change);
 
 }  // namespace distkv::commands

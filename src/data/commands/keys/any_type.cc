@@ -5,6 +5,7 @@
 #include "commands/keys/dump.h"
 #include "commands/step.h"
 #include "commands/words.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::commands {
 
@@ -14,15 +15,6 @@ namespace {
 
 Result<bool> exists(Invocation& call, std::size_t word) {
     return TRY(call.keys.type_of(call.words[word])) != crdt::Type::kNone;
-}
-
-Result<void> expire_at(Workspace& keys, ByteView key, std::optional<std::uint64_t> moment_ms) {
-    if (moment_ms) {
-        const model::Lifetime until{.kind = model::Lifetime::Kind::kUntil,
-                                    .ms = static_cast<std::int64_t>(*moment_ms)};
-        static_cast<void>(TRY(keys.act(key, model::Expire{.lifetime = until})));
-    }
-    return {};
 }
 
 // ---- RENAME, COPY
@@ -84,12 +76,27 @@ Result<void> copy(Invocation& call) {
 // ---- DUMP, RESTORE
 
 Result<void> dump(Invocation& call) {
-    if (TRY(exists(call, 1))) {
-        call.out.bulk(encode_dump(TRY(whole_value_of(call.keys, call.words[1]))));
+    const ByteView key = call.words[1];
+    if (TRY(call.keys.type_of(key)) == crdt::Type::kHyperLogLog) {
+        call.out.bulk(encode_dump(
+            {.type = crdt::Type::kString, .bytes = TRY(string_of(call.keys, key)).value_or("")}));
+    } else if (TRY(exists(call, 1))) {
+        call.out.bulk(encode_dump(TRY(whole_value_of(call.keys, key))));
     } else {
         call.out.null();
     }
     return {};
+}
+
+// A HyperLogLog gets back its own type, unless that would change a byte of its string.
+WholeValue with_own_type(WholeValue value) {
+    if (value.type == crdt::Type::kString) {
+        if (const auto sketch = crdt::Sketch::from_redis_string(value.bytes);
+            sketch && sketch->to_redis_string() == value.bytes) {
+            return {.type = crdt::Type::kHyperLogLog, .bytes = sketch->encode()};
+        }
+    }
+    return value;
 }
 
 struct RestoreOptions {
@@ -136,7 +143,7 @@ Result<void> restore(Invocation& call) {
     if (ttl_ms < 0) {
         return refuse("ERR Invalid TTL value, must be >= 0");
     }
-    const WholeValue value = TRY(decode_dump(call.words[3]));
+    const WholeValue value = with_own_type(TRY(decode_dump(call.words[3])));
     const auto moment_ms =
         moment_of({options.lifetime, ttl_ms}, call.keys.now_ms() + call.keys.lag_ms_for(ttl_ms));
     if (!moment_ms) {

@@ -9,6 +9,8 @@
 //         sorted set    bytes member, 8 bytes score
 //         list          bytes value
 //     4 bytes CRC-32C of all before
+//
+// DUMP gives a HyperLogLog as the string of Redis. Release 1.0 wrote its crdt::Sketch.
 #pragma once
 
 #include "commands/keys/whole_value.h"

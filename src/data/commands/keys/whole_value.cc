@@ -65,6 +65,15 @@ Result<void> replace_value(Workspace& keys, ByteView key, const WholeValue& valu
     return value.items.empty() ? Result<void>() : put_items(keys, key, value);
 }
 
+Result<void> expire_at(Workspace& keys, ByteView key, std::optional<std::uint64_t> moment_ms) {
+    if (moment_ms) {
+        const model::Lifetime until{.kind = model::Lifetime::Kind::kUntil,
+                                    .ms = static_cast<std::int64_t>(*moment_ms)};
+        static_cast<void>(TRY(keys.act(key, model::Expire{.lifetime = until})));
+    }
+    return {};
+}
+
 Result<void> store_result(Invocation& call, ByteView key, const WholeValue& result, char kind,
                           ByteView event) {
     const std::int64_t size = std::ssize(result.bytes) + std::ssize(result.items);

@@ -24,6 +24,8 @@ Result<model::MaybeBytes> string_of(Workspace& keys, ByteView key);
 
 // The key has no expiry afterwards.
 Result<void> replace_value(Workspace& keys, ByteView key, const WholeValue& value);
+// Does nothing without a moment.
+Result<void> expire_at(Workspace& keys, ByteView key, std::optional<std::uint64_t> moment_ms);
 
 // Ends a command like SINTERSTORE: replaces the key, notifies, and answers the size of the result.
 // An empty result deletes the key.

@@ -1,7 +1,8 @@
 // The commands on HyperLogLogs. Their cells are those of crdt/types/hyperloglog.h, so what several
-// regions count adds up. That is why a HyperLogLog is no string here, though TYPE calls it one.
+// regions count adds up. Commands on strings see a HyperLogLog in the format of Redis
+// (key_view.h), and one that changes it leaves a string. PFADD and PFMERGE convert that back.
 #include "commands/families.h"
-#include "commands/step.h"
+#include "commands/keys/whole_value.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/types/hyperloglog.h"
@@ -16,29 +17,44 @@ namespace {
 
 constexpr std::uint64_t kElementsOfSketch = 25;  // Reading a sketch costs about as much as these.
 
-Result<OpenKey*> open_sketch(Workspace& keys, ByteView key) {
+Result<Sketch> sketch_in_key(Workspace& keys, ByteView key) {
     const Type type = TRY(keys.type_of(key));
-    if (type == Type::kString) {
-        return refuse("WRONGTYPE Key is not a valid HyperLogLog string value.");
+    if (type == Type::kNone || type == Type::kHyperLogLog) {
+        return crdt::sketch_of(TRY(keys.open(key))->core, keys.now());
     }
-    if (type != Type::kNone && type != Type::kHyperLogLog) {
-        return refuse(kWrongType);
+    Result<Sketch> sketch = Sketch::from_redis_string(TRY(string_of(keys, key)).value_or(""));
+    if (!sketch) {
+        return refuse(sketch.error().code == Errc::kCorrupt
+                          ? "INVALIDOBJ Corrupted HLL object detected"
+                          : "WRONGTYPE Key is not a valid HyperLogLog string value.");
     }
-    return keys.open(key);
+    return sketch;
 }
 
 Result<Sketch> union_of_named(Invocation& call) {
     Sketch all;
     TRY(call.keys.count_walked((call.words.size() - 2) * kElementsOfSketch));
     for (const ByteView key : call.words.subspan(1)) {
-        all.join(TRY(crdt::sketch_of(TRY(open_sketch(call.keys, key))->core, call.keys.now())));
+        all.join(TRY(sketch_in_key(call.keys, key)));
     }
     return all;
 }
 
 // Returns whether the first key is new, or a register of it has risen.
 Result<bool> raise_by(Invocation& call, const Sketch& sketch) {
-    OpenKey& key = *TRY(open_sketch(call.keys, call.words[1]));
+    const ByteView name = call.words[1];
+    OpenKey& key = *TRY(call.keys.open(name));
+    if (const Type type = TRY(call.keys.type_of(name));
+        type != Type::kNone && type != Type::kHyperLogLog) {
+        Sketch all = TRY(sketch_in_key(call.keys, name));
+        if (!all.join(sketch)) {
+            return false;
+        }
+        const std::optional<std::uint64_t> expires_ms = key.header.expires_ms;
+        TRY(replace_value(call.keys, name, {.type = Type::kHyperLogLog, .bytes = all.encode()}));
+        TRY(expire_at(call.keys, name, expires_ms));
+        return true;
+    }
     crdt::Outcome<bool> raised = TRY(crdt::sketch_merge(key.core, sketch, call.keys.next_writer()));
     TRY(call.keys.merge(key, std::move(raised.effects)));
     return raised.reply;

@@ -1,7 +1,10 @@
 // Tests HyperLogLogs where a comparison with Redis cannot: large counts, time and our differences.
 #include <gtest/gtest.h>
 
+#include "commands/copies/shown.h"
 #include "commands/dialogue_test.h"
+#include "commands/keys/dump.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::commands {
 namespace {
@@ -31,12 +34,33 @@ TEST(HyperLogLogs, AnExpiredOneBeginsAnew) {
     speak(client, {{"PFADD a x", "1"}, {"PFCOUNT a", "1"}, {"TTL a", "-1"}});
 }
 
-TEST(HyperLogLogs, OneIsCalledAStringButCannotBeReadAsOne) {
-    expect_dialogue({
-        {"PFADD a x", "1"},
-        {"TYPE a", "string"},
-        {"GET a", "(error) WRONGTYPE Operation against a key holding the wrong kind of value"},
-    });
+TEST(HyperLogLogs, ItsStringIsInDumpsAndFeedsAndCanBeSetAgain) {
+    Client client;
+    crdt::Sketch sketch;
+    for (int thousand = 0; thousand < 4; thousand += 2) {  // It is sparse at first, and then dense.
+        Client::Words words{"PFADD", "a"};
+        for (int i = 0; i < 1000 * (1 + thousand); ++i) {
+            sketch.add(words.emplace_back(std::to_string((thousand * 1000) + i)));
+        }
+        client.ask_in_words(words);
+        const Bytes string = client.value("GET a").text;
+        EXPECT_EQ(string.at(4), thousand == 0 ? 1 : 0);
+        EXPECT_EQ(decode_dump(client.value("DUMP a").text)->bytes, string);
+        EXPECT_EQ(shown_text({.type = std::to_underlying(crdt::Type::kHyperLogLog),
+                              .value = sketch.encode()}),
+                  string);
+        client.ask_in_words({"SET", "b", string});
+        EXPECT_EQ(client.ask("PFCOUNT b"), client.ask("PFCOUNT a"));
+    }
+}
+
+TEST(HyperLogLogs, ADumpOfReleaseOneIsRestored) {
+    Client client;
+    crdt::Sketch sketch;
+    sketch.add("x");
+    const Bytes dump = encode_dump({.type = crdt::Type::kHyperLogLog, .bytes = sketch.encode()});
+    EXPECT_EQ(client.ask_in_words({"RESTORE", "a", "0", dump}), "OK");
+    speak(client, {{"PFADD a x", "0"}, {"PFCOUNT a", "1"}});
 }
 
 }  // namespace

@@ -107,7 +107,8 @@ void say_places(Common common, const LcsOptions& options, wire::RespWriter& out)
 
 Result<Bytes> text_of(Workspace& keys, ByteView key) {
     const crdt::Type type = TRY(keys.type_of(key));
-    if (type != crdt::Type::kNone && type != crdt::Type::kString) {
+    if (type != crdt::Type::kNone && type != crdt::Type::kString &&
+        type != crdt::Type::kHyperLogLog) {
         return refuse("ERR The specified keys must contain string values");
     }
     return TRY(string_of(keys, key)).value_or("");

@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "base/glob.h"
 #include "commands/copies/shown.h"
+#include "commands/plan.h"
 #include "http/caller.h"
 #include "http/context.h"
 #include "http/problem.h"
@@ -49,11 +50,11 @@ Json json_of_item(const Feed::Item& item) {
         json.emplace_back("slots", Json::Array{change.slot.value, change.flushed_until.value - 1});
     } else {
         add_bytes(json, "key", change.key);
-        json.emplace_back("type", Bytes(commands::shown_type(change)));
+        json.emplace_back("type", Bytes(commands::type_name(change.type)));
         json.emplace_back("whole", change.is_whole);
     }
-    if (change.value) {
-        add_bytes(json, "value", *change.value);
+    if (const model::MaybeBytes text = commands::shown_text(change)) {
+        add_bytes(json, "value", *text);
     }
     if (!change.elements.empty()) {
         Json::Array elements;

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/copies/shown.h"
-#include "migrate/hyperloglog.h"
+#include "commands/plan.h"
 
 namespace distkv::migrate {
 namespace {
@@ -36,7 +36,7 @@ std::string read_text(const Bytes& rdb) {
             const model::Change& change = **next;
             text += change.key + ":" + change.value.value_or("");
             for (const commands::ShownElement& element : commands::shown_elements(change)) {
-                text += commands::shown_type(change) == "list" ? "" : " " + element.name;
+                text += commands::type_name(change.type) == "list" ? "" : " " + element.name;
                 for (const Bytes& value : element.values) {
                     text += " " + value;
                 }
@@ -132,17 +132,6 @@ TEST(Rdb, NoFlippedBitGoesUnnoticed) {
         bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ (1 << (bit % 8)));
         // A version below 5 has no checksum. An import notices the bytes that are left over.
         EXPECT_TRUE(!read_text(bad).starts_with("k:") || bad.starts_with("REDIS0004")) << bit;
-    }
-}
-
-TEST(Rdb, AHyperLogLogMovesInBothForms) {
-    crdt::Sketch sketch;
-    for (int i = 0; i < 5000; ++i) {
-        if (i % 1000 == 0) {
-            EXPECT_EQ(sketch_in(string_for(sketch)), sketch);
-            EXPECT_EQ(sketch_in(string_for(sketch) + "x"), std::nullopt);
-        }
-        sketch.add(std::to_string(i));
     }
 }
 

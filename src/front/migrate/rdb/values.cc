@@ -7,7 +7,7 @@
 #include "base/format.h"
 #include "crdt/elements.h"
 #include "crdt/position.h"
-#include "migrate/hyperloglog.h"
+#include "crdt/types/sketch.h"
 #include "migrate/rdb/forms.h"
 #include "migrate/rdb/reader.h"
 
@@ -64,7 +64,7 @@ Result<double> text_score(RdbInput& in) {
 }  // namespace
 
 model::Change change_of_string(Bytes key, Bytes value) {
-    const std::optional<crdt::Sketch> sketch = sketch_in(value);
+    const Result<crdt::Sketch> sketch = crdt::Sketch::from_redis_string(value);
     return {.key = std::move(key),
             .type = std::to_underlying(sketch ? Type::kHyperLogLog : Type::kString),
             .is_whole = true,

@@ -3,6 +3,7 @@
 
 #include "base/format.h"
 #include "commands/copies/shown.h"
+#include "commands/plan.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -77,8 +78,8 @@ void say_change(const model::Change& change, wire::RespWriter& out) {
         say_array(out, change.slot.value, change.flushed_until.value - 1);
         return;
     }
-    say_values(out, "key", change.key, "type", commands::shown_type(change));
-    say_values(out, "whole", change.is_whole, "value", change.value, "elements");
+    say_values(out, "key", change.key, "type", commands::type_name(change.type));
+    say_values(out, "whole", change.is_whole, "value", commands::shown_text(change), "elements");
     const std::vector<commands::ShownElement> elements = commands::shown_elements(change);
     out.array(elements.size());
     for (const commands::ShownElement& element : elements) {

@@ -38,6 +38,17 @@ std::uint64_t murmur_hash(ByteView bytes) {
     return fold(fold(hash) * kFactor);
 }
 
+void encode_dense(const Sketch::Ranks& ranks, base::Encoder& out) {
+    for (std::size_t i = 0; i < Sketch::kRegisters; i += 4) {  // Four registers are three bytes.
+        std::uint32_t bits = 0;
+        for (unsigned k = 0; k < 4; ++k) {
+            bits |= std::uint32_t{ranks[i + k]} << (k * kRegisterBits);
+        }
+        out.fixed(static_cast<std::uint16_t>(bits));
+        out.fixed(static_cast<std::uint8_t>(bits >> 16));
+    }
+}
+
 }  // namespace
 
 bool Sketch::add(ByteView element) {
@@ -129,14 +140,7 @@ Bytes Sketch::encode() const {
     base::Encoder dense;
     dense.fixed(kSketchVersion);
     dense.fixed(kDense);
-    for (std::size_t i = 0; i < kRegisters; i += 4) {  // Four registers are three bytes.
-        std::uint32_t bits = 0;
-        for (unsigned k = 0; k < 4; ++k) {
-            bits |= std::uint32_t{ranks_[i + k]} << (k * kRegisterBits);
-        }
-        dense.fixed(static_cast<std::uint16_t>(bits));
-        dense.fixed(static_cast<std::uint8_t>(bits >> 16));
-    }
+    encode_dense(ranks_, dense);
     return std::move(dense).take();
 }
 
@@ -201,6 +205,83 @@ Result<Sketch> Sketch::decode(ByteView bytes) {
             return bad("in an unknown form");
     }
     TRY(in.finish());
+    return sketch;
+}
+
+// ---- The string of Redis
+//
+// It is "HYLL", 0 for dense or 1 for sparse, three zeros, and eight bytes with the last count.
+// Their highest bit says that it is stale. Dense registers are as ours. Sparse ones are runs:
+//
+//     00nnnnnn           n + 1 zeros
+//     01nnnnnn nnnnnnnn  n + 1 zeros
+//     1rrrrrnn           n + 1 times the rank r + 1
+
+namespace {
+
+constexpr ByteView kRedisMagic = "HYLL";
+constexpr std::size_t kRedisHeaderBytes = 16;
+constexpr std::size_t kRedisSparseBytesMax = 3000;  // The default of hll-sparse-max-bytes.
+constexpr unsigned kRedisSparseRankMax = 32;
+
+Bytes runs_of(const Ranks& ranks) {
+    Bytes out;
+    for (std::size_t i = 0; i < ranks.size(); ++i) {
+        const unsigned rank = ranks[i];
+        std::size_t more = 0;
+        for (; i + 1 < ranks.size() && ranks[i + 1] == rank && (rank == 0 || more < 3); ++i) {
+            ++more;
+        }
+        if (more >= 64) {
+            out += static_cast<char>(0x40U | (more >> 8U));
+        }
+        out += static_cast<char>(rank == 0 ? more : 0x80U | ((rank - 1) << 2U) | more);
+    }
+    return out;
+}
+
+Result<void> decode_runs(base::Decoder& in, Ranks& ranks) {
+    for (std::size_t filled = 0; filled < ranks.size();) {
+        const unsigned first = TRY(in.fixed<std::uint8_t>());
+        std::size_t more = first & (first >= 0x80 ? 3U : 63U);
+        if (first >> 6U == 1) {
+            more = (more << 8U) | TRY(in.fixed<std::uint8_t>());
+        }
+        if (more >= ranks.size() - filled) {
+            return bad("with more registers than there are");
+        }
+        std::fill_n(&ranks[filled], more + 1, first >= 0x80 ? 1 + ((first >> 2U) & 31U) : 0);
+        filled += more + 1;
+    }
+    return {};
+}
+
+}  // namespace
+
+Bytes Sketch::to_redis_string() const {
+    const Bytes runs = runs_of(ranks_);
+    const bool is_sparse = kRedisHeaderBytes + runs.size() <= kRedisSparseBytesMax &&
+                           std::ranges::max(ranks_) <= kRedisSparseRankMax;
+    base::Encoder out;
+    out.raw(kRedisMagic);
+    out.fixed(std::uint32_t{is_sparse ? 1U : 0U});
+    out.fixed(std::uint64_t{1} << 63U);
+    is_sparse ? out.raw(runs) : encode_dense(ranks_, out);
+    return std::move(out).take();
+}
+
+Result<Sketch> Sketch::from_redis_string(ByteView string) {
+    const bool has_header = string.size() >= kRedisHeaderBytes && string.starts_with(kRedisMagic);
+    const bool is_sparse = has_header && string[kRedisMagic.size()] == 1;
+    if (!is_sparse && (!has_header || string[kRedisMagic.size()] != 0 ||
+                       string.size() != kRedisHeaderBytes + kDenseBytes)) {
+        return fail(Errc::kInvalid, "the string is no HyperLogLog");
+    }
+    base::Decoder in(string.substr(kRedisHeaderBytes));
+    Sketch sketch;
+    if (!(is_sparse ? decode_runs : decode_dense)(in, sketch.ranks_) || !in.finish()) {
+        return bad("with impossible registers");
+    }
     return sketch;
 }
 

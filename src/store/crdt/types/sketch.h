@@ -35,10 +35,6 @@ public:
 
     using Ranks = std::array<std::uint8_t, kRegisters>;
 
-    Sketch() = default;
-    explicit Sketch(const Ranks& ranks) : ranks_(ranks) {}  // None may be above kRankMax.
-    [[nodiscard]] const Ranks& ranks() const { return ranks_; }
-
     // Both return whether a register changed.
     bool add(ByteView element);
     bool join(const Sketch& other);
@@ -47,6 +43,11 @@ public:
 
     [[nodiscard]] Bytes encode() const;
     static Result<Sketch> decode(ByteView bytes);
+
+    // The string in which Redis keeps a HyperLogLog. kInvalid: its header is not that of one.
+    // kCorrupt: the header is, but the registers are wrong.
+    [[nodiscard]] Bytes to_redis_string() const;
+    static Result<Sketch> from_redis_string(ByteView string);
 
     bool operator==(const Sketch&) const = default;
 
