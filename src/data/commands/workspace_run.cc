@@ -157,6 +157,11 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
         key.opened_expires_ms = UINT64_MAX;
         return reap(key, *what);
     }
+    // The string of a HyperLogLog may be short, but it is made from all of its registers.
+    constexpr std::uint64_t kWorkOfSketch = 25;
+    if (!key.core.group(crdt::Tag::kSketch).empty()) {
+        TRY(spend(kWorkOfSketch));
+    }
     if (const auto* const set = std::get_if<model::Set>(&action);
         set != nullptr && set->when == model::Set::When::kAlways &&
         set->lifetime.kind != model::Lifetime::Kind::kKeeps) {

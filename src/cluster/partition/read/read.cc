@@ -87,7 +87,7 @@ std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, con
         return std::nullopt;
     }
     const commands::KeyView view = commands::look_at(*load->state, {});
-    if (!view.readable() ||
+    if ((view.exists() && view.type != crdt::Type::kString) ||
         (view.header.depends_on_time() &&
          view.header.expired(basis.leading != nullptr ? replicas_.expiry_time(*basis.leading)
                                                       : time::Hlc::at(clock_.stamping_wall())))) {
