@@ -360,6 +360,7 @@ Result<std::optional<Attempt>> Reads::evaluate_present(GroupId id, const LocalRe
                                              : time::Hlc::at(clock_.stamping_wall());
     const LastWrites none;
     Evaluation evaluation(store_, state);
+    evaluation.workspace().set_feature_level(options_.feature_level());
     evaluation.allow_listing(record.counts);
     if (const std::uint64_t work = replicas_.work_at_once(state, request, progress.waits);
         work != UINT64_MAX && !basis.need.takes_anything()) {

@@ -77,7 +77,9 @@ Result<void> copy(Invocation& call) {
 
 Result<void> dump(Invocation& call) {
     const ByteView key = call.words[1];
-    if (TRY(call.keys.type_of(key)) == crdt::Type::kHyperLogLog) {
+    // A node of release 1.0 would restore that string as one that it cannot count.
+    if (TRY(call.keys.type_of(key)) == crdt::Type::kHyperLogLog &&
+        call.keys.feature_level() >= model::kFeatureLevel2) {
         call.out.bulk(encode_dump(
             {.type = crdt::Type::kString, .bytes = TRY(string_of(call.keys, key)).value_or("")}));
     } else if (TRY(exists(call, 1))) {

@@ -10,7 +10,7 @@
 //         list          bytes value
 //     4 bytes CRC-32C of all before
 //
-// DUMP gives a HyperLogLog as the string of Redis. Release 1.0 wrote its crdt::Sketch.
+// DUMP gives a HyperLogLog as the string of Redis, and below feature level 2 as its crdt::Sketch.
 #pragma once
 
 #include "commands/keys/whole_value.h"

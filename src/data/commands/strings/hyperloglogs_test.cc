@@ -54,6 +54,13 @@ TEST(HyperLogLogs, ItsStringIsInDumpsAndFeedsAndCanBeSetAgain) {
     }
 }
 
+TEST(HyperLogLogs, ADumpKeepsItsTypeWhileNodesOfReleaseOneMayRestoreIt) {
+    Client client;
+    client.feature_level = 1;
+    client.ask("PFADD a x");
+    EXPECT_EQ(decode_dump(client.value("DUMP a").text)->type, crdt::Type::kHyperLogLog);
+}
+
 TEST(HyperLogLogs, ADumpOfReleaseOneIsRestored) {
     Client client;
     crdt::Sketch sketch;
