@@ -210,14 +210,15 @@ int seed(lua_State* lua) {
     return 0;
 }
 
-// Only the difference of two readings means anything. It is all that `os` has, as in Redis.
+// It is all that `os` has, as in Redis. It goes by the work that the script has done, because
+// COMMIT runs a script again, and that must give the same result.
 int read_clock(lua_State* lua) {
     const State& state = state_of(lua);
     if (state.run.reduction != nullptr) {
         return luaL_error(lua, "a reducer reads no clock; use the time of the event instead");
     }
-    const time::Duration passed = state.clock ? state.clock() - time::MonoTime() : time::Duration();
-    lua_pushnumber(lua, std::chrono::duration<double>(passed).count());
+    constexpr double kWorkOfSecond = 1e8;
+    lua_pushnumber(lua, static_cast<double>(state.run.work) / kWorkOfSecond);
     return 1;
 }
 
