@@ -51,14 +51,19 @@ FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteV
     return all;
 }
 
-// Only the text before the first special character of a pattern can rule out a prefix.
-Result<void> check_wants_no_child(const Journal& journal, ByteView pattern) {
+// Only the text before the first special character of a pattern can rule out a prefix. A reader who
+// may not see a child's keys does not learn its name or its prefix either.
+Result<void> check_wants_no_child(const Journal& journal, const Feed::Options& options) {
+    const ByteView pattern = options.pattern;
     const ByteView fixed = pattern.substr(0, pattern.find_first_of("*?[\\"));
     std::string lacking;
     for (const auto& [name, prefix] : journal.children) {
         if (fixed.starts_with(prefix) || prefix.starts_with(fixed)) {
-            lacking += fmt::format("{} its child '{}' (prefix {})", lacking.empty() ? "" : " and",
-                                   name, commands::in_quotes(prefix));
+            lacking += lacking.empty() ? " " : " and ";
+            lacking +=
+                !options.shows || options.shows(std::max<ByteView>(fixed, prefix))
+                    ? fmt::format("its child '{}' (prefix {})", name, commands::in_quotes(prefix))
+                    : "a child";
         }
     }
     if (lacking.empty()) {
@@ -233,7 +238,7 @@ Result<FeedLoss> Feed::unchecked_loss() {
         TRY(journal.is_kept);
     }
     if (!options_.is_copy) {  // Backups and exports copy each child by itself.
-        TRY(check_wants_no_child(journal, options_.pattern));
+        TRY(check_wants_no_child(journal, options_));
     }
     if (cursor_.cluster != cluster_.id() || cursor_.keyspace != journal.keyspace) {
         return base::fail(Errc::kInvalid,
