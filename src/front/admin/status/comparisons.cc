@@ -96,6 +96,12 @@ std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& 
         return at.second.verdict != Likeness::kComparing && state.find(at.first) == nullptr;
     });
     std::vector<ComparedPartition> all;
+    // A finding for a time to come would answer all questions until then. The asker's clock may be
+    // a little ahead, and a comparison takes longer than that.
+    const auto now = time::Hlc::at(parts_.partitions.replicas.clock().stamping_wall());
+    if (asked.since_us > now.ahead_by(std::chrono::seconds(1)).micros()) {
+        return all;
+    }
     for (const model::KeyspaceId keyspace : asked.keyspaces) {
         for (const base::GroupId home : state.branches_in(keyspace)) {
             const ComparedPartition wanted{home, state.policy_version_of(*state.find(home)),

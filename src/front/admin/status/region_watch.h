@@ -50,7 +50,7 @@ struct ComparedPartition {
     std::uint64_t version = 0;  // Of its policy. It grows with a split, and with a new region.
     std::uint64_t since_us = 0;
     Likeness verdict = Likeness::kNotCompared;
-    std::string detail = "its leader is silent, or it has just changed";
+    std::string detail = "its leader is silent, it has just changed, or clocks disagree";
     Fields fields() {
         return {{"home", home}, {"version", version}, {"verdict", verdict}, {"detail", detail}};
     }
