@@ -48,7 +48,9 @@ void end_run(lua_State* lua) {
 }
 
 void count(lua_State* lua, lua_Debug* event) {
-    spend(lua, event->event == LUA_HOOKCOUNT ? kInstructionsAtOnce : kWorkOfCall);
+    const std::uint64_t work = event->event == LUA_HOOKCOUNT ? kInstructionsAtOnce : kWorkOfCall;
+    state_of(lua).run.instructions += work;
+    spend(lua, work);
 }
 
 }  // namespace
@@ -73,6 +75,7 @@ void* allocate(void* state, void* block, std::size_t had, std::size_t wanted) {
 
 // Coroutines inherit the hook. Calls count too, because a loop in C may call nothing but C.
 void count_instructions(lua_State* lua) {
+    state_of(lua).run.instructions = 0;
     lua_sethook(lua, count, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsAtOnce);
 }
 

@@ -97,6 +97,8 @@ int run_script(lua_State* lua) {
     } else {
         renew_globals(lua, state, false);
     }
+    count_instructions(
+        lua);  // Only a first run has loaded the library, and no clock may show that.
     const int status = lua_pcall(lua, is_library ? 2 : 0, 1, handler);
     if (status == 0) {
         write_reply(lua, run);

@@ -184,6 +184,15 @@ TEST_F(Scripts, EndWhenTheirInstructionsAreSlow) {
     expect_all({"for i = 1, 1e6 do end"}, "ended: ERR the script takes too long");
 }
 
+// COMMIT runs a script again, and compares the results.
+TEST_F(Scripts, ReadTheSameClockWhenTheyRunAgain) {
+    const std::string code = "for i = 1, 1e5 do end assert(os.clock() > 0) return os.clock() .. ''";
+    const std::string first = run(code);
+    EXPECT_TRUE(first.starts_with('$')) << first;
+    tick_ = 1us;
+    EXPECT_EQ(run(code), first);
+}
+
 TEST_F(Scripts, ReadBooleansAndVerbatimStrings) {
     EXPECT_EQ(run(R"(return redis.call('say', '#t\r\n') and not redis.call('say', '#f\r\n'))"),
               ":1\r\n");

@@ -210,15 +210,16 @@ int seed(lua_State* lua) {
     return 0;
 }
 
-// It is all that `os` has, as in Redis. It goes by the work that the script has done, because
-// COMMIT runs a script again, and that must give the same result.
+// It is all that `os` has, as in Redis. It goes by the script's instructions, because COMMIT runs
+// a script again, and that must give the same result. Its work would not do: that includes
+// allocations, which depend on the scripts that ran before.
 int read_clock(lua_State* lua) {
     const State& state = state_of(lua);
     if (state.run.reduction != nullptr) {
         return luaL_error(lua, "a reducer reads no clock; use the time of the event instead");
     }
-    constexpr double kWorkOfSecond = 1e8;
-    lua_pushnumber(lua, static_cast<double>(state.run.work) / kWorkOfSecond);
+    constexpr double kInstructionsOfSecond = 1e8;
+    lua_pushnumber(lua, static_cast<double>(state.run.instructions) / kInstructionsOfSecond);
     return 1;
 }
 

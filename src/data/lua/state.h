@@ -44,8 +44,9 @@ struct Run {
 
     std::uint64_t work = 0;
     std::uint64_t work_max = kWorkMax;
-    std::uint64_t work_told = 0;   // To `commands`.
-    std::uint64_t next_check = 0;  // The bounds are checked when `work` reaches it.
+    std::uint64_t work_told = 0;     // To `commands`.
+    std::uint64_t next_check = 0;    // The bounds are checked when `work` reaches it.
+    std::uint64_t instructions = 0;  // The part of `work` that is the same in each run.
     std::size_t heap_bytes_max = SIZE_MAX;
     std::optional<time::MonoTime> deadline;
     std::optional<base::Error> stopped;
