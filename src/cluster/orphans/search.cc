@@ -262,9 +262,17 @@ Result<void> Search::add_decoded(const partition::Entry& entry) {
             }
             return {};
         },
+        [&](const Configure& configure) -> Result<void> {
+            const GroupState& next = configure.state;
+            if (std::exchange(had_peers_, next.rules().has_peers) && next.is_sole_home()) {
+                mode_changed_ = next.after;
+            }
+            return {};
+        },
         // These are no writes. What a copy brought shows as a gap, and is found in the store.
-        [](const base::OneOf<Configure, Audit, Copied, Joined, Closed, TakenBack, Merged,
-                             Recounted> auto&) { return Result<void>(); }};
+        [](const base::OneOf<Audit, Copied, Joined, Closed, TakenBack, Merged, Recounted> auto&) {
+            return Result<void>();
+        }};
     return std::visit(by_kind, entry.what);
 }
 
@@ -344,8 +352,13 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
     }
 }
 
+// A change of mode leaves each branch at a stamp of its own, which stands for no write. The home's
+// is the greatest, so a successor that has everything from before the change still ends below it.
 void Search::add_gap(time::Hlc until) {
-    if (until > reached_) {
+    const bool is_only_the_change =
+        mode_changed_ && reached_ >= *mode_changed_ &&
+        until.word == mode_changed_->word + partition::kHomeAboveChangeOfMode;
+    if (until > reached_ && !is_only_the_change) {
         CHECK(reached_ >= cutoff_, "the home has all writes up to the cutoff");
         gaps_[until] = reached_;
         add({.kind = Kind::kGap, .slot = state_.slots.from, .write = {.at = until}});

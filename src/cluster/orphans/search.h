@@ -66,7 +66,9 @@ private:
     std::vector<directory::Failover> failovers_;
 
     time::Hlc reached_;
-    std::map<time::Hlc, time::Hlc> gaps_;  // Each gap's last stamp, to the stamp before the gap.
+    bool had_peers_ = false;                 // By the last configuration in the log.
+    std::optional<time::Hlc> mode_changed_;  // When a change of mode made this branch the home.
+    std::map<time::Hlc, time::Hlc> gaps_;    // Each gap's last stamp, to the stamp before the gap.
     // Rows that are stamped within a gap, although the log has their entry.
     std::set<std::pair<time::Hlc, Bytes>> logged_;
 

@@ -90,6 +90,23 @@ TEST(Search, NamesTheGapsOfTheLog) {
     EXPECT_EQ(told, " gap 30 write 40 gap 50");
 }
 
+TEST(Search, TheStampOfAChangeOfModeIsNoGapUnlessEarlierWritesAreMissing) {
+    const auto gaps_above = [](time::Hlc cutoff) {
+        partition::Record branch{.state = {.keyspace = {1}, .epoch = 1, .after = {100}}};
+        branch.seen.raise({{100 + partition::kHomeAboveChangeOfMode}, kOrigin});
+        Search search(branch, cutoff, {});
+        partition::GroupState active = branch.state;
+        active.origin = {{1}, 2};
+        for (const partition::GroupState& state : {active, branch.state}) {
+            EXPECT_TRUE(
+                search.add_entry(encode(partition::Entry{.what = partition::Configure{state}})));
+        }
+        return search.end_log();
+    };
+    EXPECT_FALSE(gaps_above({103}));
+    EXPECT_TRUE(gaps_above({90}));
+}
+
 // All rows are stamped below the cutoff, where the home would take them for its own.
 TEST(Search, FindsEveryPartOfATransactionThatWasNotAborted) {
     const partition::Intent aborted = intent_for("aborted", 1, 20);

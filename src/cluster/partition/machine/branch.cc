@@ -117,7 +117,7 @@ void StoreMachine::stage_new_mode(const GroupState& before, Staged& staged) cons
     // and takes a copy instead of joining a log. The home's is the greatest, so none has orphans.
     if (next.is_home() || (before.sealed && next.after != time::Hlc{})) {
         const std::uint64_t place =
-            next.is_home() ? model::kRegionIdMax + 1 : before.origin.region.value;
+            next.is_home() ? kHomeAboveChangeOfMode : before.origin.region.value;
         staged.seen.raise({{next.after.word + place}, next.origin});
     }
     staged.cuts = {.firm = staged.seen.newest()};

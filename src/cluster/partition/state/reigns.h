@@ -13,9 +13,13 @@
 
 #include "base/codec.h"
 #include "base/result.h"
+#include "model/origin.h"
 #include "time/hlc.h"
 
 namespace distkv::partition {
+
+// After a change to a mode with one home, that home's newest stamp is this far above the change.
+inline constexpr std::uint64_t kHomeAboveChangeOfMode = model::kRegionIdMax + 1;
 
 struct Reign {
     std::uint64_t epoch = 0;  // The epoch in which it began; 0 for the partition's founder.
