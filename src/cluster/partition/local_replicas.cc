@@ -245,7 +245,7 @@ time::Hlc LocalReplicas::ceiling_for(GroupId id, time::Hlc moment) {
     return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(window), moment);
 }
 
-Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids) {
+Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids, time::Duration change_takes) {
     time::Duration wait{};
     for (const GroupId id : ids) {
         if (const Result<Leading*> leading = lead_now(id)) {
@@ -257,8 +257,8 @@ Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids) {
             wait = lead <= 2 * options_.ceiling_window ? std::max(wait, lead) : wait;
         }
     }
-    if (wait > time::Duration{}) {
-        co_await world_.sleep_for(wait);
+    if (wait > change_takes) {
+        co_await world_.sleep_for(wait - change_takes);
     }
 }
 

@@ -114,8 +114,8 @@ public:
     // one will begin at the ceiling, so keys and locks would expire early by as much as the ceiling
     // is ahead. This asks for much less in advance, and returns when the clock has reached
     // the present ones. Clients are served meanwhile. A ceiling that only a wrong clock explains is
-    // not waited for.
-    Task<void> wind_down(std::vector<base::GroupId> ids);
+    // not waited for. It returns earlier by `change_takes`, the time until the successor begins.
+    Task<void> wind_down(std::vector<base::GroupId> ids, time::Duration change_takes = {});
 
     // Whether any key of the group is locked, or has an intent.
     [[nodiscard]] static bool has_locks(const Leading& leading, const Record& record) {

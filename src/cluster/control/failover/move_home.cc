@@ -311,7 +311,11 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
             !client_.copy().was_current_since(world_.mono_now() - kRecentAnswer)) {
             CO_TRY(co_await client_.catch_up());
         }
-        co_await partitions_.replicas.wind_down({group});
+        // The handover takes a round trip for the last receipt, about one for the directory's
+        // commit, and half of one for the news. Far clients wait already, so that time is not
+        // waited for twice.
+        const auto trip = host_.measured_round_trip(world::control_address(probes_.leader_of(*to)));
+        co_await partitions_.replicas.wind_down({group}, trip.value_or(0s) * 5 / 2);
         if (home_state(group, term) == nullptr || *home_state(group, term) != now ||
             client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
             co_return Result<void>();

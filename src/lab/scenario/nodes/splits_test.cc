@@ -112,13 +112,16 @@ TEST(Splits, LetNoKeyExpireEarly) {
               50ms);
 }
 
+// The farther the new home is, the more of the promised time passes during the handover itself.
 TEST(Splits, NorDoesTheMoveOfAHome) {
-    Globe planet(1);
-    planet.at(1s, [](ThreeNodes& it) { it.set_delay({1}, {2}, 2ms); });  // Or it takes that long.
     const auto move = [](Grower& here) -> Task<void> {
         EXPECT_EQ(co_await here.try_set("home", R"("eu-west")", "shop"), "OK");
     };
-    EXPECT_LT(early_around(planet, move), 50ms);
+    for (const time::Duration delay : {2ms, 40ms, 90ms}) {
+        Globe planet(1);
+        planet.at(1s, [delay](ThreeNodes& it) { it.set_delay({1}, {2}, delay); });
+        EXPECT_LT(early_around(planet, move), 50ms) << delay / 1ms;
+    }
 }
 
 TEST(Splits, NorDoesTheBalancingOfLeaders) {
