@@ -4,6 +4,7 @@
 #include "commands/copies/shown.h"
 #include "commands/dialogue_test.h"
 #include "commands/keys/dump.h"
+#include "commands/workspace.h"
 #include "crdt/types/sketch.h"
 
 namespace distkv::commands {
@@ -52,6 +53,25 @@ TEST(HyperLogLogs, ItsStringIsInDumpsAndFeedsAndCanBeSetAgain) {
         client.ask_in_words({"SET", "b", string});
         EXPECT_EQ(client.ask("PFCOUNT b"), client.ask("PFCOUNT a"));
     }
+}
+
+// Otherwise an MGET of thousands of them would hold the reactor.
+TEST(HyperLogLogs, MakingItsStringCountsAsWork) {
+    struct CountingSource : WholeKeys {
+        using WholeKeys::WholeKeys;
+        Result<void> spend(std::uint64_t work) override { return allowance.spend(work); }
+        Allowance allowance;
+    };
+    Client client;
+    speak(client, {{"PFADD sketch x", "1"}, {"SET string x", "OK"}});
+    const auto work_of_get = [&client](const Bytes& key) {
+        CountingSource source([&](ByteView) { return &client.stored(key); });
+        Workspace keys(source);
+        keys.begin({UINT64_MAX / 2}, {});
+        EXPECT_TRUE(keys.run({key, model::Get{}}));
+        return source.allowance.spent;
+    };
+    EXPECT_GE(work_of_get("sketch"), work_of_get("string") + 20);
 }
 
 TEST(HyperLogLogs, ADumpKeepsItsTypeWhileNodesOfReleaseOneMayRestoreIt) {

@@ -87,6 +87,10 @@ TEST(Children, AreNamedByTheFeedsAndViewsThatWouldLackThem) {
         }
         EXPECT_SAYS(co_await here.get("/v1/feeds/shop?from=snapshot"), lacks);
         EXPECT_SAYS(co_await index("late", "*"), lacks);
+        EXPECT_SAYS(co_await here.at(3,
+                                     "ACL SETUSER eve on >pw allkeyspaces ~user:* +@all,"
+                                     "AUTH eve pw,SELECT shop,FEED FROM now"),
+                    "would lack the keys of a child");
         EXPECT_SAYS(co_await here.at(3, "SELECT shop,FEED FROM snapshot MATCH user:*"), "user:a");
         EXPECT_SAYS(co_await here.get("/v1/feeds/shop?from=snapshot&match=user:*"), "user:a");
         EXPECT_SAYS(co_await here.at(2, "SELECT eu,FEED FROM snapshot"), "eu:a");
