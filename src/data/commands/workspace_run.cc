@@ -6,6 +6,7 @@
 #include "commands/active/siblings.h"
 #include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
+#include "commands/keys/whole_value.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
@@ -162,8 +163,8 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
     if (!key.core.group(crdt::Tag::kSketch).empty()) {
         TRY(spend(kWorkOfSketch));
     }
-    if (const auto* const set = std::get_if<model::Set>(&action);
-        set != nullptr && set->when == model::Set::When::kAlways &&
+    const auto* const set = std::get_if<model::Set>(&action);
+    if (set != nullptr && set->when == model::Set::When::kAlways &&
         set->lifetime.kind != model::Lifetime::Kind::kKeeps) {
         key.opened_expires_ms = UINT64_MAX;
     }
@@ -186,7 +187,16 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
                                        .by = increment->by,
                                        .sum = std::get<std::int64_t>(done.reply.answer)});
     }
+    const bool may_set_sketch = key.is_active && set != nullptr && !done.effects.empty();
     TRY(merge(key, std::move(done.effects)));
+    // As a string, it would lose all that it has counted to a PFADD in another region.
+    if (may_set_sketch && ByteView(set->value).starts_with("HYLL")) {
+        TRY(spend(kWorkOfSketch));
+        if (const auto sketch = crdt::Sketch::from_redis_string(set->value)) {
+            TRY(convert_to_sketch(*this, name, *sketch));
+            done.reply.version = version_of(key.core, now_);
+        }
+    }
     return std::move(done.reply);
 }
 

@@ -7,6 +7,7 @@
 #include "base/seeds_test.h"
 #include "commands/active/merging_region_test.h"
 #include "crdt/liveness.h"
+#include "crdt/types/sketch.h"
 #include "storage/checksum.h"
 #include "storage/key_change_test.h"
 
@@ -126,6 +127,24 @@ TEST(Merges, ACollectedMemberIsNoRemoval) {
     here.merge_from(there, SIZE_MAX);
     here.collect_all(here.seen);
     EXPECT_EQ(here.run("RWSET ISMEMBER k x"), ":1\r\n");
+}
+
+TEST(Merges, AHyperLogLogThatIsSetUnitesWithAnAdditionElsewhere) {
+    MergingRegion here{{{1}, 2}};
+    MergingRegion there{{{2}, 3}};
+    here.run("PFADD k a b");
+    there.merge_from(here, SIZE_MAX);
+    there.run("PFADD k c");
+    crdt::Sketch sketch;
+    sketch.add("a");
+    sketch.add("b");
+    const Bytes string = sketch.to_redis_string();
+    here.run({"k", model::Call{.words = {"SET", "k", string, "EX", "1000"}}});
+    EXPECT_EQ(here.run("TTL k"), ":1000\r\n");
+    here.merge_from(there, SIZE_MAX);
+    there.merge_from(here, SIZE_MAX);
+    EXPECT_EQ(here.run("PFCOUNT k"), ":3\r\n");
+    EXPECT_EQ(there.run("PFCOUNT k"), ":3\r\n");
 }
 
 // The leader's buffer pool must not take the part for what the store has.

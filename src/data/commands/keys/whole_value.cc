@@ -74,6 +74,12 @@ Result<void> expire_at(Workspace& keys, ByteView key, std::optional<std::uint64_
     return {};
 }
 
+Result<void> convert_to_sketch(Workspace& keys, ByteView key, const crdt::Sketch& sketch) {
+    const std::optional<std::uint64_t> expires_ms = TRY(keys.open(key))->header.expires_ms;
+    TRY(replace_value(keys, key, {.type = Type::kHyperLogLog, .bytes = sketch.encode()}));
+    return expire_at(keys, key, expires_ms);
+}
+
 Result<void> store_result(Invocation& call, ByteView key, const WholeValue& result, char kind,
                           ByteView event) {
     const std::int64_t size = std::ssize(result.bytes) + std::ssize(result.items);

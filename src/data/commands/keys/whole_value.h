@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "commands/collections/collection.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::commands {
 
@@ -26,6 +27,9 @@ Result<model::MaybeBytes> string_of(Workspace& keys, ByteView key);
 Result<void> replace_value(Workspace& keys, ByteView key, const WholeValue& value);
 // Does nothing without a moment.
 Result<void> expire_at(Workspace& keys, ByteView key, std::optional<std::uint64_t> moment_ms);
+
+// Replaces the key by a HyperLogLog, and keeps its expiry.
+Result<void> convert_to_sketch(Workspace& keys, ByteView key, const crdt::Sketch& sketch);
 
 // Ends a command like SINTERSTORE: replaces the key, notifies, and answers the size of the result.
 // An empty result deletes the key.

@@ -50,9 +50,7 @@ Result<bool> raise_by(Invocation& call, const Sketch& sketch) {
         if (!all.join(sketch)) {
             return false;
         }
-        const std::optional<std::uint64_t> expires_ms = key.header.expires_ms;
-        TRY(replace_value(call.keys, name, {.type = Type::kHyperLogLog, .bytes = all.encode()}));
-        TRY(expire_at(call.keys, name, expires_ms));
+        TRY(convert_to_sketch(call.keys, name, all));
         return true;
     }
     crdt::Outcome<bool> raised = TRY(crdt::sketch_merge(key.core, sketch, call.keys.next_writer()));
