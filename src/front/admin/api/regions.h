@@ -166,7 +166,7 @@ struct Comparison {
     std::vector<Finding> findings = {};
     Fields fields() {
         return {{"verdict", verdict, "While it is `comparing`, ask again with `since_us`."},
-                {"since_us", since_us, "No finding is older. In microseconds since 1970."},
+                {"since_us", since_us, "When it was first asked, in microseconds since 1970."},
                 {"findings", findings}};
     }
 };

@@ -76,9 +76,8 @@ Task<Result<Comparison>> compare_regions(const Parts& parts, const CompareRegion
     }
     const model::KeyspaceId named =
         request.keyspace ? CO_TRY(find_keyspace(state, *request.keyspace)) : model::KeyspaceId();
-    // A finding for a time to come would answer all later questions too.
     const std::uint64_t now = time::Hlc::at(parts.clock.stamping_wall()).micros();
-    AskToCompare asked{.since_us = std::min(now, request.since_us.value_or(now))};
+    AskToCompare asked{.since_us = request.since_us.value_or(now)};
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (keyspace.state == directory::KeyspaceState::kActive &&
             (!request.keyspace || id == named || keyspace.parent == named)) {

@@ -14,6 +14,7 @@ namespace {
 
 // On one reactor. A comparison mostly waits, but each holds a snapshot in every region.
 constexpr std::size_t kComparisonsAtOnce = 4;
+constexpr std::uint64_t kQuestionsKept = 256;  // One that is forgotten only begins anew.
 constexpr int kComparisonTries = 3;  // A busy region may miss an inquiry, or the timestamp.
 
 // `copies` has the region of each replica or branch that must have a sum.
@@ -96,20 +97,22 @@ std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& 
         return at.second.verdict != Likeness::kComparing && state.find(at.first) == nullptr;
     });
     std::vector<ComparedPartition> all;
-    // A finding for a time to come would answer all questions until then. The asker's clock may be
-    // a little ahead, and a comparison takes longer than that.
-    const auto now = time::Hlc::at(parts_.partitions.replicas.clock().stamping_wall());
-    if (asked.since_us > now.ahead_by(std::chrono::seconds(1)).micros()) {
-        return all;
+    // A comparison answers the questions that were heard here before it began. Their times cannot
+    // tell that, because the clock of the node that asks may be wrong.
+    if (!questions_.contains(asked.since_us)) {
+        questions_[asked.since_us] = ++questions_heard_;
+        std::erase_if(questions_, [this](const auto& at) {
+            return at.second + kQuestionsKept <= questions_heard_;
+        });
     }
     for (const model::KeyspaceId keyspace : asked.keyspaces) {
         for (const base::GroupId home : state.branches_in(keyspace)) {
             const ComparedPartition wanted{home, state.policy_version_of(*state.find(home)),
-                                           asked.since_us, Likeness::kComparing, ""};
+                                           questions_heard_, Likeness::kComparing, ""};
             const ComparedPartition last =
                 compared_.contains(home) ? compared_.at(home) : ComparedPartition();
             const multiraft::GroupView* const here = parts_.host.find(home);
-            if (last.version == wanted.version && last.since_us >= wanted.since_us) {
+            if (last.version == wanted.version && last.questions >= questions_.at(asked.since_us)) {
                 all.push_back(last);
             } else if (here != nullptr && here->is_leader()) {
                 all.push_back(wanted);

@@ -41,16 +41,16 @@ struct Readiness {
 
 struct AskToCompare {
     std::vector<model::KeyspaceId> keyspaces = {};
-    std::uint64_t since_us = 0;  // A comparison that was asked for earlier does not count.
+    std::uint64_t since_us = 0;  // It names the question, and is the same when that is repeated.
     Fields fields() { return {{"keyspaces", keyspaces}, {"since_us", since_us}}; }
 };
 
 struct ComparedPartition {
     base::GroupId home = {};
-    std::uint64_t version = 0;  // Of its policy. It grows with a split, and with a new region.
-    std::uint64_t since_us = 0;
+    std::uint64_t version = 0;    // Of its policy. It grows with a split, and with a new region.
+    std::uint64_t questions = 0;  // How many its leader had heard when the comparison began.
     Likeness verdict = Likeness::kNotCompared;
-    std::string detail = "its leader is silent, it has just changed, or clocks disagree";
+    std::string detail = "its leader is silent, or it has just changed";
     Fields fields() {
         return {{"home", home}, {"version", version}, {"verdict", verdict}, {"detail", detail}};
     }
@@ -169,6 +169,9 @@ private:
     std::optional<KeptLedger> earlier_ledger_;  // What the file had when the node started.
     Bytes saved_ledger_;
     std::map<base::GroupId, ComparedPartition> compared_;  // The last one that was asked for.
+    std::map<std::uint64_t, std::uint64_t>
+        questions_;  // The last ones by name, with their numbers.
+    std::uint64_t questions_heard_ = 0;
     world::Scope comparing_{parts_.world.scheduler()};
     world::Counterparts<RegionWatch> reactors_{parts_.world, *this};
 };

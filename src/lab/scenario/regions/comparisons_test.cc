@@ -104,6 +104,19 @@ TEST(Comparisons, CoverChildrenAndNeverPassOverARegion) {
     globe.play();
 }
 
+TEST(Comparisons, AWrongClockBringsNoOldVerdict) {
+    Globe globe(1);
+    globe.tell(1, [&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.create(R"("name":"shop")"), "OK");
+        co_await here.node.world.sleep_for(10s);
+        EXPECT_SAYS(co_await final_verdict(here, "shop", 1ULL << 52), "equal | ");
+        globe.at(0s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
+        co_await here.node.world.sleep_for(10ms);
+        EXPECT_SAYS(co_await final_verdict(here, "shop", 1), "not compared | ");
+    });
+    globe.play();
+}
+
 TEST(Comparisons, BeginFewAtOnceAndDoNotOutliveASplit) {
     Globe globe(1);
     globe.tell(1, [](Globetrotter& here) -> Task<void> {
@@ -111,9 +124,7 @@ TEST(Comparisons, BeginFewAtOnceAndDoNotOutliveASplit) {
         EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces", R"({"name":"shop","partitions":8})"),
                   "OK");
         co_await here.node.world.sleep_for(10s);
-        // A time to come must not make its findings count for later questions.
-        const auto since_us = (co_await ask_to_compare(here, {"shop", 1ULL << 52})).since_us;
-        EXPECT_LE(since_us, here.node.served.now().micros());
+        const auto since_us = (co_await ask_to_compare(here, {"shop"})).since_us;
         co_await here.node.world.sleep_for(15s);
         EXPECT_EQ(counts.equal, 4U);
         EXPECT_SAYS(co_await final_verdict(here, "shop", since_us), "equal | shop 8 equal");
