@@ -164,6 +164,15 @@ def starts_over(scene, cluster):
 
 def refuses_resharding(scene, cluster):
     first, _, third, spare = cluster.nodes
+    spare.ask("CONFIG SET cluster-allow-replica-migration no".split())
+    empty = next(slot for slot in map(str, range(16383, 0, -1))
+                 if third.ask(["CLUSTER", "COUNTKEYSINSLOT", slot]) == ":0")
+    importer = cluster.follow(first, "moved")
+    for source, target in ((third, spare), (spare, third)):
+        target.ask(["CLUSTER", "SETSLOT", empty, "IMPORTING", source.id])
+        cluster.end_migration(empty, target)
+        expect("an empty slot that moves stops the import", importer.wait(PATIENCE) == 1)
+    has("though no command tells of it", importer.said(), "cannot follow a resharding")
     for key, target in (("a", first), ("d", spare)):  # No command of the second reaches the import.
         cluster.client().ask(["SET", key, "moves", "EX", "9000"])
         importer = cluster.follow(first, "moved")

@@ -19,6 +19,7 @@ namespace {
 constexpr time::Duration kBeatEvery = 200ms;
 constexpr time::Duration kCommandsPatience = 50ms;
 constexpr time::Duration kConnectsAgainAfter = 1s;
+constexpr time::Duration kChecksSlotsEvery = 5s;
 constexpr std::size_t kIsBehindAtBytes = std::size_t{512} << 10;  // It then compares nothing.
 // `finish` needs a source without writes for so long, and waits so long for that.
 constexpr time::Duration kQuietFor = 500ms;
@@ -185,7 +186,12 @@ Task<Result<void>> Follower::connect_and_follow() {
     Connections to{.source = std::move(source),
                    .acknowledgements = world::Scope(world_.scheduler())};
     CO_TRY(co_await synchronize(to));
-    while (!fenced_) {
+    for (time::MonoTime checked_at = world_.mono_now(); !fenced_;) {
+        // No command tells of an empty slot that moves to a master which is not followed.
+        if (world_.mono_now() > checked_at + kChecksSlotsEvery) {
+            CO_TRY(co_await to.source.check_unchanged(world_));
+            checked_at = world_.mono_now();
+        }
         const auto patience = comparison_.has_swept() ? kCommandsPatience : 1ms;
         if (CO_TRY(co_await apply_some(to, patience)) < kIsBehindAtBytes) {
             CO_TRY(co_await comparison_.compare_some(to.source, note_.places));

@@ -266,6 +266,12 @@ Task<Result<void>> Load::open_keyspace() {
 }
 
 std::unexpected<base::Error> Load::as_stop(base::Error error) const {
+    if (error.detail.starts_with("CROSSPREFIX")) {
+        error.detail = fmt::format(
+            "the source has a key with the prefix of a child of '{}', and an import cannot fill "
+            "children; drop that child, or choose another keyspace",
+            import_.into.name());
+    }
     if (has_keyspace_ && !is_replaced_ && note_.stage != Note::Stage::kIsDone) {
         error.detail +=
             fmt::format(". The import into '{}' is unfinished: run it again, or drop the keyspace",
