@@ -357,6 +357,7 @@ step_forgotten() {
 
 step_operations() { timeout 300 tests/system/try_page.py docs/operate/operations.md; }
 step_healing() { timeout 180 tests/system/try_page.py docs/operate/healing.md; }
+step_deleting() { timeout 120 tests/system/try_page.py docs/guide/deleting.md; }
 step_rename() { timeout 120 tests/system/try_page.py docs/operate/rename.md; }
 step_recovery() { timeout 180 tests/system/try_page.py docs/operate/recovery.md; }
 

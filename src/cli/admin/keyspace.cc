@@ -379,6 +379,7 @@ void add_keyspace_verbs(AdminVerbs& verbs) {
             "Without --yes it only says how many keys would be deleted. The keyspace `default` "
             "cannot be dropped.",
             {"shop --yes"});
+    add_delete_keys_verb(verbs);
 }
 
 }  // namespace distkv::cli

@@ -47,6 +47,7 @@ constexpr Syntax kSyntaxes[] = {
     {"copy", "source destination [REPLACE]"},
     {"restore", "key ms dump [REPLACE] [ABSTTL]"},
     {"keys", "pattern"},
+    {"delmatch", "pattern cursor DRYRUN|DELETE [COUNT count]"},
     {"scan", "cursor [MATCH pattern] [COUNT count] [TYPE type]"},
     {"hscan", "key cursor [MATCH pattern] [COUNT count] [NOVALUES]"},
     {"sscan", "key cursor [MATCH pattern] [COUNT count]"},

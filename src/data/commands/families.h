@@ -20,6 +20,7 @@ std::span<const Command> sorted_set_range_commands();
 std::span<const Command> sorted_set_algebra_commands();
 std::span<const Command> geo_commands();
 std::span<const Command> key_commands();
+std::span<const Command> older_commands();
 std::span<const Command> all_keys_commands();
 std::span<const Command> reservation_commands();
 std::span<const Command> sequence_commands();

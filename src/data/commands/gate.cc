@@ -24,11 +24,11 @@ bool is_for_subscribers(ByteView name) {
 // clang-format off: one line each would be a page.
 constexpr ByteView kOnlyForNodes[] = {
     "acl", "asking", "asof", "auth", "begin", "bgsave", "client", "cluster", "command", "commit",
-    "config", "conflicts|list", "conflicts|report", "consistency", "discard", "estate", "eval",
-    "eval_ro", "evalsha", "evalsha_ro", "exec", "explain", "fcall", "fcall_ro", "feed", "fence",
-    "flushall", "flushdb", "function", "hello", "id", "idempotency|list", "idempotent", "index",
-    "lastsave", "latency", "locks|list", "memory|stats", "monitor", "multi", "psubscribe", "pubsub",
-    "punsubscribe", "quit", "readonly", "readwrite", "region", "reservation|list",
+    "config", "conflicts|list", "conflicts|report", "consistency", "delmatch", "discard", "estate",
+    "eval", "eval_ro", "evalsha", "evalsha_ro", "exec", "explain", "fcall", "fcall_ro", "feed",
+    "fence", "flushall", "flushdb", "function", "hello", "id", "idempotency|list", "idempotent",
+    "index", "lastsave", "latency", "locks|list", "memory|stats", "monitor", "multi", "psubscribe",
+    "pubsub", "punsubscribe", "quit", "readonly", "readwrite", "region", "reservation|list",
     "reset", "role", "rollback", "saga", "save", "script", "select", "sequence", "sequences|list",
     "session", "shutdown", "slowlog", "ssubscribe", "subscribe", "sunsubscribe", "trace",
     "unsubscribe", "unwatch", "view", "wait", "waitaof", "watch", "with",

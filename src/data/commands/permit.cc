@@ -142,7 +142,7 @@ access::Categories categories_of(const CommandFacts& command) {
     if ((command.flags & flag::kAdmin) != 0 || is_among(name, "lastsave role")) {
         all |= category("admin") | category("dangerous");
     }
-    if (is_among(name, "flushall flushdb info keys restore sort sort_ro")) {
+    if (is_among(name, "delmatch flushall flushdb info keys restore sort sort_ro")) {
         all |= category("dangerous");
     }
     if (name.starts_with("sort")) {

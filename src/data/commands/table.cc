@@ -33,6 +33,7 @@ std::vector<Command> rows_of_all_families() {
     add(set_commands());
     add(key_commands());
     add(all_keys_commands());
+    add(older_commands());
     add(reservation_commands());
     add(sequence_commands());
     add(bit_commands());

@@ -155,6 +155,8 @@ constexpr Row kCommands[] = {
      "Returns or sets the connection's consistency level.", or_error<answer::consistency>},
     {"dbsize", 1, kReadonly | kFast, kNoKeys, "server", "1.0.0",
      "Counts the keys of the keyspace.", or_error<answer::dbsize>},
+    {"delmatch", -4, kWrite | kNoMulti, kNoKeys, "generic", "-",
+     "Counts or deletes the keys that match a pattern, page by page.", or_error<answer::delmatch>},
     {"discard", 1, kFast | kNotQueued, kNoKeys, "transactions", "2.0.0",
      "Discards a transaction.", answer::discard},
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",

@@ -15,7 +15,7 @@ constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
     {"sadd flag|enable", "beats a removal"},
     {"rwset|add rwset|rem", "removal wins"},
     {"bcounter|incrby bcounter|decrby", "escrow"},
-    {"del delex delifeq unlink getdel flushdb flushall hdel srem zrem zremrangebylex "
+    {"del delex delifeq delmatch unlink getdel flushdb flushall hdel srem zrem zremrangebylex "
      "zremrangebyrank zremrangebyscore lrem ltrim xdel xtrim flag|disable",
      "takes what it saw"},
     {"expire expireat pexpire pexpireat persist getex", "longest life"},

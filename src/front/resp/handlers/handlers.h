@@ -23,6 +23,9 @@ Task<void> or_error(Turn& turn) {
     }
 }
 
+// delmatch.cc
+Task<Result<void>> delmatch(Turn& turn);
+
 // keyspace.cc
 Task<Result<void>> scan(Turn& turn);
 // Answers "NAME LIST [cursor] [MATCH pattern] [COUNT n]" with the next cursor, and the replies of

@@ -1,0 +1,47 @@
+// The two steps that DELMATCH takes at partitions: "NAME key start". Only there can a key's last
+// write be compared with the start of the deletion, and the key be deleted before the next one.
+// Both need feature level 2, and answer 0 or 1.
+#include "commands/evaluate.h"
+#include "commands/families.h"
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+namespace {
+
+// A write to any element raises the version of its collection.
+Result<void> run_remove_unless_newer(Invocation& call) {
+    const time::Hlc start = TRY(time::parse_hlc(call.words[2]));
+    if (version_of(TRY(call.keys.open(call.words[1]))->core, call.keys.now()).hlc > start) {
+        call.out.integer(0);
+        return {};
+    }
+    model::OpReply done = TRY(call.keys.run({Bytes(call.words[1]), model::Remove{}}));
+    if (auto* const refusal = std::get_if<base::Error>(&done.answer)) {
+        return std::unexpected(std::move(*refusal));
+    }
+    call.out.integer(std::get<std::int64_t>(done.answer));
+    return {};
+}
+
+// It changes nothing, but goes the way of a write to get a stamp. Its key only names the partition,
+// so its row has kHidden: a child would otherwise refuse a key without its prefix.
+Result<void> run_stamps_above(Invocation& call) {
+    call.out.integer(call.keys.writer().dot.hlc > TRY(time::parse_hlc(call.words[2])) ? 1 : 0);
+    return {};
+}
+
+constexpr unsigned kOfDelmatch = flag::kWrite | flag::kNoScript | flag::kInternal;
+constexpr Command kOlderCommands[] = {
+    {"delmatch.key", 3, kOfDelmatch, kOneKey, "generic", "-",
+     "Deletes a key unless it was written after a timestamp.", run_remove_unless_newer},
+    {"delmatch.clock", 3, kOfDelmatch | flag::kHidden, kOneKey, "generic", "-",
+     "Tells whether new writes come after a timestamp.", run_stamps_above}};
+
+}  // namespace
+
+std::span<const Command> older_commands() {
+    return kOlderCommands;
+}
+
+}  // namespace distkv::commands
