@@ -2,6 +2,7 @@
 #include <ostream>
 #include <utility>
 
+#include "admin/api/escrow.h"
 #include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/admin/wait.h"
@@ -271,6 +272,54 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
                      output);
 }
 
+// It releases only what it has shown, so a later drop cannot add to the risk unseen.
+Task<Result<void>> region_release(const AdminClient& client, const RegionOptions& options,
+                                  const Output& output) {
+    admin::ReleaseFrozen request{options.scope.region, options.scope.keyspace.value_or("")};
+    std::vector<std::vector<admin::FrozenCounter>> pages;
+    Table table({{"counter"}, {"could be oversold by", Align::kRight}});
+    admin::FrozenPage all;
+    do {
+        const admin::FrozenPage page = CO_TRY(co_await client.ask(admin::kReleaseFrozen, request));
+        for (const auto& [name, units] : page.frozen) {
+            table.row(
+                {name.text ? shown(name.text) : "base64:" + shown(name.base64), shown(units)});
+            all.frozen.push_back({name, units});
+        }
+        pages.push_back(page.frozen);
+        request.from = page.next;
+    } while (request.from);
+    if (all.frozen.empty()) {
+        co_return report(to_json(all), request.region + " has no frozen units.", output);
+    }
+    if (!output.json) {
+        table.print(output);
+    } else if (!options.yes) {
+        CO_TRY(report(to_json(all), "", output));
+    }
+    if (!options.yes) {
+        co_return base::fail(
+            Errc::kInvalid,
+            request.region + " may have sold these units, or still sell them; --yes releases them");
+    }
+    all.frozen.clear();
+    std::erase_if(pages, [](const auto& page) { return page.empty(); });
+    for (const auto& page : pages) {
+        request.release = page;
+        const admin::FrozenPage done = CO_TRY(co_await client.ask(admin::kReleaseFrozen, request));
+        std::ranges::copy(done.released, std::back_inserter(all.released));
+        if (!done.frozen.empty()) {
+            co_return base::fail(Errc::kUnknown,
+                                 "more units have frozen meanwhile, and not all "
+                                 "counters were released; run this again");
+        }
+    }
+    co_return report(to_json(all),
+                     fmt::format("Released the frozen units of {} in {}.", request.region,
+                                 counted(all.released.size(), "counter")),
+                     output);
+}
+
 Result<void> check_is_no_place(const std::string& at) {
     return geo::parse_coordinates(at)
                ? base::fail(Errc::kInvalid, "--at names the node to ask; use --place " + at)
@@ -333,6 +382,14 @@ void add_region_verbs(AdminVerbs& verbs) {
             "A living region is drained first: its clients go elsewhere, and it hands over its "
             "writes and its escrow rights.",
             {"asia-pac --keyspace carts"});
+    named(verbs.add("release", "Release the frozen escrow units of a dropped region", options,
+                    region_release),
+          options.scope.region)
+        .option({"--keyspace", "NAME"}, options.scope.keyspace, "The active keyspace")
+        .required()
+        .flag("--yes", options.yes, "Even though they could be oversold")
+        .help("It first shows how many units each counter could oversell. It is safe to repeat.",
+              {"asia-pac --keyspace carts"});
     scoped(verbs.add("resume", "Resume replication to a region", options, region_resume))
         .help("The region receives all that it has missed. `region status` shows it catch up.",
               {"asia-pac"});

@@ -70,8 +70,9 @@ void fields(auto& f, Like<Scan> auto& scan) {
     f.field(scan.context.snapshot, "snapshot");
     f.number(scan.bytes_max, kScanBytesMax, "bytes");
     f.field(scan.epoch, "epoch");
+    // The kinds after kRunningSaga need feature level 2.
     f.maybe(scan.hidden, "is of hidden keys",
-            [](auto& f, auto& kind) { f.choice(kind, Hidden::kRunningSaga, "kind"); });
+            [](auto& f, auto& kind) { f.choice(kind, Hidden::kCounter, "kind"); });
     f.check(scan.bytes_max > 0, "bytes: a page has room for a key");
     if (f.goes_on(!scan.context.elsewhere.empty())) {
         f(scan.context.elsewhere);

@@ -369,6 +369,9 @@ async function conflicts() {
   await call('setKeyspaceMerge', {name: 'carts', body: {merge: 'siblings'}});
   const {context} = (await call('getSiblings', named)).body;
   await call('putSibling', {...named, body: {value: 'tea', context}});
+  await call('setKeyspaceRegions',
+             {name: 'carts', forced: true, body: {regions: ['us-east', 'eu-west']}});
+  await call('releaseFrozen', {region: 'asia-pac'});
 }
 
 // Answers have other members when a region is dead. Only consent lets a failover lose writes.

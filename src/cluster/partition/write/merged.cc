@@ -1,4 +1,5 @@
 // The entries of an active branch. active/merger.h says when each is written.
+#include "commands/active/counters.h"
 #include "model/hidden.h"
 #include "partition/write/evaluation.h"
 #include "partition/write/writes.h"
@@ -42,8 +43,11 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
     // In the middle of a backlog, the rows of a counter do not add up.
     evaluation.workspace().branch().treasury =
         leading.active.proposed.is_busy() ? nullptr : &leading.active.treasury;
+    // Other writes do not need the fence, and should not pay for it.
+    leading.active.treasury.is_fenced =
+        (request.id.sequence == 0 || std::ranges::any_of(request.ops, commands::releases_frozen)) &&
+        leading.active.news.is_fenced(state);
     if (request.id.sequence == 0) {
-        leading.active.treasury.is_fenced = leading.active.news.is_fenced(state);
         leading.active.treasury.leaves = state.is_paused;
         evaluation.workspace().branch().may_be_dropped = [this,
                                                           &state](const model::Origin& origin) {

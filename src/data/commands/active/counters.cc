@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "commands/copies/pieces.h"
 #include "commands/families.h"
+#include "commands/replies.h"
 #include "commands/words.h"
 #include "crdt/types/bounded_counter.h"
 #include "model/hidden.h"
@@ -118,7 +119,29 @@ Result<void> bcounter_rights(Invocation& call) {
     return {};
 }
 
+// The words are those of release_frozen().
+Result<void> release_frozen_units(Invocation& call) {
+    const Treasury* const treasury = call.keys.branch().treasury;
+    if (treasury == nullptr || !treasury->is_fenced) {
+        return base::fail(Errc::kRetry, "not all remaining regions have confirmed the drop");
+    }
+    const model::RegionId region{static_cast<std::uint64_t>(TRY(integer_in(call.words[1])))};
+    const std::int64_t agreed = TRY(integer_in(call.words[3]));
+    const time::Hlc stamp = call.keys.writer().dot.hlc;
+    OpenKey& key = *TRY(open_counter(call));
+    Books books = TRY(books_of(call.keys, key));
+    const std::int64_t units = TRY(books.release(stamp, region, agreed));
+    call.out.bulk(std::to_string(units));
+    if (units == 0 || units > agreed) {
+        return {};
+    }
+    books.tend(stamp, {});
+    return write_books(call.keys, key, books);
+}
+
 constexpr unsigned kOnCounter = kHidden | kActiveOnly;
+constexpr ByteView kReleaseRow = "releasefrozen";
+constexpr unsigned kReleases = kWrite | kOnCounter | kNoScript | kInternal;
 
 // clang-format off: a table is read by its columns.
 constexpr Command kCounterCommands[] = {
@@ -132,6 +155,8 @@ constexpr Command kCounterCommands[] = {
      "Adds units to an escrow counter; returns how many it has.", bcounter_incrby},
     {"bcounter|rights", 3, kReadonly | kOnCounter, kKeyOfSubcommand, "active", "-",
      "Tells how many units this region holds, and may sell alone.", bcounter_rights},
+    {kReleaseRow, 4, kReleases, kKeyOfSubcommand, "active", "-",
+     "Releases the frozen units of a dropped region.", release_frozen_units},
 };
 // clang-format on
 
@@ -164,6 +189,22 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
         treasury.open.erase(key.name.key);
     }
     return {};
+}
+
+model::Op release_frozen(ByteView name, model::RegionId region, std::int64_t agreed) {
+    const Bytes id = std::to_string(region.value);
+    const Bytes units = std::to_string(agreed);
+    const ByteView words[] = {kReleaseRow, id, name, units};
+    return call_of(words, kReleases, kKeyOfSubcommand, wire::RespVersion::k2);
+}
+
+bool releases_frozen(const model::Op& op) {
+    const auto* const call = std::get_if<model::Call>(&op.action);
+    return call != nullptr && !call->words.empty() && call->words.front() == kReleaseRow;
+}
+
+Result<std::int64_t> frozen_units_in(const model::OpReply& reply) {
+    return integer_in(TRY(bulk_in(reply)));
 }
 
 Result<void> copy_counter(Workspace& keys, const OpenKey& key, model::Change& into) {

@@ -1,8 +1,13 @@
-// Answers the operations of api/conflicts.h.
+// Answers the operations of api/conflicts.h and api/escrow.h.
 #include "admin/api/conflicts.h"
 
+#include <charconv>
+
+#include "admin/api/escrow.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
+#include "commands/active/counters.h"
+#include "directory/region_names.h"
 #include "http/caller.h"
 #include "service/conflict_search.h"
 #include "time/moment_text.h"
@@ -16,6 +21,7 @@ using commands::Conflict;
 namespace {
 
 constexpr time::Duration kConflictLogTimeout = std::chrono::seconds(2);
+constexpr std::uint64_t kCountersOfPage = 128;
 
 TextOrBase64 text_or_base64(const Bytes& bytes) {
     return wire::is_text(bytes) ? TextOrBase64{.text = bytes}
@@ -179,12 +185,95 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
     co_return conflict_info(parts.state(), *row);
 }
 
+// Returns the context for the region that takes the frozen units. Its partitions check again.
+Result<model::Context> context_to_release(const directory::State& state, std::string_view name,
+                                          model::RegionId lost) {
+    if (state.cluster().feature_level < model::kFeatureLevel2) {
+        return base::fail(Errc::kInvalid, "release 1.0 cannot release units; upgrade all nodes");
+    }
+    const model::KeyspaceId id = TRY(find_keyspace(state, name));
+    const directory::Keyspace& keyspace = *state.find(id);
+    if (!keyspace.rules().merges || keyspace.regions.empty()) {
+        return base::fail(Errc::kInvalid, "escrow counters need a keyspace with mode=active");
+    }
+    if (std::ranges::count(keyspace.regions, lost) > 0 &&
+        std::ranges::count(keyspace.drops, lost, &directory::Drop::region) == 0 &&
+        keyspace.drops.size() < directory::kDropsMax) {
+        return base::fail(Errc::kInvalid,
+                          "that region may still sell its units; run `distkv region drop` first");
+    }
+    return model::Context{.keyspace = id, .client = {.region = std::ranges::min(keyspace.regions)}};
+}
+
+// A counter that the dropped region has made may have reached only another survivor, so the scan
+// waits for what the others have.
+Task<Result<model::ScanPage>> scan_counters(const Parts& parts, model::Context context,
+                                            std::string from) {
+    model::ScanPlace place;
+    const char* const end = std::to_address(from.end());
+    if (std::from_chars(from.data(), end, place.word).ptr != end) {
+        co_return base::fail(Errc::kInvalid, "from: must be the `next` of the previous page");
+    }
+    context.level = model::Level::kBounded;
+    context.age_max_ms = 3000;
+    co_return co_await parts.coordinator.scan(context, place, kCountersOfPage,
+                                              model::Hidden::kCounter);
+}
+
+// To list a counter is to release it with no units agreed. So both wait for the same conditions.
+Task<Result<FrozenPage>> release_frozen(const Parts& parts, const ReleaseFrozen& request,
+                                        Call& call) {
+    const auto budget = CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
+    CO_TRY(call.authorize(ReleaseFrozen(request).fields(), access::KeyUse::kReadWrite));
+    const model::RegionId lost = CO_TRY(directory::find_region(parts.state(), request.region));
+    model::Context context = CO_TRY(context_to_release(parts.state(), request.keyspace, lost));
+    context.budget = budget;
+    FrozenPage page;
+    std::vector<FrozenCounter> agreed = request.release.value_or(std::vector<FrozenCounter>());
+    if (!request.release) {
+        const auto found =
+            CO_TRY(co_await scan_counters(parts, context, request.from.value_or("")));
+        for (const model::ScannedKey& one : found.keys) {
+            agreed.push_back({text_or_base64(Bytes(model::name_in(one.key)))});
+        }
+        page.next = found.next ? std::optional(std::to_string(found.next->word)) : std::nullopt;
+    }
+    std::vector<model::Op> ops;
+    for (const auto& [name, units] : agreed) {
+        const auto bytes = name.base64 ? wire::from_base64(*name.base64) : name.text;
+        if (!bytes) {
+            co_return base::fail(Errc::kInvalid, "release: a name needs `text` or valid `base64`");
+        }
+        ops.push_back(commands::release_frozen(*bytes, lost, units));
+    }
+    if (ops.empty()) {
+        co_return page;
+    }
+    const auto answers = co_await parts.coordinator.execute_each(context, ops);
+    for (std::size_t i = 0; i < ops.size(); ++i) {
+        const Result<std::int64_t> units = answers[i] ? commands::frozen_units_in(answers[i]->reply)
+                                                      : std::unexpected(answers[i].error());
+        if (!units && request.release && ops.size() > 1) {
+            co_return base::fail(Errc::kUnknown,
+                                 "some counters may be released, and it is safe to "
+                                 "repeat this: " +
+                                     units.error().detail);
+        }
+        if (CO_TRY(units) > 0) {
+            auto& list = *units <= agreed[i].units ? page.released : page.frozen;
+            list.push_back({agreed[i].name, *units});
+        }
+    }
+    co_return page;
+}
+
 }  // namespace
 
 Routes conflict_routes(const Parts& parts) {
     return {route(kListConflicts, parts, list_conflicts),
             route(kReportConflicts, parts, report_conflicts),
-            route(kRestoreConflict, parts, restore_conflict)};
+            route(kRestoreConflict, parts, restore_conflict),
+            route(kReleaseFrozen, parts, release_frozen)};
 }
 
 }  // namespace distkv::admin

@@ -30,10 +30,10 @@ public:
 
 private:
     Task<void> administer(std::string method, std::string path, std::string body,
-                          std::string wanted = "", int hundreds = 2) {
+                          std::string wanted = "", int hundreds = 2, std::uint64_t at = 1) {
         admin::HttpQuestion question{
             .method = method, .target = path, .body = body, .is_json = !body.empty()};
-        const auto answer = co_await ask_http(visitor_.node.world, 1, std::move(question), 30s);
+        const auto answer = co_await ask_http(visitor_.node.world, at, std::move(question), 30s);
         EXPECT_EQ(answer.status / 100, hundreds) << answer.body;
         EXPECT_TRUE(answer.body.contains(wanted)) << wanted << " in " << answer.body;
     }
@@ -154,6 +154,12 @@ private:
         } else if (words[0] == "status") {
             const auto answer = co_await ask_http(world, node.value, {.target = words[2]}, 5s);
             EXPECT_EQ(answer.status, std::stoi(words[3])) << words[2] << ": " << answer.body;
+        } else if (words[0] == "release") {
+            const std::string agreed =
+                R"(,"release":[{"name":{"text":"seats"},"units":)" + words[3] + "}]";
+            co_await administer("POST", "/v1/regions/" + words[2] + "/release",
+                                R"({"keyspace":"carts")" + (words[3] == "?" ? "" : agreed) + "}",
+                                joined(words, 5), std::stoi(words[4]) / 100, node.value);
         } else if (words[0] == "plant") {
             plant(planet_.running(node.value)->store);
         } else if (words[0] == "mute") {

@@ -133,6 +133,106 @@ TEST(Dropped, SiblingsAndEscrowAreListedToo) {
         get /v1/orphans "write":"bcounter","key":"seats")");
 }
 
+// Each region gets 100 seats, and may sell 50 of them alone.
+void tell_of_seats(const std::string& story) {
+    tell_active("wait 3\n1: BCOUNTER INCRBY seats 300\nwait 5\n" + story);
+}
+
+TEST(Release, ItFollowsADropTakesWhatWasAgreedAndCountsOnce) {
+    tell_of_seats(R"(
+        release 1 asia-pac 50 400 region drop
+        away 3
+        regions us-east,eu-west
+        release 2 asia-pac ? 200 "frozen":[{"name":{"text":"seats"},"units":50}]
+        release 2 asia-pac 49 200 "released":[]
+        2: BCOUNTER GET seats => 250
+        release 2 asia-pac 50 200 "released":[{"name":{"text":"seats"},"units":50}]
+        release 1 asia-pac 50 200 "frozen":[],"released":[]
+        wait 1
+        2: BCOUNTER DECRBY seats 300 => 0
+        1: BCOUNTER DECRBY seats 1 ~> SOLDOUT)");
+}
+
+// Virginia takes them. Ireland does not, even while Virginia is paused.
+TEST(Release, OnlyOneRegionTakesTheUnits) {
+    tell_of_seats(R"(
+        regions us-east,eu-west
+        cut 1 2
+        release 1 asia-pac 50 200 "units":50
+        2: BCOUNTER GET seats => 250
+        release 3 asia-pac 50 200 "released":[]
+        mend 1 2
+        pause us-east
+        wait 5
+        release 2 asia-pac 50 503 detail
+        2: BCOUNTER GET seats => 300)");
+}
+
+TEST(Release, ATakerThatIsLostUnheardCannotSellThem) {
+    tell_of_seats(R"(
+        regions us-east,eu-west
+        cut 1 2
+        release 1 asia-pac 50 200 "units":50
+        away 1
+        1: BCOUNTER RIGHTS seats ~> value, 300
+        1: BCOUNTER DECRBY seats 76 ~> TRYAGAIN)");
+}
+
+// Until Ireland has confirmed the drop, it may have sales of Tokyo that Virginia lacks.
+TEST(Release, ItWaitsForEverySurvivor) {
+    tell_of_seats(R"(
+        3: BCOUNTER DECRBY seats 20
+        wait 2
+        away 2
+        regions us-east,eu-west
+        release 1 asia-pac 300 503 confirmed the drop
+        back 2
+        release 1 asia-pac 300 200 "units":40
+        wait 1
+        2: BCOUNTER DECRBY seats 280 => 0)");
+}
+
+// The new Virginia becomes the taker, while Ireland is the heir of the old one.
+TEST(Release, ARegionOfTheSameNameKeepsItsOwnUnits) {
+    tell_of_seats(R"(
+        regions eu-west,asia-pac
+        regions eu-west,asia-pac,us-east
+        wait 10
+        release 2 us-east ? 200 "units":50
+        release 2 us-east 300 200 "units":50
+        release 1 us-east 300 200 "released":[]
+        3: BCOUNTER DECRBY seats 300 => 0)");
+}
+
+TEST(Release, ARestartedTakerAndANewOneFindTheUnitsTaken) {
+    tell_of_seats(R"(
+        regions eu-west,asia-pac
+        release 3 us-east 50 200 "units":50
+        restart 2
+        release 3 us-east 50 200 "frozen":[],"released":[]
+        regions eu-west,asia-pac,us-east
+        release 1 us-east 300 200 "released":[]
+        wait 5
+        *: BCOUNTER GET seats => 300)");
+}
+
+// A keyspace that has been active never splits, so a counter stays in its partition.
+TEST(Release, TheyOutlastAChangeOfMode) {
+    tell_of_seats(R"(
+        regions us-east,eu-west
+        set mode primary
+        until changed
+        release 1 asia-pac 50 400 mode=active
+        refused /v1/keyspaces/carts/partitions {"partitions":4} cannot split
+        set mode active
+        until changed
+        wait 12
+        release 1 asia-pac ? 200 "frozen":[{"name":{"text":"seats"},"units":50}]
+        release 1 asia-pac 300 200 "units":50
+        release 2 asia-pac 300 200 "released":[]
+        2: BCOUNTER DECRBY seats 300 => 0)");
+}
+
 // The list needs two regions, so it cannot be written while Ireland is away.
 TEST(Dropped, TheReplicaStaysUntilTheListIsSafe) {
     tell_active(R"(

@@ -37,6 +37,19 @@ bool is_for_adoption(const Origin& origin, const EscrowRow& row) {
     return !origin.is_active() && row.leaves && row.witnesses.empty();
 }
 
+bool awaits_heir(const Books& books, const Origin& origin, const EscrowRow& row) {
+    return has_heir(books, row) && books.rights(origin) > row.next_slice - row.used();
+}
+
+// If this region is dropped before its peers have heard of this, the next one takes the same
+// rights. So the slice does not grow until all peers have heard.
+void take_all_rights(Books& books, const Origin& origin, time::Hlc stamp) {
+    EscrowRow& own = books.rows.at(books.self);
+    own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + books.rights(origin));
+    own.raised_at = stamp;
+    own.has_new_witnesses = true;
+}
+
 // Returns what this region should give to a peer. If both wait for more than they have, the lesser
 // origin comes first. While no client waits, poor regions get a fair share, to sell during a cut.
 std::int64_t gift_for(const Books& books, const Origin& peer) {
@@ -126,10 +139,8 @@ bool Books::grant_frozen(std::int64_t amount) {
     return true;
 }
 
-// No rights may be taken twice. If this region is dropped before its peers have heard of the
-// adoption, the next one adopts the same rights. So the slice does not grow until all peers have
-// heard. An heir takes its part first, and nothing is adopted if a dropped heir may have done so
-// unheard.
+// No rights may be taken twice. An heir takes its part first, and nothing is adopted if a dropped
+// heir may have done so unheard.
 void Books::adopt(time::Hlc stamp, const std::function<bool(const Origin&)>& may_be_dropped) {
     if (!peers.empty() && peers.front() < self) {
         return;
@@ -137,16 +148,40 @@ void Books::adopt(time::Hlc stamp, const std::function<bool(const Origin&)>& may
     const auto has_retired = [&](const Origin& origin, const EscrowRow& row) {
         return origin.is_active() && !is_member(origin) && !may_be_dropped(origin) &&
                std::ranges::none_of(row.witnesses, may_be_dropped) &&
-               (!has_heir(*this, row) || rights(origin) <= row.next_slice - row.used());
+               !awaits_heir(*this, origin, row);
     };
-    EscrowRow& own = rows[self];
+    rows.try_emplace(self);
     for (const auto& [origin, row] : rows) {
         if ((is_for_adoption(origin, row) || has_retired(origin, row)) && rights(origin) > 0) {
-            own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + rights(origin));
-            own.raised_at = stamp;
-            own.has_new_witnesses = true;
+            take_all_rights(*this, origin, stamp);
         }
     }
+}
+
+// Another origin becomes the least only by a change of the members. It is fenced only once it has
+// all that its peers wrote before that change, so it finds these rights taken.
+Result<std::int64_t> Books::release(time::Hlc stamp, model::RegionId region, std::int64_t agreed) {
+    if (!peers.empty() && peers.front() < self) {
+        return base::fail(Errc::kRetry, "the region that takes frozen units does not serve");
+    }
+    rows.try_emplace(self);
+    std::vector<Origin> lost;
+    std::int64_t units = 0;
+    for (const auto& [origin, row] : rows) {
+        if (origin.region != region || !origin.is_active() || is_member(origin) ||
+            rights(origin) <= 0) {
+            continue;
+        }
+        if (awaits_heir(*this, origin, row)) {
+            return base::fail(Errc::kRetry, "a region is still taking over what was not frozen");
+        }
+        lost.push_back(origin);
+        units += rights(origin);
+    }
+    for (const Origin& origin : units <= agreed ? lost : std::vector<Origin>()) {
+        take_all_rights(*this, origin, stamp);
+    }
+    return units;
 }
 
 bool Books::spend(std::int64_t amount) {

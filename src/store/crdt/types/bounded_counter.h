@@ -8,7 +8,7 @@
 // An origin uses no more than its *slice*, which has about half of its rights. A greater slice
 // counts only once a peer has it. So when a region is dropped, its *heir* can take the rights
 // beyond the slice, even if that region is only cut off, and goes on selling. The rest stays
-// frozen.
+// frozen, until an operator *releases* it to the least origin.
 //
 // A restore into a primary keyspace writes a row of no region. Once the keyspace is active, its
 // least origin *adopts* those rights. It also adopts all rights of an origin that has left while
@@ -77,6 +77,9 @@ struct Books {
     void inherit();
     // Likewise.
     void adopt(time::Hlc stamp, const std::function<bool(const model::Origin&)>& may_be_dropped);
+    // Likewise. Returns the frozen rights of that region's former origins, and takes them unless
+    // they are more than `agreed`. kRetry: this origin may not take them, or not yet.
+    Result<std::int64_t> release(time::Hlc stamp, model::RegionId region, std::int64_t agreed);
 };
 
 }  // namespace distkv::crdt

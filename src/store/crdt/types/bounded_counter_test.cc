@@ -110,6 +110,50 @@ TEST(Escrow, RightsSpreadAndComeToRest) {
     EXPECT_EQ(books.value(), 250);
 }
 
+// Four regions have 75 units each, and the last is dropped.
+void drop_the_last(EscrowPlanet& planet, base::Rng& rng) {
+    EXPECT_TRUE(planet.regions[0].books.grant(planet.left));
+    planet.run(rng, 400, false);
+    planet.keep_first(3);
+}
+
+TEST(Escrow, OnlyTheLeastOriginReleasesAndOnlyAfterTheHeir) {
+    base::Rng rng(1);
+    EscrowPlanet planet(4);
+    drop_the_last(planet, rng);
+    Books& least = planet.regions[0].books;
+    EXPECT_FALSE(least.release({++planet.clock}, {4}, 300));
+    planet.run(rng, 200, false);
+    const std::int64_t frozen = least.frozen();
+    EXPECT_GT(frozen, 0);
+    EXPECT_FALSE(planet.regions[1].books.release({++planet.clock}, {4}, 300));
+    EXPECT_EQ(least.release({++planet.clock}, {2}, 300).value(), 0);
+    EXPECT_EQ(least.release({++planet.clock}, {4}, frozen - 1).value(), frozen);
+    EXPECT_EQ(least.release({++planet.clock}, {4}, frozen).value(), frozen);
+    EXPECT_EQ(least.release({++planet.clock}, {4}, frozen).value(), 0);
+    EXPECT_EQ(least.value(), 300);
+}
+
+// The taker may be dropped with the one peer that has heard, and the third would release again.
+TEST(Escrow, ReleasedUnitsAreSoldOnlyOnceAllPeersHaveHeard) {
+    base::Rng rng(1);
+    EscrowPlanet planet(4);
+    drop_the_last(planet, rng);
+    planet.run(rng, 200, false);
+    Books& least = planet.regions[0].books;
+    const std::int64_t held = least.rights(least.self);
+    const std::int64_t all = held + least.release({++planet.clock}, {4}, 300).value();
+    least.rows[least.self].wants = all;
+    std::map<model::Origin, time::Hlc> delivered;
+    for (const model::Origin& peer : least.peers) {
+        EXPECT_FALSE(least.spend(held + 1));
+        delivered[peer] = time::kHlcMax;
+        least.tend({++planet.clock}, delivered);
+        least.tend({++planet.clock}, delivered);
+    }
+    EXPECT_TRUE(least.spend(all));
+}
+
 // Rows are stored: never change this expectation.
 TEST(Escrow, GoldenBytes) {
     const EscrowRow row{.granted = 300,
