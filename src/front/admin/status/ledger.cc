@@ -103,11 +103,12 @@ Task<Result<NodeLedger>> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
     const directory::State& state = parts_.copy.state();
     const base::NodeId here = parts_.world.node();
     const directory::Member* const member = state.find(here);
-    NodeLedger own{.node = here,
-                   .region = member == nullptr ? "" : directory::list_of(state, {member->region}),
-                   .inside = parts_.border.admits(here, keyspace),
-                   .replicas = std::reduce(replicas.begin(), replicas.end(), std::uint64_t{0}),
-                   .since = whole.since};
+    NodeLedger own{
+        .node = here,
+        .region = member == nullptr ? "" : directory::list_of(state, {member->region}),
+        .inside = parts_.border.admits(here, keyspace),
+        .replicas = static_cast<std::uint64_t>(std::reduce(replicas.begin(), replicas.end())),
+        .since = whole.since};
     for (LedgerLine& line : whole.lines) {
         if (concerns(*this, id_in(line))) {
             line.keyspace = state.find(id_in(line))->name;
