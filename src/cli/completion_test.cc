@@ -18,8 +18,8 @@ std::string offered(std::vector<std::string> words) {
 
 TEST(Completion, OffersTheVerbsAndOptionsThatFit) {
     EXPECT_EQ(offered({"key"}), "keyspace ");
-    EXPECT_EQ(offered({"keyspace", "d"}), "describe drop ");
-    EXPECT_EQ(offered({"help", "keyspace", "d"}), "describe drop ");
+    EXPECT_EQ(offered({"keyspace", "d"}), "describe drop delete-keys ");
+    EXPECT_EQ(offered({"help", "keyspace", "d"}), "describe drop delete-keys ");
     EXPECT_EQ(offered({"completions", ""}), "bash zsh fish ");
     EXPECT_EQ(offered({"keyspace", "drop", "shop", "--y"}), "--yes ");
     EXPECT_EQ(offered({"keyspace", "drop", "--yes", "--a"}), "--at ");
