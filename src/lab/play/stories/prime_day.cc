@@ -1,5 +1,6 @@
 // Prime Day: everything goes wrong in one day, while the ordinary customers keep shopping.
 #include <algorithm>
+#include <deque>
 
 #include "admin/api/cluster.h"
 #include "admin/api/hot.h"
@@ -68,23 +69,39 @@ private:
         CO_TRY(co_await clerk.ask("RESERVATION STOCK console 1"));
         Words winners;
         std::uint64_t sold_out = 0;
+        std::string problem;
+        std::deque<Client> clients;
         const auto reserve = [&](std::uint64_t first) -> Task<void> {
-            Client client(director_, director_.regions[first % director_.regions.size()], kShop);
+            Client& client = clients[first];
             for (std::uint64_t buyer = first; buyer < kBuyers; buyer += kConnections) {
                 const std::string id = fmt::format("buyer-{}", buyer);
                 const Reply reply = co_await client.ask("RESERVE console " + id + " 1");
                 winners.insert(winners.end(), reply ? 1 : 0, id);
-                sold_out += !reply && reply.error().detail.starts_with("SOLDOUT") ? 1 : 0;
+                const bool is_sold_out = !reply && reply.error().detail.starts_with("SOLDOUT");
+                sold_out += is_sold_out ? 1 : 0;
+                problem = reply || is_sold_out ? problem : "; another: " + reply.error().detail;
             }
         };
         world::Scope buyers(director_.world.scheduler());
+        // All TLS handshakes at once would wait for this one thread until their time is up.
+        const auto greet = [](Client& client) -> Task<void> {
+            static_cast<void>(co_await client.ask("PING"));
+        };
+        while (clients.size() < kConnections) {
+            const std::string& region =
+                director_.regions[clients.size() % director_.regions.size()];
+            buyers.spawn("greet", greet(clients.emplace_back(director_, region, kShop)));
+            if (clients.size() % 10 == 0) {
+                co_await buyers.join();
+            }
+        }
         for (std::uint64_t first = 0; first < kConnections; ++first) {
             buyers.spawn("buyer", reserve(first));
         }
         co_await buyers.join();
         director_.check(winners.size() == 1 && sold_out == kBuyers - 1,
                         "One buyer wins, and 999 hear SOLDOUT",
-                        fmt::format("{} win, and {} hear it", winners.size(), sold_out));
+                        fmt::format("{} win, and {} hear it{}", winners.size(), sold_out, problem));
         for (const std::string& winner : winners) {
             director_.check(co_await clerk.ask("RESERVATION COMMIT console " + winner),
                             winner + " gets the console");
