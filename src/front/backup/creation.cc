@@ -2,12 +2,41 @@
 
 #include <algorithm>
 
+#include "admin/api/cluster.h"
 #include "admin/api/regions.h"
 #include "admin/api/views.h"
 #include "backup/settings.h"
 #include "base/format.h"
+#include "model/feature_level.h"
 
 namespace distkv::backup {
+
+namespace {
+
+// A node of release 1.0 fills an active keyspace in its own region, or in another one while its own
+// has no copy yet. If it changed between them, it would find less filled than it has been told.
+Task<void> await_regions_for_release_1_0(admin::Calls& calls, std::string name) {
+    constexpr time::Duration kPatience = std::chrono::seconds(10);  // A region may be dead.
+    const auto status = co_await calls.ask(admin::kClusterStatus, {});
+    if (!status || status->cluster.feature_level >= model::kFeatureLevel2) {
+        co_return;
+    }
+    const auto is_whole = [&name](const admin::KeyspaceLag& one) {
+        return one.keyspace == name &&
+               std::ranges::count(one.regions, admin::LagState::kFollowing,
+                                  &admin::RegionLag::state) == std::ssize(one.regions);
+    };
+    world::World& world = calls.world();
+    for (const auto due = world.mono_now() + kPatience; world.mono_now() < due;
+         co_await world.sleep_for(std::chrono::milliseconds(100))) {
+        const auto lag = co_await calls.ask(admin::kReplicationLag, {});
+        if (!lag || std::ranges::any_of(lag->keyspaces, is_whole)) {
+            co_return;
+        }
+    }
+}
+
+}  // namespace
 
 Task<Result<void>> Creation::create_with(admin::Settings settings) const {
     // An active keyspace must name a region if there is only one.
@@ -18,6 +47,9 @@ Task<Result<void>> Creation::create_with(admin::Settings settings) const {
         }
     }
     const Result<void> made = co_await calls_.create(name_, settings);
+    if (made && mode_ == "active") {
+        co_await await_regions_for_release_1_0(calls_, name_);
+    }
     co_return made ? made : as_refusal(made.error());
 }
 
