@@ -164,9 +164,11 @@ TEST(ClusterClocks, OffsetsStayTrueWhileClocksDrift) {
     EXPECT_EQ(violations_of(drift), "");
 }
 
-// Tokyo's only node starts cut off, an hour ahead, beside an active keyspace.
-std::vector<std::string> violations_of_a_lone_start() {
-    ClusterRun run{.seed = 1, .nodes = 3, .calm = true, .length = 60s};
+// Tokyo's only node starts cut off, an hour ahead, beside an active keyspace. A shorter run would
+// look for dead cells too soon: the last keys live for six seconds, and then need up to three
+// rounds of the collector, which are five seconds apart.
+std::vector<std::string> violations_of_a_lone_start(std::uint64_t seed = 1) {
+    ClusterRun run{.seed = seed, .nodes = 3, .calm = true};
     run.regions = three_continents();
     run.branches = run.active = true;
     run.plan = [](Planet& planet) {
@@ -181,7 +183,9 @@ std::vector<std::string> violations_of_a_lone_start() {
 }
 
 TEST(ClusterClocksLong, ALoneStartStampsNothingAhead) {
-    EXPECT_EQ(violations_of_a_lone_start(), std::vector<std::string>());
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        EXPECT_EQ(violations_of_a_lone_start(seed), std::vector<std::string>()) << seed;
+    }
 }
 
 // Nodes 3 and 5 are the majority of Virginia. They start with wrong clocks, and hear no other node.
