@@ -13,6 +13,7 @@ LEFT_OUT = re.compile("|".join([
     r"^SORT.*\*|STOREDIST",  # The first stops an import by design; the second rounds as it likes.
     r"ENTRIES(ADDED|READ) 9223|^LSET \S+ -?9223",  # They overflow in some servers.
     r"OVERFLOW FAIL",  # Redis 8.8 may grow the key, and does not tell its replicas.
+    r"^XDELEX.*DELREF",  # Nor does it tell them if that only removes pending ids whose entries have gone.
 ]), re.I)
 
 
