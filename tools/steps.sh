@@ -358,6 +358,8 @@ step_forgotten() {
 step_operations() { timeout 300 tests/system/try_page.py docs/operate/operations.md; }
 step_healing() { timeout 180 tests/system/try_page.py docs/operate/healing.md; }
 step_deleting() { timeout 120 tests/system/try_page.py docs/guide/deleting.md; }
+step_deleting_faults() { timeout 300 tests/system/deleting.py; }
+step_releasing() { timeout 300 tests/system/releasing.py; }
 step_rename() { timeout 120 tests/system/try_page.py docs/operate/rename.md; }
 step_recovery() { timeout 180 tests/system/try_page.py docs/operate/recovery.md; }
 
