@@ -23,7 +23,6 @@ MEANINGLESS = {
     "expiry by samples": "expired_stale_* expired_time_cap_*",
     "the bus of Redis Cluster, MIGRATE, and dumps of Redis": "cluster_connections migrate_* dump_payload_*",
 }
-SIDEKIQ = "redis_version uptime_in_days connected_clients used_memory_human used_memory_peak_human"
 
 
 def start(stack, port, *words):
@@ -54,5 +53,3 @@ if __name__ == "__main__":
         missing = sorted(name for name in theirs - ours
                          if not any(fnmatch.fnmatchcase(name, each) for each in patterns))
         expect(f"it finds {len(ours)} of {len(theirs)} metrics, and misses {missing}", not missing)
-        info = Redis(node.resp).ask(["INFO"])
-        expect("INFO has what Sidekiq's dashboard shows", all(f"\n{it}:" in info for it in SIDEKIQ.split()))

@@ -23,7 +23,25 @@ end
 
 def notes = Sidekiq.redis { |redis| redis.lrange('notes', 0, -1) }.sort
 
+# Returns a page of the dashboard, as a web server would ask for it.
+def page(path)
+  answer = Rack::MockRequest.new(Sidekiq::Web).get(path, 'rack.session' => {})
+  answer.ok? ? answer.body : raise("the dashboard answers #{path} with #{answer.status}")
+end
+
+def check_dashboard(processed)
+  %w[/queues /retries /scheduled /morgue].each { |path| page(path) }
+  worker = Sidekiq::ProcessSet.new.first['identity']
+  raise 'the dashboard lacks the worker' unless page('/busy').include?(worker)
+  raise 'the dashboard lacks the jobs' unless JSON.parse(page('/stats'))['sidekiq']['processed'] == processed
+
+  shown = page('/').scan(%r{<h3 id="(\w+)">\s*([^<\s]+)\s*</h3>}).to_h
+  lacking = Sidekiq::WebApplication::REDIS_KEYS - shown.keys
+  raise "the dashboard lacks #{lacking}" unless lacking.empty?
+end
+
 unless Sidekiq.server?
+  require 'sidekiq/web'
   texts = ('a'..'t').to_a
   Note.perform_in(1, 'z')
   Sidekiq::Client.push_bulk('class' => Note, 'args' => texts.map { |text| [text] })
@@ -36,4 +54,5 @@ unless Sidekiq.server?
 
   wait('each job has run once, the scheduled one too') { notes == texts + ['z'] }
   wait('the statistics have them all') { Sidekiq::Stats.new.processed == texts.size + 3 }
+  check_dashboard(texts.size + 3)
 end
