@@ -57,16 +57,15 @@ using base::Result;
 #define DISTKV_JOIN_INNER(a, b) a##b
 #define DISTKV_JOIN(a, b) DISTKV_JOIN_INNER(a, b)
 
-#define DISTKV_TRY(leave, unwrapped, expr)                       \
-    __extension__({                                              \
-        auto&& unwrapped = (expr);                               \
-        if (!unwrapped) [[unlikely]] {                           \
-            leave std::unexpected(std::move(unwrapped).error()); \
-        }                                                        \
-        *std::move(unwrapped);                                   \
+#define DISTKV_TRY(unwrapped, expr)                               \
+    __extension__({                                               \
+        auto&& unwrapped = (expr);                                \
+        if (!unwrapped) [[unlikely]] {                            \
+            return std::unexpected(std::move(unwrapped).error()); \
+        }                                                         \
+        *std::move(unwrapped);                                    \
     })
 
-// Unwraps a Result, or hands its error to our caller: TRY in a function, CO_TRY in a coroutine.
+// Unwraps a Result, or returns its error to our caller. A coroutine uses CO_TRY (world/task.h).
 // The counter keeps the name of a nested TRY from shadowing the outer one.
-#define TRY(expr) DISTKV_TRY(return, DISTKV_JOIN(try_result_, __COUNTER__), expr)
-#define CO_TRY(expr) DISTKV_TRY(co_return, DISTKV_JOIN(try_result_, __COUNTER__), expr)
+#define TRY(expr) DISTKV_TRY(DISTKV_JOIN(try_result_, __COUNTER__), expr)

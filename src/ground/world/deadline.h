@@ -21,18 +21,18 @@ struct DeadlineRace {
 
     static bool await_ready() { return false; }
     template <class P>
-    std::coroutine_handle<> await_suspend(std::coroutine_handle<P> parent) {
+    void await_suspend(std::coroutine_handle<P> parent) {
         timer.capture(parent);
         scheduler.arm(timer, due);
-        return Task<Result<T>>::start(work.handle(), parent);
+        work.start(parent);
     }
     Result<T> await_resume() {
         timer.disarm();
-        if (!work.handle().done()) {
+        if (!work.has_result()) {
             work.drop();
             return base::fail(Errc::kUnknown, "the deadline passed before an answer");
         }
-        return work.handle().promise().take();
+        return work.take();
     }
 };
 

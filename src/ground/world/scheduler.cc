@@ -5,13 +5,13 @@
 
 namespace distkv::world {
 
-void root_finished(Root& root) {
-    root.scope_.scheduler_.finish(root);
-}
-
-void Scheduler::finish(Root& root) {
-    CHECK(finished_ == nullptr && running_ == &root);
-    finished_ = &root;  // Its frame is still on the stack; run_one() frees it.
+void continue_with(Root& root, std::coroutine_handle<> frame) {
+    Scheduler& scheduler = root.scope_.scheduler_;
+    scheduler.next_frame_ = frame;
+    if (!frame) {
+        CHECK(scheduler.finished_ == nullptr && scheduler.running_ == &root);
+        scheduler.finished_ = &root;  // Its frame is still on the stack; run_one() frees it.
+    }
 }
 
 Scheduler::~Scheduler() {
@@ -47,7 +47,9 @@ bool Scheduler::run_one() {
     next.unlink();
     next.ready_ = false;
     running_ = next.root_;
-    next.handle_.resume();
+    for (auto frame = next.handle_; frame; frame = std::exchange(next_frame_, {})) {
+        frame.resume();
+    }
     running_ = nullptr;
     if (finished_ != nullptr) {
         Root& root = *finished_;

@@ -62,15 +62,15 @@ public:
 private:
     friend class Root;
     friend class Scope;
-    friend void root_finished(Root& root);
+    friend void continue_with(Root& root, std::coroutine_handle<> frame);
 
-    void finish(Root& root);
     void end_doomed_scopes();
 
     WaitList ready_;
     TimerQueue timers_;
     base::Rng* disorder_;
     Root* running_ = nullptr;
+    std::coroutine_handle<> next_frame_;  // Of the running task.
     Root* finished_ = nullptr;
     Scope* doomed_ = nullptr;
     std::size_t tasks_ = 0;

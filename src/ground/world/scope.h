@@ -21,7 +21,7 @@ public:
 private:
     friend class Scheduler;
     friend class Scope;
-    friend void root_finished(Root& root);
+    friend void continue_with(Root& root, std::coroutine_handle<> frame);
 
     Scope& scope_;
     std::string_view name_;
@@ -68,7 +68,7 @@ public:
 private:
     friend class Root;
     friend class Scheduler;
-    friend void root_finished(Root& root);
+    friend void continue_with(Root& root, std::coroutine_handle<> frame);
 
     void destroy_all();
     void destroy(Root& root);

@@ -14,9 +14,14 @@
 //
 // Parameters: a coroutine copies or moves its by-value parameters into its frame; a reference must
 // outlive the task.
+//
+// One frame never resumes another. It tells the scheduler which is next, and returns. C++ also lets
+// await_suspend return the next frame, but GCC makes a jump of that only when it optimises, and a
+// loop over tasks that finish at once would otherwise overflow the stack.
 #pragma once
 
 #include <coroutine>
+#include <expected>
 #include <optional>
 #include <utility>
 
@@ -25,24 +30,21 @@
 namespace distkv::world {
 
 class Root;
-void root_finished(Root& root);  // scheduler.cc
+// Names the frame of this task that runs as soon as the present one has suspended. A null frame
+// says that the task has finished.
+void continue_with(Root& root, std::coroutine_handle<> frame);  // scheduler.cc
 
 struct PromiseBase {
     std::coroutine_handle<> continuation;  // The awaiting frame; null for the outermost frame.
     Root* root = nullptr;                  // The spawned task that we are part of.
 
-    struct Final {
-        static bool await_ready() noexcept { return false; }
+    void finish() const { continue_with(*root, continuation); }
+
+    struct Final : std::suspend_always {
         template <class Promise>
-        std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> done) noexcept {
-            PromiseBase& promise = done.promise();
-            if (promise.continuation) {
-                return promise.continuation;
-            }
-            root_finished(*promise.root);
-            return std::noop_coroutine();
+        void await_suspend(std::coroutine_handle<Promise> done) noexcept {
+            done.promise().finish();
         }
-        static void await_resume() noexcept {}
     };
 
     static std::suspend_always initial_suspend() noexcept { return {}; }
@@ -75,28 +77,41 @@ public:
     ~Task() { drop(); }
 
     struct Awaiter {
-        Handle handle;
+        Task& task;
 
         static bool await_ready() noexcept { return false; }
         template <class P>
-        std::coroutine_handle<> await_suspend(std::coroutine_handle<P> parent) noexcept {
-            return start(handle, parent);
+        void await_suspend(std::coroutine_handle<P> parent) noexcept {
+            task.start(parent);
         }
-        T await_resume() { return handle.promise().take(); }
+        T await_resume() { return task.take(); }
     };
 
     // `co_await std::move(task)` or `co_await make_task()`: a task is awaited once.
     Awaiter operator co_await() && {
         CHECK(handle_ && !handle_.promise().root);
-        return Awaiter{handle_};
+        return Awaiter{*this};
     }
 
     // For awaiters that race a task against something else.
     template <class P>
-    static std::coroutine_handle<> start(Handle child, std::coroutine_handle<P> parent) noexcept {
-        child.promise().continuation = parent;
-        child.promise().root = parent.promise().root;
-        return child;
+    void start(std::coroutine_handle<P> parent) noexcept {
+        handle_.promise().continuation = parent;
+        handle_.promise().root = parent.promise().root;
+        continue_with(*parent.promise().root, handle_);
+    }
+    [[nodiscard]] bool has_result() const { return handle_.promise().value.has_value(); }
+    T take() {
+        if constexpr (!std::is_void_v<T>) {
+            CHECK(has_result());
+            T result = std::move(*handle_.promise().value);
+            // A task that a CO_TRY has ended still has its locals. They must go before the caller
+            // goes on, as they would have at a co_return.
+            if (!handle_.done()) [[unlikely]] {
+                drop();
+            }
+            return result;
+        }
     }
     [[nodiscard]] Handle handle() const { return handle_; }
 
@@ -120,18 +135,33 @@ struct Promise : PromiseBase {
     void return_value(U&& result) {
         value.emplace(std::forward<U>(result));
     }
-    T take() {
-        CHECK(value.has_value());
-        return std::move(*value);
-    }
 };
 
 template <>
 struct Promise<void> : PromiseBase {
     Task<void> get_return_object() { return Task<void>(Task<void>::Handle::from_promise(*this)); }
     static void return_void() {}
-    static void take() {}
 };
+
+// What CO_TRY awaits. A value passes without waiting. An error becomes the result of the task,
+// which is never resumed.
+template <class R>
+struct Unwrap {
+    R& result;
+
+    [[nodiscard]] bool await_ready() const { return result.has_value(); }
+    template <class T>
+    [[gnu::cold]] void await_suspend(std::coroutine_handle<Promise<T>> task) {
+        task.promise().return_value(std::unexpected(std::move(result).error()));
+        task.promise().finish();
+    }
+    auto await_resume() { return *std::move(result); }
+};
+
+template <class R>
+Unwrap<std::remove_reference_t<R>> unwrap(R&& result) {
+    return {result};
+}
 
 }  // namespace distkv::world
 
@@ -139,3 +169,6 @@ struct Promise<void> : PromiseBase {
 namespace distkv {
 using world::Task;
 }  // namespace distkv
+
+// Unwraps a Result, or ends this task with its error: the TRY of a coroutine.
+#define CO_TRY(expr) (co_await ::distkv::world::unwrap(expr))

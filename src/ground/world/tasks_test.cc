@@ -100,6 +100,34 @@ TEST(Task, ResultsAndErrorsTravelUpThroughCoTry) {
     EXPECT_EQ(bench.objects_alive, 0);
 }
 
+TEST(Task, AFailedCoTryDestroysItsLocalsBeforeTheCallerGoesOn) {
+    Bench bench;
+    Scope scope(bench.scheduler);
+    scope.spawn("test", [](Bench& b) -> Task<void> {
+        auto holding = [](Bench& inner) -> Task<Result<int>> {
+            const Held held(inner);
+            co_return CO_TRY(co_await half(inner, 3));
+        }(b);
+        EXPECT_FALSE(co_await std::move(holding));
+        EXPECT_EQ(b.objects_alive, 0);
+    }(bench));
+    bench.run();
+}
+
+TEST(Task, ALoopOverTasksThatFinishAtOnceNeedsNoStack) {
+    Bench bench;
+    Scope scope(bench.scheduler);
+    int sum = 0;
+    scope.spawn("loop", [](int& out) -> Task<void> {
+        const auto one = []() -> Task<int> { co_return 1; };
+        while (out < 500'000) {
+            out += co_await one();
+        }
+    }(sum));
+    bench.run();
+    EXPECT_EQ(sum, 500'000);
+}
+
 TEST(Task, MoveOnlyValuesAndDeepChains) {
     Bench bench;
     Scope scope(bench.scheduler);
