@@ -205,7 +205,8 @@ std::string Login::unreachable(const std::string& error) const {
 
 Result<Login> settle_login(const ServerUrl& url, const LoginOptions& options,
                            const Output& output) {
-    Login login{.tls = TRY(given_tls(url, options)), .password = TRY(given_password(url, options))};
+    Login login{.tls = TRY(given_tls(url, options))};
+    login.password = TRY(given_password(url, options));
     const std::string user =
         or_variable(options.user.empty() ? url.user : options.user, "DISTKV_USER");
     login.user = user.empty() ? login.user : user;

@@ -170,7 +170,8 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     if (!pruned) {
         pruned.error().detail.insert(0, "the backup is made, but old ones are not pruned: ");
     }
-    const Json answer = Json::Object{{"keyspaces", items}, {"pruned", CO_TRY(pruned)}};
+    const auto gone = CO_TRY(pruned);
+    const Json answer = Json::Object{{"keyspaces", items}, {"pruned", gone}};
     co_return teller.end(answer, text + (options.keep ? pruned_text(*pruned) : ""), output,
                          all.lacks);
 }
@@ -180,7 +181,8 @@ Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOption
     const Archive archive = CO_TRY(archive_at(options, output.err));
     Table table({{"keyspace"}, {"from"}, {"until"}, {"size", Align::kRight}, {"restores"}});
     Json::Array items;
-    for (const auto& folder : CO_TRY(backup::folders_of(archive, options.keyspace.value_or("")))) {
+    const auto folders = CO_TRY(backup::folders_of(archive, options.keyspace.value_or("")));
+    for (const auto& folder : folders) {
         for (const std::string& name : folder.backups()) {
             const Result<backup::Manifest> one = folder.read(name);
             if (!one && one.error().code == Errc::kCorrupt) {

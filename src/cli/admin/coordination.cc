@@ -153,9 +153,8 @@ Result<admin::HttpQuestion> call_question(const CoordinationCall& call,
             body.emplace_back(each.name, TRY(events_json(options.words)));
         } else if (each.place == CallPlace::kIfMatch) {
             if (const std::string& version = *given->second; !commands::says(version, "ANY")) {
-                question.fields.push_back(
-                    {"If-Match",
-                     fmt::format("\"{}\"", TRY(parse_whole(version, {.max = INT64_MAX})))});
+                const auto number = TRY(parse_whole(version, {.max = INT64_MAX}));
+                question.fields.push_back({"If-Match", fmt::format("\"{}\"", number)});
             }
         } else if (given != options.given.end() && given->second) {
             Json value = TRY(argument_json(each.name, *given->second));

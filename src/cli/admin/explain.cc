@@ -98,7 +98,8 @@ Task<Result<std::string>> endpoint_in(const AdminClient& client, const ExplainOp
         co_return client.at();
     }
     std::set<std::string> regions;
-    for (const admin::NodeInfo& node : CO_TRY(co_await client.ask(admin::kClusterStatus)).nodes) {
+    const auto status = CO_TRY(co_await client.ask(admin::kClusterStatus));
+    for (const admin::NodeInfo& node : status.nodes) {
         if (node.up && node.region == *options.from) {
             co_return client.login().endpoint(node.http);
         }

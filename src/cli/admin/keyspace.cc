@@ -173,7 +173,8 @@ Task<void> print_outlook(const AdminClient& client, std::string name, const Outp
 
 Task<Result<void>> keyspace_create(const AdminClient& client, const KeyspaceOptions& options,
                                    const Output& output) {
-    const admin::CreateKeyspace request{options.name, CO_TRY(settings_in(options, true))};
+    const auto settings = CO_TRY(settings_in(options, true));
+    const admin::CreateKeyspace request{options.name, settings};
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kCreateKeyspace, request));
     CO_TRY(co_await wait_if_wanted(client, options.name, options.wait, output));
     CO_TRY(report(to_json(done),
@@ -264,13 +265,13 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
         if (&word == &words.back()) {
             CO_TRY(co_await wait_if_wanted(client, options.name, options.wait, output));
         }
-        CO_TRY(report(to_json(done),
-                      fmt::format("Keyspace {} {} {} {} {}.", options.name,
-                                  done.changed ? "has" : "had", request.setting,
-                                  whole == word ? request.values.text(request.setting)
-                                                : word.substr(word.find('=') + 1),
-                                  done.changed ? "now" : "already"),
-                      output));
+        const std::string value =
+            whole == word ? request.values.text(request.setting) : word.substr(word.find('=') + 1);
+        CO_TRY(report(
+            to_json(done),
+            fmt::format("Keyspace {} {} {} {} {}.", options.name, done.changed ? "has" : "had",
+                        request.setting, value, done.changed ? "now" : "already"),
+            output));
         const bool splits = request.setting == "partitions" && done.changed &&
                             word != "partitions=1" && word != "partitions=auto";
         if (splits && !options.wait.is_wanted && !output.json) {

@@ -187,9 +187,11 @@ Task<Result<void>> finish_moving_in(const migrate::Keyspace& into, const Output&
 Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& options,
                            const Output& output) {
     if (options.asks()) {
-        const migrate::Keyspace into = keyspace_to_move(
-            client,
-            options.into.empty() ? CO_TRY(co_await only_closed_keyspace(client)) : options.into);
+        std::string name = options.into;
+        if (name.empty()) {
+            name = CO_TRY(co_await only_closed_keyspace(client));
+        }
+        const migrate::Keyspace into = keyspace_to_move(client, name);
         co_return co_await (options.source == "finish" ? finish_moving_in : show_moving_in)(into,
                                                                                             output);
     }
@@ -198,10 +200,10 @@ Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& optio
     const migrate::Keyspace into = keyspace_to_move(client, options.into);
     MoveProgress progress(output);
     const migrate::Import import{into, options.chosen, progress.report()};
-    const migrate::Imported done =
-        CO_TRY(co_await (!options.server   ? import_rdb(import, options.source)
-                         : options.follows ? migrate::import_and_follow(import, *options.server)
-                                           : migrate::import_once(import, *options.server)));
+    auto importing = !options.server   ? import_rdb(import, options.source)
+                     : options.follows ? migrate::import_and_follow(import, *options.server)
+                                       : migrate::import_once(import, *options.server);
+    const migrate::Imported done = CO_TRY(co_await std::move(importing));
     progress.end();
     std::string text = fmt::format("Keyspace {} is open. This run has copied {}", options.into,
                                    counted(done.keys, "key"));

@@ -61,7 +61,8 @@ Result<std::vector<Weighted>> places_in(const std::string& list, const admin::Re
     for (const auto item : std::views::split(list, ',')) {
         const std::string word(item.begin(), item.end());
         const std::string name = word.substr(0, word.find('='));
-        Weighted one{name, TRY(region_called(name, cluster))};
+        const auto region = TRY(region_called(name, cluster));
+        Weighted one{name, region};
         if (name != word) {
             one.weight = TRY(parse_decimal(word.substr(name.size() + 1), {1, 1e12}));
         }

@@ -316,7 +316,9 @@ Task<Result<void>> give_advice(const AdminClient& client, const AdviseOptions& o
     Measured measured;
     if (!options.is_offline) {
         const Result<admin::RegionList> planet = co_await measure_planet(client);
-        measured.planet = options.needs_cluster ? CO_TRY(planet) : planet.value_or(measured.planet);
+        if (planet || options.needs_cluster) {
+            measured.planet = CO_TRY(planet);
+        }
     }
     Advice advice;
     if (options.keyspace.empty()) {

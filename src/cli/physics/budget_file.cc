@@ -218,7 +218,8 @@ Result<geo::Service> grow(Nodes& nodes, const std::string& name, std::size_t dep
 }
 
 Result<BudgetFile> read(const toml::table& file) {
-    BudgetFile budget{{}, TRY(read_options(file))};
+    BudgetFile budget;
+    budget.options = TRY(read_options(file));
     Nodes nodes = TRY(read_services(file));
     budget.root = TRY(grow(nodes, TRY(find_root(nodes)), 0));
     if (!nodes.empty()) {

@@ -30,8 +30,8 @@ Result<NamedEvent> parse_event(const std::string& text) {
                     in_quotes(text) + " is not an event; use us-east@2026-11-20T10:15:00Z±5ms");
     }
     const std::string place = text.substr(0, at);
-    return NamedEvent{printable(place),
-                      {TRY(geo::locate(place)), TRY(parse_moment(text.substr(at + 1)))}};
+    const geo::Event event{TRY(geo::locate(place)), TRY(parse_moment(text.substr(at + 1)))};
+    return NamedEvent{printable(place), event};
 }
 
 std::string meaning(const geo::ConeVerdict& verdict) {

@@ -37,7 +37,8 @@ struct Pair {
 
 Result<Region> parse_region(const std::string& word) {
     if (word.find(',') != std::string::npos) {
-        return Region{printable(word), "", TRY(geo::parse_coordinates(word))};
+        const auto at = TRY(geo::parse_coordinates(word));
+        return Region{printable(word), "", at};
     }
     const geo::Place place = TRY(geo::find_place(word));
     return Region{std::string(place.name), std::string(place.city), place.at};

@@ -54,7 +54,8 @@ Task<Result<void>> run_script(world::World& world, std::vector<std::string> word
             co_return base::fail(Errc::kInvalid,
                                  fmt::format("{} ended with {} {}", call, how, end.si_status));
         }
-        co_await world.sleep_for(line ? 0s : kLookAtRunEvery);
+        const auto pause = line ? 0s : kLookAtRunEvery;
+        co_await world.sleep_for(pause);
     }
     co_return base::fail(Errc::kInvalid, call + " did not end within two minutes");
 }

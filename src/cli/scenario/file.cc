@@ -139,10 +139,9 @@ private:
                                  std::string::npos),
                    in_quotes(name) + " is no name of a region; use up to 32 of a-z, 0-9 and -"));
         TRY(demand(!regions_named({name}), in_quotes(name) + " is named twice"));
-        layout_.regions.push_back({known ? std::string(known->name) : name,
-                                   at == std::string::npos
-                                       ? known->at
-                                       : TRY(geo::parse_coordinates(text.substr(at + 1)))});
+        const auto place =
+            at == std::string::npos ? known->at : TRY(geo::parse_coordinates(text.substr(at + 1)));
+        layout_.regions.push_back({known ? std::string(known->name) : name, place});
         return {};
     }
 

@@ -57,7 +57,7 @@ Exit print_scenario_verdict(const ScenarioRun& run, const ScenarioOptions& optio
     json.emplace_back("load_only", is_load_only);
     const bool is_stopped = run.state == ScenarioRun::State::kStopped;
     output.out << (output.json
-                       ? wire::Json(std::move(json)).line()
+                       ? wire::Json(json).line()
                        : fmt::format("\n{} {}{}.{}", printable(run.name), is_stopped ? "was " : "",
                                      shown(run.state),
                                      seed           ? fmt::format(" --seed {} replays it.", *seed)

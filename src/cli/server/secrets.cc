@@ -83,8 +83,9 @@ os::Credentials make_cluster_authority() {
 }
 
 Result<os::Credentials> read_authority(const std::string& certificate, const std::string& key) {
-    return os::Credentials{.certificate = TRY(read_config_file(certificate)),
-                           .key = TRY(read_config_file(key))};
+    auto certificate_text = TRY(read_config_file(certificate));
+    auto key_text = TRY(read_config_file(key));
+    return os::Credentials{.certificate = std::move(certificate_text), .key = std::move(key_text)};
 }
 
 std::string secret_from_authority_key(const std::string& key) {

@@ -155,8 +155,10 @@ Task<Result<void>> ShellSession::run(CommandWords words) {
         co_return fail(Errc::kInvalid, "not sent: this shell waits for each reply");
     }
     const bool listens = name.ends_with("subscribe") || name == "monitor";
-    co_return listens && !is_in_multi_ ? co_await listen(std::move(words))
-                                       : co_await execute(std::move(words));
+    if (listens && !is_in_multi_) {
+        co_return co_await listen(std::move(words));
+    }
+    co_return co_await execute(std::move(words));
 }
 
 Task<Result<void>> ShellSession::execute(CommandWords words) {
@@ -260,7 +262,10 @@ Task<Result<void>> ShellSession::listen(CommandWords words) {
 
 // Keeps the connection. Messages that are on their way come before the PONG.
 Task<Result<void>> ShellSession::stop_listening(std::string command) {
-    const bool is_sent = co_await link_->send({command}) && co_await link_->send({"PING"});
+    bool is_sent = (co_await link_->send({command})).has_value();
+    if (is_sent) {
+        is_sent = (co_await link_->send({"PING"})).has_value();
+    }
     while (is_sent && !take_interrupt()) {
         const auto next = co_await link_->next(kLastReplyWithin);
         if (!next || !*next || is_error(**next)) {

@@ -70,8 +70,8 @@ Task<Result<void>> CeilingFile::save(time::Hlc ceiling) {
     const bool is_in_place = std::exchange(are_whole_, false);
     const Bytes bytes = encode_ceiling(ceiling);
     for (const std::string& copy : copies_) {
-        CO_TRY(
-            co_await (is_in_place ? overwrite(copy, bytes) : world_.disk().replace(copy, bytes)));
+        auto writing = is_in_place ? overwrite(copy, bytes) : world_.disk().replace(copy, bytes);
+        CO_TRY(co_await std::move(writing));
     }
     are_whole_ = true;
     co_return Result<void>();

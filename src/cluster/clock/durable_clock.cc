@@ -202,9 +202,11 @@ time::ClockReading DurableClock::read_clocks() {
             best = {.mono = before, .wall = wall, .apart = apart};
         }
     }
+#if DISTKV_MUTANTS
     if (MUTANT(wall_clock_leak)) {
-        best.wall += time::Duration((__builtin_readcyclecounter() >> 8U) & 1U);
+        best.wall += std::chrono::steady_clock::now().time_since_epoch() / 256 % 2;
     }
+#endif
     watch(best);
     return best;
 }

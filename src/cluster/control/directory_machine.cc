@@ -14,7 +14,7 @@ Result<void> DirectoryMachine::apply(std::span<const raft::Entry> entries,
     return BlobMachine::apply(entries, after);
 }
 
-void DirectoryMachine::apply(const raft::Entry& entry) {
+void DirectoryMachine::apply_one(const raft::Entry& entry) {
     const auto command = directory::decode_command(entry.body.view());
     CHECK(command.has_value());
     copy_.apply(entry.index, *command);

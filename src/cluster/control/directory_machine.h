@@ -18,7 +18,7 @@ public:
 
 protected:
     void clear() override { copy_.reset(); }
-    void apply(const raft::Entry& entry) override;
+    void apply_one(const raft::Entry& entry) override;
     [[nodiscard]] Bytes encode() const override { return copy_.state().encode(); }
     Result<void> decode(ByteView state) override;
 

@@ -29,7 +29,8 @@ Task<Result<void>> Enrolment::run() {
                                 .endpoint = options_.info.endpoints.peer,
                                 .said = clock_.floor()}});
     while (!is_known()) {
-        const Result<void> step = options_.founds ? co_await found() : co_await join();
+        auto enrolling = options_.founds ? found() : join();
+        const Result<void> step = co_await std::move(enrolling);
         if (!step && step.error().code == Errc::kInvalid) {
             world_.log().error("not_enrolled", {{"why", step.error().detail}});
             co_return step;
@@ -131,10 +132,11 @@ Task<Result<void>> Enrolment::found() {
 }
 
 Task<Result<void>> Enrolment::join() {
+    const time::Hlc now = CO_TRY(co_await clock_.stamp());
     const directory::Join join{.incarnation = options_.incarnation,
                                .region = options_.region,
                                .info = options_.info,
-                               .said = CO_TRY(co_await clock_.stamp())};
+                               .said = now};
     const directory::Answer answer = CO_TRY(
         co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinTimeout)));
     if (answer.node != world_.node()) {

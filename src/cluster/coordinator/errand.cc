@@ -406,13 +406,15 @@ Task<void> Errand::try_again(time::Duration took) {
             co_return end(base::fail(Errc::kRedirect, last_.detail));
         }
         is_nearby_ = next == Next::kNearby;
-        co_await world_.sleep_for(!is_first && is_nearby_ ? kLook : time::Duration::zero());
+        const time::Duration look = !is_first && is_nearby_ ? kLook : time::Duration::zero();
+        co_await world_.sleep_for(look);
         co_return attempt(world_.mono_now());
     }
     const auto route = [this] { return route_home(); };
     const bool moved = is_redirect && owner_.likely_leader(group) == node_;
     const auto pause = std::max(backoff_.next(owner_.retries_), moved ? took : time::Duration{});
-    co_await await_retry(world_, pause, budget_, moved ? group : GroupId{}, route);
+    const GroupId watched = moved ? group : GroupId{};
+    co_await await_retry(world_, pause, budget_, watched, route);
     const directory::State& state = owner_.parts_.directory();
     if ((moved || last_.code == Errc::kRetry) && state.find(group) != nullptr &&
         state.home_wanted(group)) {

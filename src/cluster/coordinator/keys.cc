@@ -153,7 +153,8 @@ Task<Result<ScanPage>> Coordinator::scan(model::Scan scan) {
         co_return base::fail(Errc::kInvalid, "invalid cursor");
     }
     std::vector<Stretch> later;
-    for (const model::SlotRange slots : CO_TRY(partitions_of(scan.context.keyspace))) {
+    const auto partitions = CO_TRY(partitions_of(scan.context.keyspace));
+    for (const model::SlotRange slots : partitions) {
         if (ScanPlace::at(slots.from) >= from) {
             later.push_back({ScanPlace::at(slots.from), slots.until});
         }
@@ -172,7 +173,8 @@ Task<Result<ScanPage>> Coordinator::scan(model::Scan scan) {
 Task<Result<ScanPage>> Coordinator::scan_around(model::Context context, SlotId from,
                                                 std::uint64_t keys_min) {
     std::vector<Stretch> parts;
-    for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {
+    const auto partitions = CO_TRY(partitions_of(context.keyspace));
+    for (const model::SlotRange slots : partitions) {
         parts.push_back({ScanPlace::at(slots.from), slots.until});
     }
     std::ranges::rotate(parts,

@@ -234,7 +234,8 @@ private:
                 {.context = how.context, .watched = how.watched, .ops = ops});
         }
         model::Reply all;
-        for (const auto& done : co_await coordinator.execute_each(how.context, ops)) {
+        const auto results = co_await coordinator.execute_each(how.context, ops);
+        for (const auto& done : results) {
             if (model::is_left(done)) {
                 continue;
             }

@@ -29,8 +29,11 @@ ReplicaId above_all_in_use(const Contents& contents) {
 // half. Its first slot with the bits reversed stays the same, and counts the halves in the order in
 // which they are made: 8192 gives 1, then 4096 and 12288 give 2 and 3.
 std::uint64_t turn_of_half(model::SlotId first) {
-    return __builtin_bitreverse64(first.value) >>
-           std::countl_zero(std::uint64_t{model::kSlots - 1});
+    std::uint64_t turn = 0;
+    for (std::uint64_t bit = 1; bit < model::kSlots; bit *= 2) {
+        turn = (turn * 2) + ((first.value & bit) != 0 ? 1 : 0);
+    }
+    return turn;
 }
 
 }  // namespace

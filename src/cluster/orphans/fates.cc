@@ -77,9 +77,10 @@ Task<Result<Bytes>> ask_home(const Parts& parts, GroupId home, peer::Service ser
     }
     const world::Address at = world::replica_address(parts.directory.state(), home, leader);
     if (at == parts.world.address()) {
-        co_return co_await (service == peer::Service::kFates
-                                ? answer_fates(parts.partitions, std::move(question))
-                                : answer_kept(parts.partitions.replicas, std::move(question)));
+        auto answering = service == peer::Service::kFates
+                             ? answer_fates(parts.partitions, std::move(question))
+                             : answer_kept(parts.partitions.replicas, std::move(question));
+        co_return co_await std::move(answering);
     }
     // All homes are asked at once, so the outbox towards a node may be full for a moment.
     for (int attempt = 1;; ++attempt) {

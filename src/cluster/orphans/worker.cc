@@ -107,9 +107,9 @@ private:
         const std::uint64_t last = is_voter_ ? parts_.host.find(branch_)->core.durable_last() : 0;
         for (std::uint64_t after = parts_.host.find(branch_)->core.log().cut().index;;) {
             const raft::Fetch rest{.first = after + 1, .last = last, .bytes_max = kStepBytes};
-            const auto entries =
-                CO_TRY(co_await (after < last ? parts_.host.read_log(branch_, rest)
-                                              : parts_.host.committed(branch_, after, kStepBytes)));
+            auto reading = after < last ? parts_.host.read_log(branch_, rest)
+                                        : parts_.host.committed(branch_, after, kStepBytes);
+            const auto entries = CO_TRY(co_await std::move(reading));
             if (entries.empty()) {
                 co_return Result<void>();
             }

@@ -354,8 +354,9 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
                                        const model::Context& context) {
     const time::MonoTime began = world_.mono_now();
     if (auto* needs = std::get_if<NeedsRows>(&attempt.result)) {
-        CO_TRY(co_await (needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
-                                           : store_.load_rows(std::move(needs->rows))));
+        auto loading = needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
+                                         : store_.load_rows(std::move(needs->rows));
+        CO_TRY(co_await std::move(loading));
         explain(id, context, began, {.kind = model::StepKind::kLoadedKeys});
     } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.result)) {
         // The outcome is ignored: the next attempt sees it.

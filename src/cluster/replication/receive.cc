@@ -40,15 +40,15 @@ Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
                                                         *std::move(part.began)));
     }
     const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation();
-    co_return co_await parts_.partitions.follower.follow(
-        part.group, std::move(part.what),
-        {.epoch = part.epoch,
-         .current_at = tells_age ? std::optional(echo.at) : std::nullopt,
-         .closed = part.closed,
-         .acknowledged = part.acknowledged,
-         .asks_permission = part.asks_permission,
-         .settled = part.settled,
-         .versions_behind = part.versions_behind});
+    const auto current_at = tells_age ? std::optional(echo.at) : std::nullopt;
+    co_return co_await parts_.partitions.follower.follow(part.group, std::move(part.what),
+                                                         {.epoch = part.epoch,
+                                                          .current_at = current_at,
+                                                          .closed = part.closed,
+                                                          .acknowledged = part.acknowledged,
+                                                          .asks_permission = part.asks_permission,
+                                                          .settled = part.settled,
+                                                          .versions_behind = part.versions_behind});
 }
 
 // Names the branch's leader, as far as the local replica knows.

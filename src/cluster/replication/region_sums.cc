@@ -91,9 +91,10 @@ Task<Result<Bytes>> RegionSums::serve(Inquiry asked) {
     }
     partition::CellRange slot = round.cells;
     slot.rows = storage::slots(round.space, {asked.slot, {asked.slot.value + 1}});
-    co_return co_await (asked.kind == Inquiry::Kind::kKeys   ? sum(std::move(slot), true)
-                        : asked.kind == Inquiry::Kind::kDump ? dump(asked)
-                                                             : log(asked));
+    auto answering = asked.kind == Inquiry::Kind::kKeys   ? sum(std::move(slot), true)
+                     : asked.kind == Inquiry::Kind::kDump ? dump(asked)
+                                                          : log(asked);
+    co_return co_await std::move(answering);
 }
 
 Task<void> RegionSums::keep(Round& round) {

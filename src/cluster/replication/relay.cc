@@ -291,8 +291,12 @@ Task<void> Relay::ask(world::Address at, std::vector<CatchUpRequest> lacking) {
     const time::MonoTime asked_at = parts_.world.mono_now();
     const auto answer = co_await parts_.calls.ask(at, peer::Service::kRelays, encode(lacking),
                                                   kRelayTimeout, sources_of(lacking));
-    const Result<bool> has_more =
-        answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
+    Result<bool> has_more;
+    if (answer) {
+        has_more = co_await take(*answer, asked_at, lacking);
+    } else {
+        has_more = std::unexpected(answer.error());
+    }
     asked_.erase(at);
     if (!has_more) {
         parts_.world.log().debug("relay_failed", {{"node", at.node}, {"why", has_more.error()}});

@@ -191,7 +191,8 @@ Task<bool> Replicator::round() {
         }
         // Read before anything else: "that is all" must be true of a later moment.
         const Moment said = window.said;
-        for (Packed& packed : co_await pack(at, followers)) {
+        auto parcels = co_await pack(at, followers);
+        for (Packed& packed : parcels) {
             // After a parcel without entries, an idle home would look for more in vain.
             const auto has_entries = [](const Part& part) { return !part.what.entries.empty(); };
             if (std::ranges::any_of(packed.parcel.parts, has_entries)) {

@@ -59,7 +59,8 @@ Task<std::optional<Failure>> Attempt::decide() {
     if (Result<void> follows = follow_true_time(); !follows) {
         fail_here(std::move(follows).error());
     } else {
-        co_await (is_large_ ? evaluate_large() : evaluate());
+        auto evaluating = is_large_ ? evaluate_large() : evaluate();
+        co_await std::move(evaluating);
     }
     if (!failure_ && fetched_.take_refused_listing() && options_.partitions.size() == 1 &&
         std::ranges::any_of(convoy(), &Member::may_return)) {
@@ -258,7 +259,7 @@ Task<Result<void>> Attempt::await_decision() {
     using model::WriteLevel;
     const time::MonoTime began = parts_.world.mono_now();
     const model::Context context{.write_level = MUTANT(txn_skips_the_standbys) ? WriteLevel::kQuorum
-                                                : is_strong_                   ? WriteLevel::kStrong
+                                                : is_strong_ ? WriteLevel::kStrong
                                                              : WriteLevel::kKeyspace};
     const Result<void> decided = co_await world::with_deadline(
         parts_.world.scheduler(), began + kPrepareTimeout,
@@ -359,11 +360,14 @@ Task<void> Attempt::ask(Owner& owner) {
             co_return fail_here({Errc::kRetry, "its client has gone"});
         }
         const auto budget = time::Budget::starting(now, fetch ? kFetchTimeout : kPrepareTimeout);
-        Result<TxnReply> reply =
-            is_primary ? co_await world::with_deadline(
-                             parts_.world.scheduler(), budget.deadline(),
-                             parts_.partitions.participant.serve(group_, owner.call))
-                       : co_await parts_.coordinator.ask_partition(owner.call, budget);
+        Result<TxnReply> reply;
+        if (is_primary) {
+            reply = co_await world::with_deadline(
+                parts_.world.scheduler(), budget.deadline(),
+                parts_.partitions.participant.serve(group_, owner.call));
+        } else {
+            reply = co_await parts_.coordinator.ask_partition(owner.call, budget);
+        }
         if (!reply && (is_primary || is_refusal(reply.error().code))) {
             co_return fail_here(std::move(reply).error());
         }

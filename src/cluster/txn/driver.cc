@@ -301,9 +301,9 @@ std::vector<Member*> Driver::take_convoy(Line& line) {
 
 Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*>& convoy) {
     const model::KeyspaceId keyspace = convoy.front()->request.context.keyspace;
-    Attempt::Options options{.id = TRY(new_id()),
-                             .convoy = convoy,
-                             .partitions = TRY(parts_.coordinator.partitions_of(keyspace))};
+    const auto id = TRY(new_id());
+    auto partitions = TRY(parts_.coordinator.partitions_of(keyspace));
+    Attempt::Options options{.id = id, .convoy = convoy, .partitions = std::move(partitions)};
     for (const auto& [its_keyspace, slot] : silent_) {
         if (its_keyspace == keyspace) {
             options.silent.push_back(slot);
@@ -330,7 +330,10 @@ Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
     if (decision && attempt->has_commit_wait()) {
         interval.emplace(parts_.partitions.replicas.commit_wait());
     }
-    Result<void> decided = decision ? co_await attempt->await_decision() : Result<void>();
+    Result<void> decided;
+    if (decision) {
+        decided = co_await attempt->await_decision();
+    }
     if (decided) {
         ++counts_.commits;
         retries_.succeeded();

@@ -62,7 +62,7 @@ Task<Result<Mark>> BlobMachine::open() {
 Result<void> BlobMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
     for (const raft::Entry& entry : entries) {
         if (entry.kind == raft::EntryKind::kNormal) {
-            apply(entry);
+            apply_one(entry);
         }
     }
     mark_ = after;
@@ -108,8 +108,8 @@ Task<Result<void>> BlobMachine::destroy() {
         co_return removed;
     }
     const std::size_t slash = path_.rfind('/');
-    const Result<void> synced = co_await world_.disk().sync_directory(
-        slash == std::string::npos ? "" : path_.substr(0, slash));
+    const std::string folder = slash == std::string::npos ? "" : path_.substr(0, slash);
+    const Result<void> synced = co_await world_.disk().sync_directory(folder);
     if (!synced && synced.error().code != Errc::kNotFound) {
         co_return synced;
     }

@@ -24,7 +24,7 @@ public:
 
 protected:
     virtual void clear() = 0;
-    virtual void apply(const raft::Entry& entry) = 0;  // Gets only kNormal entries.
+    virtual void apply_one(const raft::Entry& entry) = 0;  // Gets only kNormal entries.
     [[nodiscard]] virtual Bytes encode() const = 0;
     virtual Result<void> decode(ByteView state) = 0;  // Called after clear().
 

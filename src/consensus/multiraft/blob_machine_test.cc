@@ -30,7 +30,7 @@ public:
 
 protected:
     void clear() override { text_.clear(); }
-    void apply(const raft::Entry& entry) override { text_ += entry.body.view(); }
+    void apply_one(const raft::Entry& entry) override { text_ += entry.body.view(); }
     [[nodiscard]] Bytes encode() const override { return text_; }
     Result<void> decode(ByteView state) override {
         text_ = state;

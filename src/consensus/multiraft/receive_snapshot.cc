@@ -180,7 +180,10 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
     CO_TRY(co_await host_.world.disk().sync_directory(host_.options.snapshots));
     CO_TRY(co_await verify(*file, offer.size, offer.crc));
     FileSource source(*file, offer.size);
-    co_return group.core.is_guarded() ? co_await compare(group, source) : Result<void>();
+    if (group.core.is_guarded()) {
+        co_return co_await compare(group, source);
+    }
+    co_return Result<void>();
 }
 
 // A snapshot has no log in which the core could find a contradiction, so the machine looks for one.

@@ -90,8 +90,10 @@ Task<Result<void>> Log::put(Block& block) {
 
 Task<Result<void>> Log::put(world::File& file, std::uint64_t offset, Bytes bytes,
                             std::size_t zeros) {
-    co_return MUTANT(log_skips_sync) ? co_await file.write(offset, std::move(bytes))
-                                     : co_await file.write_synced(offset, std::move(bytes), zeros);
+    if (MUTANT(log_skips_sync)) {
+        co_return co_await file.write(offset, std::move(bytes));
+    }
+    co_return co_await file.write_synced(offset, std::move(bytes), zeros);
 }
 
 // A prefix of the block may be on the disk. It must be removed, durably, before any caller hears
@@ -106,8 +108,8 @@ Task<Error> Log::take_back(Error why, const Block& block) {
     segment.bytes = block.at.offset;
     const auto file = segment.file;
     for (const bool syncing : {false, true}) {
-        const Result<void> back =
-            syncing ? co_await file->sync() : co_await file->truncate(block.at.offset);
+        auto work = syncing ? file->sync() : file->truncate(block.at.offset);
+        const Result<void> back = co_await std::move(work);
         if (!back) {
             co_return Error{Errc::kUnknown,
                             "cannot take back a block that had no room: " + back.error().detail};

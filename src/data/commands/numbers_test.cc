@@ -73,7 +73,7 @@ TEST(Numbers, WhatRedisReadsAsAReal) {
     const std::vector<std::pair<std::string, std::string>> table{
         {"+1", "1"},    {"0x10", "16"},  {"1e2", "100"},  {"-.5", "-0.5"},  {"5.", "5"},
         {"0x1p3", "8"}, {"+0x1", "1"},   {"0X1", "1"},    {"1e-4931", "0"}, {"4.9e-324", "0"},
-        {"-0", "0"},    {"00012", "12"}, {"1E+2", "100"}, {"-1e-30", "0"},
+        {"-0", "0"},    {"00012", "12"}, {"1E+2", "100"}, {"-1e-30", "0"},  {"1e-4950", "0"},
     };
     for (const auto& [text, printed] : table) {
         const auto number = parse_real(text);
@@ -103,7 +103,7 @@ TEST(Numbers, WhatRedisReadsAsAReal) {
                                     zero,
                                     std::string("."),
                                     std::string(5120, '1'),
-                                    std::string("1e-4950")}) {
+                                    std::string("1e-5000")}) {
         EXPECT_FALSE(parse_real(text).has_value()) << text;
     }
     EXPECT_TRUE(parse_real("0." + std::string(5117, '1')).has_value());

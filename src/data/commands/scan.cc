@@ -66,8 +66,8 @@ Result<Page> page_of_leaves(Invocation& call, Collection& set, std::uint64_t cur
     const std::uint64_t least =
         std::min(from + options.count.value_or(kCountByDefault), set.size());
     const std::uint64_t end = TRY(index.leaf_at(least - 1)).end;
-    return Page{.items = TRY(set.items(from, end - from)),
-                .next = end < set.size() ? TRY(index.leaf_at(end)).number : 0};
+    const std::uint64_t next = end < set.size() ? TRY(index.leaf_at(end)).number : 0;
+    return Page{.items = TRY(set.items(from, end - from)), .next = next};
 }
 
 // A scan answers scores as strings, also in RESP3.

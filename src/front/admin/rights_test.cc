@@ -109,7 +109,8 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
                                    "GET /v1/kv/{keyspace}/{key}", "POST /v1/commands/{keyspace}"}));
 
         co_await set_user(world, "monitor on >pw +admin|monitor keyspaces=other");
-        for (const std::string& name : co_await not_refused(world, basic("monitor:pw"), 403)) {
+        const auto monitors = co_await not_refused(world, basic("monitor:pw"), 403);
+        for (const std::string& name : monitors) {
             const bool shows_keys = name.contains("key}") || name.ends_with("/keys") ||
                                     name.contains("orphans") || name.contains("transactions");
             EXPECT_TRUE(open_routes_and({"POST /v1/login"}).contains(name) ||
@@ -131,9 +132,9 @@ TEST(Rights, ACallOfCoordinationNeedsTheRightToItsCommandAndItsName) {
             const std::string body(call.example);
             EXPECT_EQ((co_await ask_as(world, basic("reader:pw"), line, body)).status, 403) << line;
             const int without_keys = call.name == "awaitView" ? 422 : 200;  // There is no view.
-            EXPECT_EQ(
-                (co_await ask_as(world, basic("other:pw"), line, body)).status,
-                call.path.ends_with("{keyspace}") || call.name == "awaitView" ? without_keys : 403)
+            const int wanted =
+                call.path.ends_with("{keyspace}") || call.name == "awaitView" ? without_keys : 403;
+            EXPECT_EQ((co_await ask_as(world, basic("other:pw"), line, body)).status, wanted)
                 << line;
         }
     });

@@ -52,7 +52,8 @@ Task<Result<StatementPage>> all_statements(const Client& client, bool insists) {
 }
 
 Task<Result<Anchor>> take_anchor(const Client& client) {
-    co_return Anchor{client.keyspace, CO_TRY(co_await all_statements(client, true)).statements};
+    auto statements = CO_TRY(co_await all_statements(client, true)).statements;
+    co_return Anchor{client.keyspace, std::move(statements)};
 }
 
 }  // namespace distkv::audit

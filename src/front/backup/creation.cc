@@ -117,4 +117,17 @@ Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const T
     co_return Result<void>();
 }
 
+Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Teller& teller) {
+    admin::HttpQuestion question{.method = std::string(admin::kAddSharedSettings.method),
+                                 .target = std::string(admin::kAddSharedSettings.path),
+                                 .body = std::move(shared)};
+    const admin::SharedAdded added =
+        CO_TRY(admin::answer_in(admin::kAddSharedSettings, CO_TRY(co_await calls.send(question))));
+    teller.note(fmt::format("Users, libraries and settings added: {}.", added.added));
+    for (const std::string& name : added.kept) {
+        teller.note(name + " stays as this cluster has it, and differs from the backup.");
+    }
+    co_return Result<void>();
+}
+
 }  // namespace distkv::backup

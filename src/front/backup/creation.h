@@ -46,4 +46,7 @@ Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const T
 // A region that does not exist is "not found", which is a refusal like any other.
 std::unexpected<base::Error> as_refusal(base::Error error);
 
+// Adds the users, libraries and settings of a backup that this cluster lacks.
+Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Teller& teller);
+
 }  // namespace distkv::backup

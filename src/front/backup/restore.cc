@@ -119,7 +119,10 @@ public:
         Settings rest = without(plan_.manifest.settings,
                                 {"partitions", "regions", "home", "replication", "access", "allow",
                                  "parent", "prefix", kFactsSetting});
-        co_return was_done_ ? Result<void>() : co_await settle(std::move(rest));
+        if (was_done_) {
+            co_return Result<void>();
+        }
+        co_return co_await settle(std::move(rest));
     }
 
     // One region of an active keyspace has taken the fill. It waits until the node's own has it
@@ -177,7 +180,8 @@ private:
         }
         // A restore removes old cursors only from a primary keyspace without escrow counters.
         auto is_vacant = cursor.run == 0 ? copies_.is_flushed() : copies_.is_empty();
-        if (CO_TRY(co_await std::move(is_vacant)) && (cursor.run == 0 || mode() != "active")) {
+        const bool is_empty = CO_TRY(co_await std::move(is_vacant));
+        if (is_empty && (cursor.run == 0 || mode() != "active")) {
             if (value_in(*settings, "mode") != mode() && !begins_as_primary()) {
                 co_return refuse(fmt::format(
                     "needs the mode of the backup; first: distkv keyspace set {} mode={}", name_,
@@ -229,7 +233,10 @@ private:
             co_return refuse("was written meanwhile, and stays as it was");
         }
         const bool has_counters = !CO_TRY(co_await copies_.is_empty());
-        co_return mode() == "active" || has_counters ? Result<void>() : co_await copies_.empty();
+        if (mode() == "active" || has_counters) {
+            co_return Result<void>();
+        }
+        co_return co_await copies_.empty();
     }
 
     // This cluster may lack the regions, or the room for so many partitions. It never does without
@@ -339,19 +346,6 @@ private:
     bool was_done_ = false;   // An earlier restore has opened it.
 };
 
-Task<Result<void>> add_shared(Calls& calls, Bytes shared, const Teller& teller) {
-    admin::HttpQuestion question{.method = std::string(admin::kAddSharedSettings.method),
-                                 .target = std::string(admin::kAddSharedSettings.path),
-                                 .body = std::move(shared)};
-    const admin::SharedAdded added =
-        CO_TRY(admin::answer_in(admin::kAddSharedSettings, CO_TRY(co_await calls.send(question))));
-    teller.note(fmt::format("Users, libraries and settings added: {}.", added.added));
-    for (const std::string& name : added.kept) {
-        teller.note(name + " stays as this cluster has it, and differs from the backup.");
-    }
-    co_return Result<void>();
-}
-
 // The keyspaces of one restore. Each parent comes before its children.
 struct WholeRestore {
     Calls& calls;
@@ -442,7 +436,10 @@ struct WholeRestore {
         }
         (is_saved ? each : without_keys)
             .emplace_back(calls, std::move(plan), name, is_cluster, teller);
-        co_return is_saved ? co_await each.back().check(&parent) : Result<void>();
+        if (is_saved) {
+            co_return co_await each.back().check(&parent);
+        }
+        co_return Result<void>();
     }
 
     Task<Result<RestoreOutcome>> run() {
@@ -483,7 +480,9 @@ Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, Resto
         CO_TRY(co_await all.add(keyspace));
     }
     if (all.is_cluster) {
-        CO_TRY(options.moment ? Result<void>() : tell_of_later(archive, whole, all.taken, teller));
+        if (!options.moment) {
+            CO_TRY(tell_of_later(archive, whole, all.taken, teller));
+        }
         CO_TRY(co_await add_shared(calls, whole.shared, teller));
     }
     const RestoreOutcome outcome = CO_TRY(co_await all.run());

@@ -279,8 +279,8 @@ private:
         }
         const char* const start = is_ahead_ ? "scan" : "snapshot";
         for (time::MonoTime due = world.mono_now() + kStalledAfter;;) {
-            const service::CopyPage page = CO_TRY(
-                co_await copies.read(manifest.cursor.empty() ? start : manifest.cursor, kPageWait));
+            const auto from = manifest.cursor.empty() ? start : manifest.cursor;
+            const service::CopyPage page = CO_TRY(co_await copies.read(from, kPageWait));
             if (!page.has_journal && !manifest.is_blurred && manifest.cursor.empty()) {
                 manifest.is_blurred = CO_TRY(co_await is_still_active());
             }
@@ -435,14 +435,17 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
                                    const Teller& teller, Outcome& outcome) {
     const Folder folder = CO_TRY(Folder::open(archive, {}));
     if (const std::vector<std::string> backups = folder.backups(); !backups.empty()) {
-        const Result<Manifest> last = folder.read(backups.back());
-        CO_TRY(last || last.error().code == Errc::kCorrupt ? Result<Manifest>() : last);
+        if (auto last = folder.read(backups.back()); !last && last.error().code != Errc::kCorrupt) {
+            co_return std::unexpected(last.error());
+        }
     }
     admin::HttpQuestion question{.target = std::string(admin::kReadSharedSettings.path)};
-    Manifest manifest{.shared = CO_TRY(co_await calls.send(std::move(question))).body};
+    Bytes shared = CO_TRY(co_await calls.send(std::move(question))).body;
+    Manifest manifest{.shared = std::move(shared)};
     const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
     std::set<std::string> views;  // A restore builds them again.
-    for (const admin::ViewInfo& view : CO_TRY(co_await calls.ask(admin::kListViews, {})).views) {
+    const auto listed = CO_TRY(co_await calls.ask(admin::kListViews, {}));
+    for (const admin::ViewInfo& view : listed.views) {
         views.insert(view.definition.name);
         manifest.settings.push_back(admin::to_json(view.definition).line());
     }

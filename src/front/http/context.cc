@@ -51,14 +51,14 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
     Cluster& cluster = service.cluster();
     const service::Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
     const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
+    const auto region = TRY(region_of(cluster, turn));
     auto at_stake = std::make_unique<model::SessionToken>(session);
     model::SessionToken* const kept = at_stake.get();
     return HttpContext{{.keyspace = keyspace.id,
                         .level = keyspace.level,
                         .seen = session.seen,
                         .snapshot = session.snapshot,
-                        .client = {Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
-                                   TRY(region_of(cluster, turn))},
+                        .client = {Bytes(turn.peer.substr(0, model::kClientNameBytesMax)), region},
                         .on_partition = keyspace.on_partition,
                         .budget = turn.budget,
                         .explanation = turn.explanation,

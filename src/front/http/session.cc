@@ -194,9 +194,10 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
                        route_->permission == Permission::kClusterAdmin)) {
             caller_.note_act(request);
         }
-        reply = co_await (is_recorded(service_, turn, *route_)
-                              ? answer_recorded(service_, turn, *route_)
-                              : route_->answer(turn));
+        auto answering = is_recorded(service_, turn, *route_)
+                             ? answer_recorded(service_, turn, *route_)
+                             : route_->answer(turn);
+        reply = co_await std::move(answering);
         if (reads && login && route_->permission == Permission::kUser) {
             limit_reply(*reply);
         }

@@ -257,8 +257,9 @@ Task<Result<Exported>> export_family(const Export& job) {
                 continue;
             }
             const bool waits = follows || !one.has_all_keys();
-            const Result<void> made =
-                co_await one.step(waits ? kExportPatience / std::ssize(all) : time::Duration());
+            const time::Duration patience =
+                waits ? kExportPatience / std::ssize(all) : time::Duration();
+            const Result<void> made = co_await one.step(patience);
             if (!made && (&one == &all.front() || made.error().code == Errc::kSessionLost)) {
                 co_return std::unexpected(made.error());
             }

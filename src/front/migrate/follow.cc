@@ -131,7 +131,10 @@ Task<Result<Imported>> Follower::run() {
         load_.counts().compared = comparison_.compared();
         co_return load_.counts();
     }
-    const Result<void> is_ours = has_connected_ ? co_await load_.check_not_replaced() : outcome;
+    Result<void> is_ours = outcome;
+    if (has_connected_) {
+        is_ours = co_await load_.check_not_replaced();
+    }
     if (!is_ours && !may_pass(is_ours.error())) {
         outcome = is_ours;
     } else if (has_connected_) {
@@ -181,7 +184,9 @@ Task<Result<void>> Follower::connect_and_follow() {
     const std::size_t turn = attempts_++ % (masters_.size() + 1);
     const Server any = turn == 0 ? server_ : masters_[turn - 1].server;
     Shards source = CO_TRY(co_await Shards::open(world_, any, note_.database));
-    CO_TRY(masters_.empty() ? Result<void>() : check_same_slots(masters_, source.masters));
+    if (!masters_.empty()) {
+        CO_TRY(check_same_slots(masters_, source.masters));
+    }
     masters_ = source.masters;
     Connections to{.source = std::move(source),
                    .acknowledgements = world::Scope(world_.scheduler())};
@@ -198,8 +203,8 @@ Task<Result<void>> Follower::connect_and_follow() {
             CO_TRY(co_await comparison_.sweep_on(to.source));
         }
         tell_stage(to);
-        if (request_.value_or(note_.answered) != note_.answered &&
-            CO_TRY(co_await try_to_finish(to))) {
+        const bool is_asked = request_.value_or(note_.answered) != note_.answered;
+        if (is_asked && CO_TRY(co_await try_to_finish(to))) {
             co_return Result<void>();
         }
     }
@@ -220,7 +225,8 @@ Task<Result<void>> Follower::synchronize(Connections& to) {
     bool copies = false;
     for (std::size_t i = 0; i < places.size(); ++i) {
         Link link = CO_TRY(co_await Link::open(world_, masters_[i].server));
-        Result<SyncAnswer> answer = co_await ask_to_sync(link, copies ? Place() : places[i]);
+        const Place place = copies ? Place() : places[i];
+        Result<SyncAnswer> answer = co_await ask_to_sync(link, place);
         if (!answer) {
             answer.error().detail += may_pass(answer.error()) ? "" : "; only --follow needs PSYNC";
             co_return std::unexpected(answer.error());
@@ -271,9 +277,9 @@ Task<Result<std::size_t>> Follower::receive_some(Connections& to, time::Duration
     for (std::size_t i = 0; i < to.replicas.size(); ++i) {
         Replication& replica = to.replicas[i];
         const std::uint64_t end = std::max(note_.places[i].turn_end, replica.received);
-        const Bytes bytes =
-            CO_TRY(co_await (repeats ? replica.link.exactly(end - replica.received)
-                                     : replica.link.poll(patience / std::ssize(masters_))));
+        auto reading = repeats ? replica.link.exactly(end - replica.received)
+                               : replica.link.poll(patience / std::ssize(masters_));
+        const Bytes bytes = CO_TRY(co_await std::move(reading));
         replica.commands.feed(bytes);
         replica.received += bytes.size();
         count += bytes.size();
@@ -334,7 +340,8 @@ Task<Result<void>> Follower::apply(wire::RespArguments words, const Master& from
     }
     for (Words& each : made.steps) {
         commands::Fill::Step step{.words = std::move(each)};
-        for (const ByteView key : CO_TRY(commands::keys_of(step))) {
+        const auto keys = CO_TRY(commands::keys_of(step));
+        for (const ByteView key : keys) {
             CO_TRY(from.check_holds(key));
             comparison_.touch(key);
         }
@@ -395,7 +402,8 @@ Task<Result<bool>> Follower::become_equal(Connections& to) {
         if (is_first || sweeps) {
             due += world_.mono_now() - began;
         }
-        static_cast<void>(CO_TRY(co_await apply_some(to, is_quiet ? 1ms : kCommandsPatience)));
+        const auto patience = is_quiet ? 1ms : kCommandsPatience;
+        static_cast<void>(CO_TRY(co_await apply_some(to, patience)));
     }
     co_return false;
 }

@@ -104,9 +104,13 @@ Task<Result<Words>> load_server(const Import& import, const Server& server, Load
 }
 
 Task<Result<Imported>> end_import(const Import& import, Load& load, Result<Words> libraries) {
-    Result<void> done = libraries ? co_await import.into.add_libraries(*libraries)
-                                  : std::unexpected(libraries.error());
-    done = done ? co_await load.open_keyspace() : done;
+    if (!libraries) {
+        co_return load.as_stop(libraries.error());
+    }
+    Result<void> done = co_await import.into.add_libraries(*libraries);
+    if (done) {
+        done = co_await load.open_keyspace();
+    }
     if (!done) {
         co_return load.as_stop(done.error());
     }
@@ -123,10 +127,11 @@ Task<Result<Imported>> import_file(const Import& import, RdbFile file) {
     const std::uint64_t keys = CO_TRY(check_file(import, file, checked));
     CO_TRY(co_await import.into.add_libraries(checked.libraries()));  // They may be refused.
     Result<void> loaded = co_await load.begin(keys);
-    loaded = loaded ? co_await load_file(file, load) : loaded;
-    co_return co_await end_import(
-        import, load,
-        loaded ? Result<Words>(checked.libraries()) : std::unexpected(loaded.error()));
+    if (loaded) {
+        loaded = co_await load_file(file, load);
+    }
+    auto libraries = loaded ? Result<Words>(checked.libraries()) : std::unexpected(loaded.error());
+    co_return co_await end_import(import, load, std::move(libraries));
 }
 
 Task<Result<Imported>> import_once(const Import& import, Server source) {

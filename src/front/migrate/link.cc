@@ -132,8 +132,8 @@ Task<Result<Bytes>> Link::some(std::size_t bytes_max) {
 Task<Result<Bytes>> Link::poll(time::Duration patience) {
     const time::MonoTime due = world_->mono_now() + patience;
     for (bool waits = true; waits && !broken_ && buffer_.size() < kReceivedBytesMax;) {
-        waits = co_await world::with_deadline(world_->scheduler(), due, receive()) &&
-                world_->mono_now() < due;
+        const auto received = co_await world::with_deadline(world_->scheduler(), due, receive());
+        waits = received && world_->mono_now() < due;
     }
     if (buffer_.size() == 0 && broken_) {
         co_return std::unexpected(*broken_);

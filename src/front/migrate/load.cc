@@ -91,7 +91,10 @@ Task<Result<void>> Load::inspect() {
     note_.generation = left ? left->generation + 1 : 0;
     has_keyspace_ = settings->access == "closed" && left && left->stage != Note::Stage::kIsDone;
     if (!has_keyspace_) {
-        co_return CO_TRY(co_await into.copies().is_empty()) ? Result<void>() : not_empty(into);
+        if (CO_TRY(co_await into.copies().is_empty())) {
+            co_return Result<void>();
+        }
+        co_return not_empty(into);
     }
     CO_TRY(co_await check_ended(*left));
     const Note last = CO_TRY(co_await read_note(into)).value_or(*left);  // It may have gone on.
@@ -141,7 +144,8 @@ Task<Result<bool>> Load::has_reached(commands::FillCursor wanted) const {
 Task<Result<void>> Load::take_keyspace() {
     const Keyspace& into = import_.into;
     const std::optional<Keyspace::Settings> before = CO_TRY(co_await into.settings());
-    CO_TRY(co_await (before ? into.set_access("closed") : into.create_closed()));
+    auto closing = before ? into.set_access("closed") : into.create_closed();
+    CO_TRY(co_await std::move(closing));
     if (before && !CO_TRY(co_await into.copies().is_empty())) {
         CO_TRY(co_await into.set_access(before->access));
         co_return not_empty(into);
@@ -151,7 +155,8 @@ Task<Result<void>> Load::take_keyspace() {
 }
 
 Task<Result<void>> Load::begin(std::uint64_t keys_expected) {
-    CO_TRY(co_await (has_keyspace_ ? check_not_replaced() : take_keyspace()));
+    auto taking = has_keyspace_ ? check_not_replaced() : take_keyspace();
+    CO_TRY(co_await std::move(taking));
     note_.stage = Note::Stage::kLoads;
     note_.cursor = {.run = (import_.into.world().rng().next() >> 11U) | 1U};  // It fits JSON.
     note_.places = {};
@@ -175,7 +180,10 @@ Task<Result<void>> Load::add(Words step) {
         batch_bytes_ += sizeof(Bytes) + word.size();
     }
     batch_.steps.push_back({++batch_.until, std::move(step)});
-    co_return batch_bytes_ < kBatchBytes ? Result<void>() : co_await flush();
+    if (batch_bytes_ < kBatchBytes) {
+        co_return Result<void>();
+    }
+    co_return co_await flush();
 }
 
 Task<Result<void>> Load::add(model::Change change) {
@@ -187,7 +195,9 @@ Task<Result<void>> Load::add(model::Change change) {
 Task<Result<void>> Load::add_all(RdbReader& reader, const Master* from) {
     while (std::optional<model::Change> change = CO_TRY(reader.next())) {
         if (reader.database() == note_.database) {
-            CO_TRY(from != nullptr ? from->check_holds(change->key) : Result<void>());
+            if (from != nullptr) {
+                CO_TRY(from->check_holds(change->key));
+            }
             CO_TRY(co_await add(*std::move(change)));
         } else if (change->is_whole) {
             CO_TRY(leave_out(import_, reader.database(), counts_));
@@ -220,7 +230,9 @@ Task<Result<void>> Load::save_note() {
         co_await saved_.wait();
     }
     Result<void> written = co_await check_not_replaced();
-    written = written ? co_await write_note(import_.into, note_) : written;
+    if (written) {
+        written = co_await write_note(import_.into, note_);
+    }
     is_saving_ = false;
     saved_.wake_all();
     co_return written;

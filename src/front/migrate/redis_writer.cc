@@ -39,10 +39,11 @@ Result<void> RedisWriter::add(const model::Change& change) {
     }
     expires_ms_ = change.expires_ms;
     if (type == Type::kString || type == Type::kHyperLogLog) {
-        const Bytes value = change.value.value_or("");
-        command(
-            {"SET", change.key,
-             type == Type::kString ? value : TRY(crdt::Sketch::decode(value)).to_redis_string()});
+        Bytes value = change.value.value_or("");
+        if (type == Type::kHyperLogLog) {
+            value = TRY(crdt::Sketch::decode(value)).to_redis_string();
+        }
+        command({"SET", change.key, value});
         return {};
     }
     if (type != Type::kNone && type < Type::kAddWinsSet) {

@@ -117,7 +117,10 @@ Task<Result<Source::Page>> Source::scan(Bytes cursor) {
 }
 
 Task<Result<void>> Source::dump(const Words& keys, const Sink& sink) {
-    const std::uint64_t since_ms = facts_.has_absolute_times ? 0 : CO_TRY(co_await now_ms());
+    std::uint64_t since_ms = 0;
+    if (!facts_.has_absolute_times) {
+        since_ms = CO_TRY(co_await now_ms());
+    }
     std::vector<Words> commands;
     for (const Bytes& key : keys) {
         commands.push_back({facts_.has_absolute_times ? "PEXPIRETIME" : "PTTL", key});

@@ -91,12 +91,10 @@ Task<bool> RespSession::answer_pipeline() {
     const std::uint64_t rights_version = client_.rights_version;
     while (!pipeline_.is_empty()) {
         // A client that does not read its replies could put off a round for as long as it likes.
-        co_await pipeline_.run(
-            service_,
-            client_.rights_version == rights_version
-                ? context_of(first, pipeline_.ops())
-                : base::fail(Errc::kRetry, "the user's rights have changed meanwhile"),
-            client_);
+        auto context = client_.rights_version == rights_version
+                           ? context_of(first, pipeline_.ops())
+                           : base::fail(Errc::kRetry, "the user's rights have changed meanwhile");
+        co_await pipeline_.run(service_, std::move(context), client_);
         if (!awaited_.empty() && !pipeline_.needs_round()) {
             co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));
         }

@@ -208,8 +208,9 @@ void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& r
         EXPECT_TRUE((co_await server.start()).has_value());
         const char* const running = std::getenv("DISTKV_COMPARE");
         {
-            Client ours = co_await connect(
-                world, running != nullptr ? running : "127.0.0.1:" + std::to_string(server.port()));
+            const std::string address =
+                running != nullptr ? running : "127.0.0.1:" + std::to_string(server.port());
+            Client ours = co_await connect(world, address);
             Client theirs = co_await connect(world, "127.0.0.1:" + port);
             co_await prepare(world, ours);
             co_await prepare(world, theirs);
@@ -358,9 +359,11 @@ TEST(Redis, JudgesRandomCommandsUnderRandomRulesTheSame) {
                 const std::string here = co_await ours.ask("ACL DRYRUN u " + line);
                 ++verdicts[theirs.text == "OK"];
                 // It does not matter which words of a malformed command are keys.
-                if ((here == "OK") != (theirs.text == "OK") &&
-                    !(co_await ours.ask(line)).starts_with("(error) ERR") &&
-                    differing.insert(command->name).second) {
+                if ((here == "OK") == (theirs.text == "OK")) {
+                    continue;
+                }
+                const std::string answer = co_await ours.ask(line);
+                if (!answer.starts_with("(error) ERR") && differing.insert(command->name).second) {
                     ADD_FAILURE() << rules << "\n"
                                   << line.substr(0, 200) << "\nhere:  " << here
                                   << "\nRedis: " << theirs.text;

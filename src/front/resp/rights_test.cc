@@ -123,15 +123,16 @@ TEST(Rights, ANarrowUserGetsExactlyItsCommands) {
 
 // Whatever is left must tell nothing of the keyspace, and change nothing in it.
 TEST(Rights, NoCommandReachesAKeyspaceThatIsNotTheUsers) {
-    with_user(
-        "~* &* +@all -@admin keyspaces=db2", [](Stage& stage, Client&, Client&) -> Task<void> {
-            for (const std::string& name : co_await not_refused(stage, "AUTH app pw", "NOPERM")) {
-                const Command& command = *command_table().find(name);
-                EXPECT_FALSE(is_planned(command)) << name;
-                EXPECT_NE(name, "memory|stats");
-                EXPECT_EQ(command.flags & (flag::kReadonly | flag::kWrite), 0U) << name;
-            }
-        });
+    with_user("~* &* +@all -@admin keyspaces=db2",
+              [](Stage& stage, Client&, Client&) -> Task<void> {
+                  const auto allowed = co_await not_refused(stage, "AUTH app pw", "NOPERM");
+                  for (const std::string& name : allowed) {
+                      const Command& command = *command_table().find(name);
+                      EXPECT_FALSE(is_planned(command)) << name;
+                      EXPECT_NE(name, "memory|stats");
+                      EXPECT_EQ(command.flags & (flag::kReadonly | flag::kWrite), 0U) << name;
+                  }
+              });
 }
 
 TEST(Rights, AComparisonNeedsTheRightToRead) {

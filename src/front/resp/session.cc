@@ -68,7 +68,10 @@ Task<void> RespSession::run() {
         log_in(service_, client_, {});  // A stranger must not stay silent for long.
     }
     for (bool has_room = true;;) {
-        const bool goes_on = has_room && co_await answer_all();
+        bool goes_on = false;
+        if (has_room) {
+            goes_on = co_await answer_all();
+        }
         if (!co_await send()) {
             co_return;
         }
@@ -174,9 +177,8 @@ void RespSession::note_act(const Turn& turn) {
 
 // Returns false if the connection is to be closed.
 Task<bool> RespSession::answer_all() {
-    RespArguments words;
     RespRequestDecoder::Found found{};
-    for (;;) {
+    for (RespArguments words;;) {
         found = find_request(words);
         if (found != RespRequestDecoder::Found::kRequest) {
             if (found == RespRequestDecoder::Found::kError || !may_have_more_ ||
@@ -192,9 +194,11 @@ Task<bool> RespSession::answer_all() {
                 continue;
             }
             const std::uint64_t rights_version = client_.rights_version;
-            if ((!pipeline_.is_empty() && !co_await answer_pipeline()) ||
-                (command && is_paused(**command, words) &&
-                 !co_await sit_out_pause(**command, words))) {
+            if (!pipeline_.is_empty() && !co_await answer_pipeline()) {
+                co_return false;
+            }
+            const bool must_pause = command && is_paused(**command, words);
+            if (must_pause && !co_await sit_out_pause(**command, words)) {
                 co_return false;
             }
             if (rights_version != client_.rights_version) {
@@ -224,12 +228,11 @@ Task<bool> RespSession::answer_all() {
             }
             co_await wait_for(turn);
         }
-        service_.count_errors(out, command.value_or(nullptr));
-        if (replies_.size() >= kRepliesBytesMax && command && !blocks(**command)) {
-            limit_reply(replies_, before, **command);
+        end_command(command.value_or(nullptr), out, before);
+        if (client_.closing) {
+            co_return false;
         }
-        client_.mute.end_command(replies_);
-        if (client_.closing || (replies_.size() >= kRepliesBytesMax && !co_await send())) {
+        if (replies_.size() >= kRepliesBytesMax && !co_await send()) {
             co_return false;
         }
     }
@@ -368,6 +371,15 @@ void RespSession::begin_command() {
     if (client_.tracked && !client_.transaction) {
         client_.tracked->is_opted = std::exchange(client_.tracked->opts_next, false);
     }
+}
+
+// The reply begins at `before`. A command that was refused is null.
+void RespSession::end_command(const Command* command, RespWriter& out, std::size_t before) {
+    service_.count_errors(out, command);
+    if (replies_.size() >= kRepliesBytesMax && command != nullptr && !blocks(*command)) {
+        limit_reply(replies_, before, *command);
+    }
+    client_.mute.end_command(replies_);
 }
 
 // Call this only between two commands, when all replies so far are in `replies_`, or sent.

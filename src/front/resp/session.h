@@ -68,6 +68,7 @@ private:
     Task<bool> send();
     Task<void> push_notices();
     void begin_command();
+    void end_command(const Command* command, wire::RespWriter& out, std::size_t before);
     void take_pushes();
     void become_idle();
     Task<void> send_pushes();

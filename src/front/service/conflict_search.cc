@@ -20,7 +20,8 @@ Task<Result<void>> ConflictSearch::add_region(Cluster& cluster, model::Context c
             reads.push_back(commands::read_conflicts(slots, from, rows, true));
         }
     }
-    for (Result<model::Done>& done : co_await cluster.run_each(std::move(context), reads)) {
+    auto results = co_await cluster.run_each(std::move(context), reads);
+    for (Result<model::Done>& done : results) {
         commands::ConflictPage page = CO_TRY(commands::conflicts_in(CO_TRY(std::move(done)).reply));
         dropped_until = std::max(dropped_until, page.dropped_until);
         if (!is_of_one && !page.next.empty() && (next.empty() || page.next < next)) {

@@ -134,7 +134,10 @@ Task<Result<void>> send_joint(world::World& world, Cluster& cluster, model::Cont
         ops.push_back(CO_TRY(commands::fill_partition(lane->name, part)));
     }
     context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
-    co_return ops.empty() ? Result<void>() : co_await run_fills(cluster, context, std::move(ops));
+    if (ops.empty()) {
+        co_return Result<void>();
+    }
+    co_return co_await run_fills(cluster, context, std::move(ops));
 }
 
 // A part does not wait for the answer to the one before, so the leader works while its disks sync.
@@ -196,7 +199,8 @@ Task<Result<CopyPage>> read_copy(world::World& world, Cluster& cluster, model::C
     CopyPage page{.now = cluster.now()};
     Feed feed(world, cluster, {.context = std::move(context), .is_copy = true});
     CO_TRY(co_await feed.open(from));
-    for (Feed::Item& item : CO_TRY(co_await feed.next(kCopyPageChanges, patience))) {
+    auto items = CO_TRY(co_await feed.next(kCopyPageChanges, patience));
+    for (Feed::Item& item : items) {
         page.changes.push_back(std::move(item.change));
     }
     const FeedCursor& cursor = feed.cursor();
@@ -278,7 +282,8 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::Ke
 Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context, Fill batch) {
     context.passes_closed = true;
     std::vector<Lane> lanes;
-    for (auto& [slots, name] : CO_TRY(named_partitions(cluster, context.keyspace))) {
+    auto partitions = CO_TRY(named_partitions(cluster, context.keyspace));
+    for (auto& [slots, name] : partitions) {
         lanes.push_back({slots, std::move(name), {{batch.run, batch.from, batch.from}}});
     }
     std::vector<std::pair<Lane*, bool>> lanes_of_steps;  // With whether the step spans several.
@@ -301,9 +306,13 @@ Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context co
             add_to_joint(joint, *lane, std::move(batch.steps[i]), bytes);
             continue;
         }
-        CO_TRY(spans ? co_await send_lanes(world, cluster, context, lanes) : Result<void>());
+        if (spans) {
+            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+        }
         add_to_lane(*lane, std::move(batch.steps[i]), bytes);
-        CO_TRY(spans ? co_await send_lanes(world, cluster, context, lanes) : Result<void>());
+        if (spans) {
+            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+        }
     }
     CO_TRY(co_await send_joint(world, cluster, context, std::move(joint)));
     for (Lane& lane : lanes) {
@@ -316,11 +325,13 @@ Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context 
     context.passes_closed = true;
     CO_TRY(check_no_view(cluster, context.keyspace));
     std::vector<model::Op> ops;
-    for (const NamedPartition& lane : CO_TRY(named_partitions(cluster, context.keyspace))) {
+    const auto partitions = CO_TRY(named_partitions(cluster, context.keyspace));
+    for (const NamedPartition& lane : partitions) {
         ops.push_back(commands::read_fill_cursor(lane.name));
     }
     commands::FillCursor all{.position = UINT64_MAX};
-    for (const Result<model::Done>& done : co_await cluster.run_each(std::move(context), ops)) {
+    const auto results = co_await cluster.run_each(std::move(context), ops);
+    for (const Result<model::Done>& done : results) {
         const auto one = CO_TRY(commands::fill_cursor_in(CO_TRY(done).reply));
         all = {std::max(all.run, one.run), std::min(all.position, one.position)};
     }

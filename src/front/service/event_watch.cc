@@ -273,9 +273,9 @@ Task<void> EventWatch::pass_on(Source source, Partition& partition, const model:
             follow_splits(source, partition);  // The previous message may be the upper half's.
             passed_on_.wake_all();
         }
-        if (!has_gap && is_owed(source, event.previous) &&
-            !co_await world::with_deadline(world_.scheduler(), due,
-                                           wait_while_owed(source, event.previous))) {
+        const bool must_wait = !has_gap && is_owed(source, event.previous);
+        if (must_wait && !co_await world::with_deadline(world_.scheduler(), due,
+                                                        wait_while_owed(source, event.previous))) {
             has_gap = true;
             listener_.miss(source.keyspace, partition.slots);
         }

@@ -299,7 +299,9 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Durati
         }
         Task<Result<void>> step = cursor_.scan ? scan_on(batch) : fill(batch);
         if (const Result<void> done = co_await std::move(step); !done) {
-            CO_TRY(batch.items.empty() ? done : Result<void>());
+            if (batch.items.empty()) {
+                CO_TRY(done);
+            }
             break;
         }
     }

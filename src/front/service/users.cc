@@ -328,8 +328,8 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
         const Account* const old = find(name);
         const User before = old != nullptr ? old->user : User{.name = name};
         SettingChange change = unchanged(name);
-        auto apply = [user = before, rules,
-                      salt = fmt::format("{} {}", world_.rng().next(), world_.rng().next())] {
+        const std::array drawn{world_.rng().next(), world_.rng().next()};
+        auto apply = [user = before, rules, salt = fmt::format("{} {}", drawn[0], drawn[1])] {
             return access::with_rules(user, rules, salt);
         };
         const User user = CO_TRY(co_await compute(world_, std::move(apply)));

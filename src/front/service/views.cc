@@ -77,7 +77,8 @@ Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, cons
     context.session = nullptr;  // It belongs to the keyspace that the client has selected.
     ViewState state;
     std::vector<model::Op> ops;
-    for (auto& [slots, name] : CO_TRY(named_partitions(cluster, context.keyspace))) {
+    auto partitions = CO_TRY(named_partitions(cluster, context.keyspace));
+    for (auto& [slots, name] : partitions) {
         ops.push_back(commands::read_view_part(name, range));
         state.partitions.push_back({slots, std::move(name), {}, {view.start}});
     }

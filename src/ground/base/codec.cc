@@ -55,7 +55,7 @@ void Encoder::clear() {
 
 Result<std::uint64_t> Decoder::long_varint() {
     std::uint64_t value = 0;
-#pragma unroll
+#pragma GCC unroll 10
     for (std::size_t at = 0; at < kVarintBytesMax; ++at) {
         if (at == left_.size()) {
             take(at);

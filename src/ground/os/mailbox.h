@@ -20,7 +20,6 @@ public:
 
     static Result<std::unique_ptr<Mailbox>> make();
     explicit Mailbox(Fd event) : event_(std::move(event)) {}
-    virtual ~Mailbox() = default;
     Mailbox(const Mailbox&) = delete;
     Mailbox& operator=(const Mailbox&) = delete;
 

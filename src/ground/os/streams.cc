@@ -82,8 +82,8 @@ Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoi
         }
     }
     if (stream && has_tls) {
-        co_return co_await call_with_tls(streaming_, *std::move(stream),
-                                         name.empty() ? parse_endpoint(endpoint)->host : name);
+        const std::string host = name.empty() ? parse_endpoint(endpoint)->host : name;
+        co_return co_await call_with_tls(streaming_, *std::move(stream), host);
     }
     co_return stream;
 }

@@ -147,14 +147,18 @@ TEST(Streams, WithoutDescriptorsItServesOnAndAcceptsLater) {
 }
 
 Task<void> write_bytes(world::Stream& stream, std::size_t& count) {
-    while (count < 20'000 && co_await stream.write("x")) {
-        ++count;
+    for (; count < 20'000; ++count) {
+        if (!co_await stream.write("x")) {
+            break;
+        }
     }
 }
 
 Task<void> read_bytes(world::Stream& stream, std::size_t& count) {
-    while (count < 20'000 && co_await stream.read(1)) {
-        ++count;
+    for (; count < 20'000; ++count) {
+        if (!co_await stream.read(1)) {
+            break;
+        }
     }
 }
 

@@ -113,7 +113,8 @@ Task<void> write_audit_file(world::World& world, service::AuditLog& log) {
                 world.log().warn("audit_not_written", {{"why", written.error()}});
             }
             // Its syncs must not crowd out the log's.
-            co_await world.sleep_for(written ? 100ms : 5s);
+            const auto pause = written ? 100ms : 5s;
+            co_await world.sleep_for(pause);
         }
         std::erase_if(lines.unwritten, [](const auto& each) { return each.second.empty(); });
     }

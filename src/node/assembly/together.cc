@@ -107,8 +107,8 @@ Task<void> retire_reactors(Running& running, std::size_t wanted) {
             continue;
         }
         const std::vector<bool> agreed = co_await running.reactors.ask_all(may_go_on);
-        if (agreed == std::vector(world.reactor_count(), true) &&
-            co_await give_up_folders(world, wanted)) {
+        const bool all_agree = agreed == std::vector(world.reactor_count(), true);
+        if (all_agree && co_await give_up_folders(world, wanted)) {
             world.log().info("surplus_reactors_are_empty", {});
             co_return;
         }

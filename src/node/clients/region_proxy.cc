@@ -167,12 +167,18 @@ private:
                 co_await refuse(http::http_problem(decoder_.error()), {.keep_alive = false});
                 co_return false;
             case HttpRequestDecoder::Found::kHead:
-                co_return !request.waits || co_await send(Bytes(wire::kHttpContinue));
+                if (!request.waits) {
+                    co_return true;
+                }
+                co_return co_await send(Bytes(wire::kHttpContinue));
             case HttpRequestDecoder::Found::kRequest:
                 request.manner.keep_alive = request.manner.keep_alive && !leaving_;
                 co_return co_await pass_on(request) && request.manner.keep_alive;
             case HttpRequestDecoder::Found::kNothingYet:
-                co_return !(leaving_ && decoder_.pending() == 0) && co_await hear();
+                if (leaving_ && decoder_.pending() == 0) {
+                    co_return false;
+                }
+                co_return co_await hear();
         }
         std::unreachable();
     }

@@ -64,9 +64,11 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
         }
         keyspace = CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
     }
-    context.keyspace = families_.has_children(*keyspace, context)
-                           ? CO_TRY(holder_of(copy_.state(), *keyspace, ops, watched))
-                           : *keyspace;
+    if (families_.has_children(*keyspace, context)) {
+        context.keyspace = CO_TRY(holder_of(copy_.state(), *keyspace, ops, watched));
+    } else {
+        context.keyspace = *keyspace;
+    }
     co_return co_await coordinator_.execute(
         {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
 }
@@ -231,8 +233,10 @@ Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
                                          });
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
-    co_return keyspace ? co_await families_.flush(in_keyspace(std::move(context), *keyspace))
-                       : time::Hlc{};
+    if (keyspace) {
+        co_return co_await families_.flush(in_keyspace(std::move(context), *keyspace));
+    }
+    co_return time::Hlc{};
 }
 
 std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {

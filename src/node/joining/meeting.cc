@@ -71,10 +71,8 @@ Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos) 
             return fail(Errc::kInvalid,
                         "seats: each needs a node, and an endpoint like \"host:1\"");
         }
-        seats.push_back({info.node,
-                         info.replica,
-                         info.endpoint,
-                         {TRY(admin::from_json<std::uint64_t>(info.said.value_or("0")))}});
+        const auto said = TRY(admin::from_json<std::uint64_t>(info.said.value_or("0")));
+        seats.push_back({info.node, info.replica, info.endpoint, {said}});
     }
     return seats;
 }

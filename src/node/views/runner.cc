@@ -246,8 +246,8 @@ private:
     Task<Result<void>> apply(const Batch& batch) {
         std::vector<Lane> lanes(state_.partitions.size());
         for (std::size_t i = 0; i < batch.items.size(); ++i) {
-            for (auto& step :
-                 CO_TRY(co_await steps_for(node_.world, lua_, view_, batch.items[i]))) {
+            auto made = CO_TRY(co_await steps_for(node_.world, lua_, view_, batch.items[i]));
+            for (auto& step : made) {
                 add_to_lanes(std::move(step), i, batch.items[i].after, lanes);
             }
         }

@@ -26,12 +26,12 @@ bool has_reals(const Cell& cell) {
 
 // The first byte after the version. A cell has one encoding only, so a reader compares this too.
 std::uint8_t bits_of(const Cell& cell) {
-    auto bits = static_cast<std::uint8_t>(cell.kind);
+    unsigned bits = std::to_underlying(cell.kind);
     bits |= cell.clears.empty() ? 0 : kHasClears;
     bits |= cell.absorbed.empty() ? 0 : kHasAbsorbed;
     bits |= has_reals(cell) ? kHasReals : 0;
     bits |= cell.expires_ms == 0 ? 0 : kHasExpiry;
-    return bits;
+    return static_cast<std::uint8_t>(bits);
 }
 
 void amount_fields(auto& f, auto& amount, bool has_real) {

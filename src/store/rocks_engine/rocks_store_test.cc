@@ -74,10 +74,12 @@ void expect_no_file_with_a_removed_key(Compaction style) {
         storage::Batch rows;
         rows.put("kept", "1");
         rows.put("secret", "2");
-        EXPECT_TRUE(engine->apply(rows) && co_await engine->flush());
+        EXPECT_TRUE(engine->apply(rows));
+        EXPECT_TRUE(co_await engine->flush());
         storage::Batch removal;
         removal.remove_range("s", "t");
-        EXPECT_TRUE(engine->apply(removal) && co_await engine->flush());
+        EXPECT_TRUE(engine->apply(removal));
+        EXPECT_TRUE(co_await engine->flush());
         EXPECT_GE(files_with("secret"), 2);
         EXPECT_TRUE(co_await engine->compact({}));
         EXPECT_EQ(files_with("secret"), 0);

@@ -21,8 +21,9 @@ protected:
             for (int i = 0; i < 10'000; ++i) {
                 rows.put(key(i), "value");
             }
-            EXPECT_TRUE(engine->apply(rows) && co_await engine->flush() &&
-                        co_await engine->compact({}));
+            EXPECT_TRUE(engine->apply(rows));
+            EXPECT_TRUE(co_await engine->flush());
+            EXPECT_TRUE(co_await engine->compact({}));
         });
         for (const auto& file : std::filesystem::directory_iterator(root_.path())) {
             if (file.path().extension() == ".sst") {
@@ -45,7 +46,8 @@ protected:
             const auto engine = (co_await open(world, small_options(root_.path()))).value();
             storage::Batch removal;
             removal.remove_range(key(1), key(2));
-            EXPECT_TRUE(engine->apply(removal) && co_await engine->flush());
+            EXPECT_TRUE(engine->apply(removal));
+            EXPECT_TRUE(co_await engine->flush());
             for (int i = 0; i < 10'000; i += 100) {
                 const auto found = engine->first(key(i), key(i + 1));
                 ++counts[found ? std::optional(found->presence) : std::nullopt];

@@ -67,7 +67,8 @@ Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
         return false;
     }
     const auto dot = TRY(decode_register_suffix(first.key.substr(prefix.size() + 1)));
-    crdt::Effect effect{{.tag = Tag::kRegister}, TRY(crdt::decode_cell(first.value, dot))};
+    crdt::Cell cell = TRY(crdt::decode_cell(first.value, dot));
+    crdt::Effect effect{{.tag = Tag::kRegister}, std::move(cell)};
     TRY(crdt::check_cell(effect.field, effect.cell));
     put_unless_void(*load.state, std::move(effect));
     return true;

@@ -252,7 +252,12 @@ private:
             }
         }
         auto cached = find_in_pool(arrival.name, want);
-        KeyState state = cached ? std::move(*cached) : co_await load(arrival.name, want);
+        KeyState state;
+        if (cached) {
+            state = std::move(*cached);
+        } else {
+            state = co_await load(arrival.name, want);
+        }
         if (!cached && !want.whole) {
             keep_in_pool(arrival.name, want, state);
         }

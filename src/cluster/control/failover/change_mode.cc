@@ -129,8 +129,10 @@ Task<Result<void>> Reconciler::change_mode(GroupId group, std::uint64_t term) {
         }
     }
     // Clients wait, so do not wait for the next round.
-    co_return led(group, term) == nullptr || lacks_inheritance(group) ? Result<void>()
-                                                                      : co_await configure(group);
+    if (led(group, term) == nullptr || lacks_inheritance(group)) {
+        co_return Result<void>();
+    }
+    co_return co_await configure(group);
 }
 
 }  // namespace distkv::control

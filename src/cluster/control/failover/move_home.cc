@@ -330,7 +330,10 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
         co_return moved;
     }
     // The new home writes only once its standby follows it, so do not wait for the next round.
-    co_return led(group, term) == nullptr ? moved : co_await configure(group);
+    if (led(group, term) == nullptr) {
+        co_return moved;
+    }
+    co_return co_await configure(group);
 }
 
 // If the target does not catch up in time, the group hands over to itself, and stays the home.

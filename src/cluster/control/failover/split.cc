@@ -66,7 +66,9 @@ Task<Result<void>> Reconciler::split(GroupId group, std::uint64_t term) {
         // Only the directory can lift a seal, so check that it is within reach.
         CO_TRY(co_await client_.catch_up());
         co_await partitions_.replicas.wind_down({group});
-        trouble = is_splitting() ? co_await seal_for_split(group, term) : trouble;
+        if (is_splitting()) {
+            trouble = co_await seal_for_split(group, term);
+        }
     }
     const time::MonoTime sealed_at = world_.mono_now();
     std::optional<directory::Split> halves;
@@ -88,7 +90,10 @@ Task<Result<void>> Reconciler::split(GroupId group, std::uint64_t term) {
         world_.log().warn("split_given_up", {{"group", group}, {"why", explain(trouble)}});
     }
     // Clients wait, so do not wait for the next round.
-    co_return led(group, term) == nullptr ? Result<void>() : co_await configure(group);
+    if (led(group, term) == nullptr) {
+        co_return Result<void>();
+    }
+    co_return co_await configure(group);
 }
 
 // The home keeps its log for the twins whatever that costs, so it must not wait for them for ever.

@@ -431,8 +431,8 @@ Task<void> Probes::report_to_first(DirectoryClient& client) {
             first.take(from, report);
         };
         reactors_.tell(world::kFirstReactor, work, world::IfFull::kDrop);
-        static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), clocks_.asks() ? now + kAsksEvery : due, await_news()));
+        const time::MonoTime until = clocks_.asks() ? now + kAsksEvery : due;
+        static_cast<void>(co_await world::with_deadline(world_.scheduler(), until, await_news()));
     }
 }
 

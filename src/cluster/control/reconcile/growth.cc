@@ -145,8 +145,11 @@ Task<Result<directory::AskForSplit>> GrowthWatch::judge(GroupId group, Watched w
     if (has_machines && !stays_whole && ask.cause == SplitCause::kNone) {
         ask.cause = SplitCause::kMachines;
     }
-    if (ask.cause == SplitCause::kNone && is_large &&
-        (!is_whole || 3 * bytes >= CO_TRY(co_await world_.disk().room()))) {
+    bool wants_split = ask.cause == SplitCause::kNone && is_large;
+    if (wants_split && is_whole) {
+        wants_split = 3 * bytes >= CO_TRY(co_await world_.disk().room());
+    }
+    if (wants_split) {
         const bool is_even =
             4 * CO_TRY(co_await partitions_.upkeep.weigh_larger_half(group)) <= 3 * bytes;
         ask.cause = is_even ? SplitCause::kSize : SplitCause::kNone;

@@ -24,7 +24,7 @@ public:
 
 protected:
     void clear() override {}
-    void apply(const raft::Entry&) override {}
+    void apply_one(const raft::Entry&) override {}
     [[nodiscard]] Bytes encode() const override { return "nothing"; }
     Result<void> decode(ByteView) override { return {}; }
 };

@@ -140,8 +140,8 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
                           {{"group", group}, {"now", to_string(here->core.membership())}});
     }
     // Any voter may lead, so this alone needs no fresh copy.
-    if ((probes_.reports(world_.node(), Condition::kCutOff) || clock_.is_ahead()) &&
-        CO_TRY(co_await hand_to_better(group))) {
+    const bool is_unfit = probes_.reports(world_.node(), Condition::kCutOff) || clock_.is_ahead();
+    if (is_unfit && CO_TRY(co_await hand_to_better(group))) {
         co_return Result<void>();
     }
     if (led_group.read_in_life != client_.copy().life()) {
@@ -179,7 +179,8 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     }
     if (successor_of(*here) != raft::kNobody) {
         co_await partitions_.replicas.wind_down({group});
-        if (led(group, term) != nullptr && CO_TRY(co_await hand_to_better(group))) {
+        const bool still_leads = led(group, term) != nullptr;
+        if (still_leads && CO_TRY(co_await hand_to_better(group))) {
             co_return Result<void>();
         }
     }

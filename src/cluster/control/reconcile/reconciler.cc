@@ -195,11 +195,11 @@ Task<Result<void>> Reconciler::create(Duty duty) {
         }
         co_return Result<void>();
     }
-    CO_TRY(co_await host_.create({.group = group,
-                                  .replica = duty.replica,
-                                  .membership = duty.task == directory::Task::kFound
-                                                    ? directory::founding_membership(*branch)
-                                                    : raft::Membership{}}));
+    const raft::Membership membership = duty.task == directory::Task::kFound
+                                            ? directory::founding_membership(*branch)
+                                            : raft::Membership{};
+    CO_TRY(
+        co_await host_.create({.group = group, .replica = duty.replica, .membership = membership}));
     watch_.created(group, duty.replica);
     world_.log().info("replica_created", {{"group", group}, {"replica", duty.replica}});
     co_return Result<void>();

@@ -36,8 +36,8 @@ Task<Result<void>> read_whole_log(const Parts& parts, GroupId group,
         const auto entries = CO_TRY(co_await parts.host.read_log(
             group, {.first = after + 1, .last = last, .bytes_max = kDroppedStepBytes}));
         for (const raft::Entry& entry : entries) {
-            const auto bundled = CO_TRY(partition::unbundle(
-                entry.kind == raft::EntryKind::kNormal ? entry.body.view() : ""));
+            const ByteView body = entry.kind == raft::EntryKind::kNormal ? entry.body.view() : "";
+            const auto bundled = CO_TRY(partition::unbundle(body));
             for (const ByteView one : bundled) {
                 CO_TRY(each(one));
             }

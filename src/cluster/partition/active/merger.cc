@@ -217,7 +217,8 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
             co_return Result<void>();
         }
         if (!CO_TRY(is_next(leading, peer, write))) {
-            if (world_.mono_now() >= due ||
+            const bool is_late = world_.mono_now() >= due;
+            if (is_late ||
                 !co_await world::with_deadline(world_.scheduler(), due, next_applied(store_))) {
                 co_return base::fail(Errc::kRetry,
                                      "this region's copy lacks what a write depends on");

@@ -183,7 +183,7 @@ Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved)
 Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mark) {
     PieceReader in(source);
     const std::optional<Bytes> saved = CO_TRY(co_await in.next());
-    Record record = CO_TRY(decode_record(saved ? *saved : Bytes()));
+    Record record = CO_TRY(decode_record(saved.value_or("")));
     if (record.mark != mark) {
         co_return base::fail(Errc::kCorrupt, "a snapshot is not the one that was announced");
     }
@@ -201,7 +201,7 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
 Task<Result<bool>> StoreMachine::would_lose_by(multiraft::Source& snapshot) {
     PieceReader in(snapshot);
     const std::optional<Bytes> saved = CO_TRY(co_await in.next());
-    const Record theirs = CO_TRY(decode_record(saved ? *saved : Bytes()));
+    const Record theirs = CO_TRY(decode_record(saved.value_or("")));
     // In another reign the group may have given writes up by its own log.
     const bool is_comparable = theirs.mark.at.index > now_.mark.at.index &&
                                theirs.state.is_global && theirs.reigns == now_.reigns;

@@ -140,10 +140,13 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
     if (is_changes && !std::exchange(all.changes_asked, world_.mono_now())) {
         events.forget_until(all.newest);
     }
-    if (query.after != time::Hlc{} &&
-        co_await world::with_deadline(world_.scheduler(), due,
-                                      wait_for_event(events, query.after)) &&
-        !is_changes && CO_TRY(replicas_.here(id)).machine.now().state.has_standbys) {
+    bool has_event = false;
+    if (query.after != time::Hlc{}) {
+        has_event = (co_await world::with_deadline(world_.scheduler(), due,
+                                                   wait_for_event(events, query.after)))
+                        .has_value();
+    }
+    if (has_event && !is_changes && CO_TRY(replicas_.here(id)).machine.now().state.has_standbys) {
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), due, standbys_.await_standbys(id, events.next(query.after))));
     }

@@ -29,11 +29,15 @@ Task<Result<void>> Reads::await_intents(GroupId id, time::Hlc until) {
 // may report a key as expired.
 Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     const consistency::Need need = consistency::need_of(scan.context);
-    const Way way = need.needs_home() ? Way::kLease : way_for(id, CO_TRY(replicas_.here(id)), need);
+    Way way = Way::kLease;
+    if (!need.needs_home()) {
+        way = way_for(id, CO_TRY(replicas_.here(id)), need);
+    }
     const bool strong = way == Way::kLease;
     CO_TRY(co_await prepare(id, scan.context, way));
     const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
-    CO_TRY(co_await await_intents(id, strong ? newest : Basis{need}.intents_until(newest)));
+    const time::Hlc until = strong ? newest : Basis{need}.intents_until(newest);
+    CO_TRY(co_await await_intents(id, until));
     ScanWalk walk(scan);
     for (Attempts attempts(replicas_, id);;) {
         const Bytes before = walk.at;
@@ -51,7 +55,9 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
             if (for_time) {
                 // Operators count keys, and must be able to while the clock has no bound.
                 const Result<void> passed = co_await replicas_.commit_wait().await(walk.page.at);
-                CO_TRY(scan.keys_min > 0 ? passed : Result<void>());
+                if (scan.keys_min > 0) {
+                    CO_TRY(passed);
+                }
             }
             co_return std::move(walk.page);
         }

@@ -124,8 +124,8 @@ Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatu
         leading->following.heard_at_ = world_.mono_now();
     }
     if (appends) {
-        const std::optional<time::Hlc> newest = CO_TRY(
-            check_entries(next, record->state, is_pending ? last.newest : record->seen.newest()));
+        const auto before = is_pending ? last.newest : record->seen.newest();
+        const std::optional<time::Hlc> newest = CO_TRY(check_entries(next, record->state, before));
         if (!newest) {
             co_return BranchStatus{.differs = true};
         }
@@ -204,10 +204,11 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
         const auto fork = own.tenures.fork(own.reigns.cutoff(own.seen.newest(), home.reigns),
                                            home.tenures, home.seen.newest());
         // A late copy lacks writes too, but replaces nothing.
-        CO_TRY(
+        const Result<void> is_listed =
             fork && taken_from(piece.source, own) < piece.index
                 ? check_listed(*leading, {.tip = own.tip(), .cutoff = *fork, .is_forgotten = true})
-                : check_listed(*leading, own, home.reigns));
+                : check_listed(*leading, own, home.reigns);
+        CO_TRY(is_listed);
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(piece)));
     leading->proposals.note_data(at.index);

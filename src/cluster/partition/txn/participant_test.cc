@@ -322,10 +322,11 @@ TEST(Participant, ACutRestoresWhatEachStepRemoved) {
         PlayedAttempt finished{leader, 1};
         PlayedAttempt aborted{leader, 2};
         for (int step = 0; step < 4; ++step) {
-            co_await (step == 0   ? finished.prepare("a", "v")
-                      : step == 1 ? aborted.prepare("b", "v")
-                      : step == 2 ? finished.ask(Finish{finished.commit_stamp()})
-                                  : aborted.ask(Abort{}));
+            auto work = step == 0   ? finished.prepare("a", "v")
+                        : step == 1 ? aborted.prepare("b", "v")
+                        : step == 2 ? finished.ask(Finish{finished.commit_stamp()})
+                                    : aborted.ask(Abort{});
+            co_await std::move(work);
             intents.push_back(transactions_at(leader).intents());
         }
         const auto entries = (co_await leader.host.committed(kGroup, from, 1 << 20)).value();

@@ -35,7 +35,8 @@ Task<Result<void>> StoreMachine::open_past() {
     if (kept.empty()) {
         co_return Result<void>();
     }
-    for (const auto& [origin, stamp] : CO_TRY(storage::decode_threshold(kept)).entries()) {
+    const auto stored = CO_TRY(storage::decode_threshold(kept));
+    for (const auto& [origin, stamp] : stored.entries()) {
         past_kept_from_ = std::max(past_kept_from_, stamp);
     }
     past_written_from_ = storage::past_rows(rows_id(now_.state)).from;

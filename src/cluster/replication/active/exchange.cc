@@ -254,8 +254,8 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
         if (bytes > kOffersBytes && !entries.empty()) {
             break;  // The last entry read may be very large, and is then sent alone.
         }
-        const auto bundled = CO_TRY(
-            partition::unbundle(entry.kind == raft::EntryKind::kNormal ? entry.body.view() : ""));
+        const ByteView body = entry.kind == raft::EntryKind::kNormal ? entry.body.view() : "";
+        const auto bundled = CO_TRY(partition::unbundle(body));
         for (const ByteView one : bundled) {
             const model::Dot dot = CO_TRY(partition::write_in(one));
             if (dot.origin != way.peer && !stream->status->seen.covers(dot)) {

@@ -119,7 +119,8 @@ Result<void> read_conflict_page(Invocation& call) {
     Collection log(call.keys, *TRY(open_conflict_log(call.keys, call.words[5] == "late")),
                    Type::kStream);
     const auto count = static_cast<std::uint64_t>(TRY(integer_in(call.words[4])));
-    ConflictPage page{.dropped_until = TRY(last_dropped(log))};
+    const auto dropped_until = TRY(last_dropped(log));
+    ConflictPage page{.dropped_until = dropped_until};
     std::size_t bytes = 0;
     for (const Item& item : TRY(log.items(TRY(log.rank(call.words[3])), count + 1))) {
         if (item.element == kLastDropped) {

@@ -75,14 +75,15 @@ Result<std::optional<Part>> part_in(const model::Change::Element& element) {
         }
         case 'c': {
             const Bytes group(TRY(name.bytes(base::limits::kElementBytesMax)));
-            return Consumer{group, Bytes(name.rest()),
-                            TRY(from_stream_value<ConsumerTimes>(value)).seen_ms};
+            const auto times = TRY(from_stream_value<ConsumerTimes>(value));
+            return Consumer{group, Bytes(name.rest()), times.seen_ms};
         }
         case 'p': {
             const Bytes group(TRY(name.bytes(base::limits::kElementBytesMax)));
             const auto entry = TRY(from_stream_value<PendingEntry>(value));
-            return Pending{group, as_part(TRY(id_at_end_of(element.name))), entry.consumer,
-                           entry.delivered_ms, entry.deliveries};
+            const auto id = TRY(id_at_end_of(element.name));
+            return Pending{group, as_part(id), entry.consumer, entry.delivered_ms,
+                           entry.deliveries};
         }
         default:
             return damaged_stream();

@@ -138,8 +138,8 @@ Result<std::vector<Consumer>> StreamGroup::read_consumers() {
     const std::size_t prefix_bytes = prefix(kConsumer).size();
     std::vector<Consumer> found;
     for (const Item& item : TRY(stream_.all().items(ranks.from, ranks.count))) {
-        found.push_back(
-            {item.element.substr(prefix_bytes), TRY(from_stream_value<ConsumerTimes>(item.value))});
+        const auto times = TRY(from_stream_value<ConsumerTimes>(item.value));
+        found.push_back({item.element.substr(prefix_bytes), times});
     }
     return found;
 }

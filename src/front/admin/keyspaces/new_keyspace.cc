@@ -101,7 +101,8 @@ Task<Result<void>> await_living_home(world::World& world, control::DirectoryClie
         const auto regions = every_region(directory.state(), probes, {});
         const auto node =
             regions.empty() ? std::nullopt : taker_in(directory.state(), probes, regions.front());
-        if (!node || node == probes.here() || co_await directory.is_answering(*node, budget)) {
+        const bool is_here = !node || node == probes.here();
+        if (is_here || co_await directory.is_answering(*node, budget)) {
             co_return Result<void>();
         }
     }
@@ -117,12 +118,13 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
     }
     const directory::RegionId home =
         wanted.regions.empty() ? directory::RegionId{} : wanted.regions.front();
+    const time::Hlc now = clock.is_ahead() && !clock.asks() ? time::Hlc::at(clock.stamping_wall())
+                                                            : TRY(clock.stamp_now());
     directory::CreateKeyspace create{
         .name = std::move(wanted.name),
         .policy = {.replication_factor = wanted.replication,
                    .level = directory::default_level(wanted.regions.size())},
-        .created = clock.is_ahead() && !clock.asks() ? time::Hlc::at(clock.stamping_wall())
-                                                     : TRY(clock.stamp_now()),
+        .created = now,
         .placement = {},
         .regions = std::move(wanted.regions),
         .spreads = spreads && home != directory::RegionId{}};

@@ -159,8 +159,10 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
     model::Context there;
     for (const model::RegionId region : keyspace.regions) {
         const auto context = context_in(parts, id.value_or(model::KeyspaceId()), region);
-        if (context && co_await search.add_region(parts.service.cluster(), *context) &&
-            !search.found.empty() &&
+        if (!context || !co_await search.add_region(parts.service.cluster(), *context)) {
+            continue;
+        }
+        if (!search.found.empty() &&
             (!row || row->winner.dot < search.found.begin()->second.winner.dot)) {
             row = search.found.begin()->second;
             there = *context;

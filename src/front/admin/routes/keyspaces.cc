@@ -133,7 +133,8 @@ Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
         time::Budget::starting(now, std::min<time::Duration>(8s, budget.left(now) * 3 / 4));
     for (; !patience.spent(parts.world.mono_now()); co_await parts.world.sleep_for(100ms)) {
         std::uint64_t whole = 0;
-        for (const auto& [node, report] : co_await parts.watch.ask_all(patience)) {
+        const auto reports = co_await parts.watch.ask_all(patience);
+        for (const auto& [node, report] : reports) {
             for (const auto& [group, led] : report.branches) {
                 const directory::Branch* const branch = parts.state().find(group);
                 whole += branch != nullptr && branch->keyspace == id && led.is_whole ? 1 : 0;
@@ -171,7 +172,9 @@ Task<Result<void>> await_opening(const Parts& parts, const CreateKeyspace& reque
     using namespace std::chrono_literals;
     for (bool is_current = false; budget.left(parts.world.mono_now()) > 200ms;
          co_await parts.world.sleep_for(20ms)) {
-        is_current = is_current || (co_await parts.directory.catch_up(budget)).has_value();
+        if (!is_current && co_await parts.directory.catch_up(budget)) {
+            is_current = true;
+        }
         const auto id = parts.state().keyspace_named(request.name);
         if (is_current &&
             (!id || parts.state().find(*id)->state != directory::KeyspaceState::kActive)) {

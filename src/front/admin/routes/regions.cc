@@ -74,8 +74,10 @@ Task<Result<Comparison>> compare_regions(const Parts& parts, const CompareRegion
     if (state.cluster().feature_level < model::kFeatureLevel2) {
         co_return fail(Errc::kInvalid, "release 1.0 compares only by itself; upgrade all nodes");
     }
-    const model::KeyspaceId named =
-        request.keyspace ? CO_TRY(find_keyspace(state, *request.keyspace)) : model::KeyspaceId();
+    model::KeyspaceId named;
+    if (request.keyspace) {
+        named = CO_TRY(find_keyspace(state, *request.keyspace));
+    }
     const std::uint64_t now = time::Hlc::at(parts.clock.stamping_wall()).micros();
     AskToCompare asked{.since_us = request.since_us.value_or(now)};
     for (const auto& [id, keyspace] : state.contents().keyspaces) {

@@ -66,9 +66,12 @@ Task<Result<Changed>> submit(const Parts& parts, Call& call,
         const auto answer = co_await parts.directory.submit(commands[i], budget);
         // The cluster changes keyspaces too, as when one spreads. The caller has named no version,
         // so the request is decided again, with all its checks, until the budget is spent.
-        if (!answer && answer.error().code == Errc::kInvalid &&
-            (co_await parts.directory.catch_up(budget)).has_value() &&
-            is_outdated(commands[i], parts.state()) && !budget.spent(parts.world.mono_now())) {
+        bool has_caught_up = false;
+        if (!answer && answer.error().code == Errc::kInvalid) {
+            has_caught_up = (co_await parts.directory.catch_up(budget)).has_value();
+        }
+        if (has_caught_up && is_outdated(commands[i], parts.state()) &&
+            !budget.spent(parts.world.mono_now())) {
             commands = CO_TRY(decide());
             i = 0;
         } else {

@@ -69,7 +69,8 @@ Task<Readiness> RegionWatch::node_readiness(AskReadiness asked) {
     co_await await_revision(asked.revision);
     const auto work = [asked](RegionWatch& there) { return there.own_readiness(asked); };
     Readiness all;
-    for (const Readiness& one : co_await reactors_.ask_all(work)) {
+    const auto each = co_await reactors_.ask_all(work);
+    for (const Readiness& one : each) {
         std::ranges::copy(one.ready, std::back_inserter(all.ready));
         std::ranges::copy(one.outdated, std::back_inserter(all.outdated));
     }

@@ -205,8 +205,8 @@ std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
 // A failover cuts a keyspace where its slowest partition stands, so this asks their leaders first.
 Task<RegionReport> RegionWatch::own_for_rpo() {
     std::set<NodeId> leaders;
-    for (const directory::KeyspaceId id :
-         exposed_keyspaces(parts_.copy.state(), co_await node_report())) {
+    const auto exposed = exposed_keyspaces(parts_.copy.state(), co_await node_report());
+    for (const directory::KeyspaceId id : exposed) {
         for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
             leaders.insert(parts_.probes.leader_of(home));
         }
@@ -454,9 +454,10 @@ Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, By
                             [](const auto& at) { return at.second.pin.is_set(); });
     const auto ask_one = [&](NodeId node) -> Task<void> {
         const world::Address to = world::control_address(node);
-        auto answer = co_await (
+        auto asking =
             names_keys ? parts_.calls.ask_directly(to, peer::Service::kRegions, question, timeout)
-                       : parts_.calls.ask(to, peer::Service::kRegions, question, timeout));
+                       : parts_.calls.ask(to, peer::Service::kRegions, question, timeout);
+        auto answer = co_await std::move(asking);
         if (answer) {
             answers[node] = *std::move(answer);
         }

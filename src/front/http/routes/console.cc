@@ -42,8 +42,10 @@ HttpReply page_file(ByteView name) {
 HttpAnswer for_browsers(HttpAnswer for_programs) {
     return [for_programs = std::move(for_programs)](const HttpTurn& turn) -> Task<HttpReply> {
         const auto accepted = wire::find_field(turn.request.fields, "Accept").value_or("");
-        co_return accepted.contains("text/html") ? page_file("index.html")
-                                                 : co_await for_programs(turn);
+        if (accepted.contains("text/html")) {
+            co_return page_file("index.html");
+        }
+        co_return co_await for_programs(turn);
     };
 }
 

@@ -60,8 +60,9 @@ Task<Result<HttpReply>> take_fill(Service& service, const HttpTurn& turn, model:
 Task<Result<HttpReply>> tell_fill_cursor(Service& service, const HttpTurn& /*turn*/,
                                          model::Context context) {
     Result<commands::FillCursor> cursor = co_await service::fill_cursor(service.cluster(), context);
+    CO_TRY(cursor);
     const wire::Json json =
-        wire::Json::Object{{"run", CO_TRY(cursor).run}, {"position", cursor->position}};
+        wire::Json::Object{{"run", cursor->run}, {"position", cursor->position}};
     co_return http_json(json.line() + '\n');
 }
 

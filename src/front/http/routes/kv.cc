@@ -207,8 +207,9 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
         if (MUTANT(http_forgets_the_condition)) {
             watched.clear();
         }
-        auto done = co_await http_write(service, asked.context, asked.guard,
-                                        refusal ? look : ops_of(asked), std::move(watched));
+        auto ops = refusal ? look : ops_of(asked);
+        auto done = co_await http_write(service, asked.context, asked.guard, std::move(ops),
+                                        std::move(watched));
         if (done && done->watched_changed) {
             continue;
         }

@@ -14,7 +14,8 @@ Task<Result<model::Reply>> http_read(service::Service& service, model::Context c
         co_return co_await cluster.run(std::move(context), std::move(ops), {});
     }
     model::Reply reply;  // All operations are on one key, and so answered together.
-    for (auto& each : co_await cluster.run_each(std::move(context), ops)) {
+    auto results = co_await cluster.run_each(std::move(context), ops);
+    for (auto& each : results) {
         model::Done done = CO_TRY(std::move(each));
         reply.answers.push_back(std::move(done.reply));
         reply.at = done.at;

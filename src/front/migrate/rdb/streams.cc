@@ -154,7 +154,8 @@ Result<void> RdbReader::read_consumer(RdbInput& in) {
         step_ = &RdbReader::read_group;
         return {};
     }
-    parts::Consumer consumer{.group = group_, .name = TRY(in.string())};
+    Bytes name = TRY(in.string());
+    parts::Consumer consumer{.group = group_, .name = std::move(name)};
     consumer.seen_ms = TRY(in.little(8));
     static_cast<void>(TRY(in.take(form_ >= form::kStreamWithActiveTimes ? 8 : 0)));
     left_ = TRY(in.length());

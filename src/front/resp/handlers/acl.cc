@@ -203,8 +203,9 @@ void acl_genpass(Turn& turn) {
     base::Rng& rng = turn.service.world().rng();
     std::string password;
     while (password.size() < digits) {
+        const std::array drawn{rng.next(), rng.next()};
         password += base::hex(turn.service.users().signer().digest(
-            access::Purpose::kInternal, fmt::format("random {} {}", rng.next(), rng.next())));
+            access::Purpose::kInternal, fmt::format("random {} {}", drawn[0], drawn[1])));
     }
     turn.out.bulk(password.substr(0, digits));
 }

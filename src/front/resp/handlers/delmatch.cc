@@ -80,7 +80,8 @@ Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
                                     std::vector<model::Op> ops) {
     std::size_t sum = 0;
     std::optional<base::Error> failed;
-    for (const Result<model::Done>& done : co_await turn.service.cluster().run_each(context, ops)) {
+    const auto results = co_await turn.service.cluster().run_each(context, ops);
+    for (const Result<model::Done>& done : results) {
         const auto* const error =
             done ? std::get_if<base::Error>(&done->reply.answer) : &done.error();
         if (error == nullptr) {
@@ -108,7 +109,8 @@ Task<Result<time::Hlc>> begin_deletion(Turn& turn, model::Context context) {
     context.session = nullptr;
     while (start != time::Hlc{}) {
         std::vector<model::Op> ops;
-        for (const auto& each : CO_TRY(service::named_partitions(cluster, context.keyspace))) {
+        const auto partitions = CO_TRY(service::named_partitions(cluster, context.keyspace));
+        for (const auto& each : partitions) {
             ops.push_back(step_of("delmatch.clock", each.name, start));
         }
         if (CO_TRY(co_await run_steps(turn, context, ops)) == ops.size()) {
@@ -173,13 +175,18 @@ Task<Result<void>> delmatch(Turn& turn) {
             examples.push_back(each.key);
         }
     }
-    const auto deleted =
-        ops.empty() ? Result<std::size_t>(0U) : co_await run_steps(turn, context, ops);
+    Result<std::size_t> deleted = 0U;
+    if (!ops.empty()) {
+        deleted = co_await run_steps(turn, context, ops);
+    }
     if (!deleted) {
         say_failure(turn, deleted.error(), true);
         co_return Result<void>();
     }
-    const bool ends = !begins && (page.next == 0 || CO_TRY(is_in_a_child(page.next)));
+    bool ends = !begins;
+    if (ends && page.next != 0) {
+        ends = CO_TRY(is_in_a_child(page.next));
+    }
     const std::string start = asked.start ? "@" + std::to_string(asked.start->word) : "";
     say_map(turn.out, "cursor", ends ? "0" : std::to_string(page.next) + start, "matched",
             page.keys.size(), "deleted", *deleted, "examples", examples, "spared-children",

@@ -100,9 +100,8 @@ Task<Result<void>> say_feed(Turn& turn) {
                         .pattern = Bytes(words.pattern.pattern()),
                         .slots = words.slots});
     const ByteView from = turn.words[2];
-    CO_TRY(co_await feed.open(says(from, "NOW")        ? "now"
-                              : says(from, "SNAPSHOT") ? "snapshot"
-                                                       : from));
+    const ByteView start = says(from, "NOW") ? "now" : says(from, "SNAPSHOT") ? "snapshot" : from;
+    CO_TRY(co_await feed.open(start));
     const auto items =
         CO_TRY(co_await feed.next(words.count, std::chrono::milliseconds(words.block_ms)));
     turn.out.map(3);

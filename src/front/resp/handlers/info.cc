@@ -320,8 +320,8 @@ std::string wanted_sections(const Facts& facts) {
 }  // namespace
 
 Task<void> info(Turn& turn) {
-    Facts facts{turn, turn.service.cluster().facts(), turn.service.process(),
-                co_await totals_of_node(turn.service)};
+    Totals sums = co_await totals_of_node(turn.service);
+    Facts facts{turn, turn.service.cluster().facts(), turn.service.process(), std::move(sums)};
     co_await count_keys(facts);
     turn.out.verbatim("txt", wanted_sections(facts));
 }
@@ -332,9 +332,9 @@ Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted) {
         turn.out.error(refusal->detail);
         co_return;
     }
-    std::string text =
-        wanted_sections({turn, turn.service.cluster().facts(), turn.service.process(),
-                         co_await totals_of_node(turn.service)});
+    Totals sums = co_await totals_of_node(turn.service);
+    std::string text = wanted_sections(
+        {turn, turn.service.cluster().facts(), turn.service.process(), std::move(sums)});
     const ByteView said = std::get<model::MaybeBytes>(counted.answer).value();
     const auto number = selected_number(turn.client);
     if (std::size_t at = said.find(commands::kSelectedDatabase); number && at != ByteView::npos) {

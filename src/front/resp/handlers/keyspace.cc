@@ -104,7 +104,8 @@ Task<Result<void>> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Co
 
 Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
     const ByteView from_start[] = {"list", "0"};
-    ScanWords scan = CO_TRY(scan_words(turn.words.size() > 2 ? turn.words.subspan(1) : from_start));
+    const auto given = turn.words.size() > 2 ? turn.words.subspan(1) : from_start;
+    ScanWords scan = CO_TRY(scan_words(given));
     scan.from.hidden = kind;
     const model::Context context = CO_TRY(context_of(turn));
     const service::ScanPage page = CO_TRY(co_await turn.service.cluster().scan(context, scan.from));
@@ -123,7 +124,8 @@ Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
         }
     }
     std::vector<model::OpReply> shown;
-    for (Result<model::Done>& each : co_await turn.service.cluster().run_each(context, shows)) {
+    auto results = co_await turn.service.cluster().run_each(context, shows);
+    for (Result<model::Done>& each : results) {
         model::Done done = CO_TRY(std::move(each));
         note_seen(turn, done.at);
         const auto* const reply = std::get_if<model::MaybeBytes>(&done.reply.answer);

@@ -82,7 +82,9 @@ Task<Result<void>> with(Turn& turn) {
     }
     auto inner = CO_TRY(plan_inner(turn, words, false));
     const bool writes = inner.plan.writes();
-    CO_TRY(writes ? service::check_for_write(wanted) : Result<void>());
+    if (writes) {
+        CO_TRY(service::check_for_write(wanted));
+    }
     if (turn.client.tracked && (writes || turn.client.tracked->caches())) {
         if (!writes && consistency::is_scratch(context.level)) {
             co_return consistency::needs_replicas("tracking");
@@ -127,10 +129,13 @@ Task<Result<void>> explain(Turn& turn) {
         wanted = CO_TRY(service::take_consistency(words));
     }
     auto context = CO_TRY(context_of(turn));
-    auto inner =
-        CO_TRY(words.empty() ? refuse("ERR EXPLAIN needs a command, for example: EXPLAIN GET a")
-                             : plan_inner(turn, words, false));
-    CO_TRY(inner.plan.writes() ? service::check_for_write(wanted) : Result<void>());
+    if (words.empty()) {
+        co_return refuse("ERR EXPLAIN needs a command, for example: EXPLAIN GET a");
+    }
+    auto inner = CO_TRY(plan_inner(turn, words, false));
+    if (inner.plan.writes()) {
+        CO_TRY(service::check_for_write(wanted));
+    }
     wanted.apply(context);
     context.explanation = &recording.how;
     Bytes answer;

@@ -27,7 +27,8 @@ Task<std::vector<SlowLog::Entry>> newest_slow_commands(Statistics& here, std::in
         return std::vector(all.begin(), all.begin() + std::min(count, std::ssize(all)));
     };
     std::vector<SlowLog::Entry> entries;
-    for (auto& some : co_await here.reactors.ask_all(own)) {
+    auto each = co_await here.reactors.ask_all(own);
+    for (auto& some : each) {
         std::ranges::move(some, std::back_inserter(entries));
     }
     std::ranges::sort(entries, std::greater(), &SlowLog::Entry::id);

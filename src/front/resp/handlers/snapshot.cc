@@ -116,9 +116,12 @@ Task<void> commit(Turn& turn) {
     if (context && open->only_reads) {  // The level of writes does not apply to it.
         context->write_level = model::WriteLevel::kKeyspace;
     }
-    const Result<time::Hlc> at =
-        context ? co_await open->snapshot->commit(*std::move(context), open->isolation)
-                : std::unexpected(std::move(context).error());
+    Result<time::Hlc> at;
+    if (context) {
+        at = co_await open->snapshot->commit(*std::move(context), open->isolation);
+    } else {
+        at = std::unexpected(std::move(context).error());
+    }
     if (!at) {
         say_failure(turn, at.error(), true);
         co_return;

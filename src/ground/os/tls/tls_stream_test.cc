@@ -76,7 +76,11 @@ public:
         run_node(std::move(caller), [&](World& world) -> Task<void> {
             auto stream =
                 co_await world.streams().connect("tls://" + host + ":" + std::to_string(port));
-            heard = stream ? co_await (*stream)->read(100) : std::unexpected(stream.error());
+            if (stream) {
+                heard = co_await (*stream)->read(100);
+            } else {
+                heard = std::unexpected(stream.error());
+            }
         });
         return heard ? *heard : heard.error().detail;
     }

@@ -111,7 +111,9 @@ TEST_F(Tls, AUsersCertificateIsNoPeers) {
     run_node(user, [&node](World& world) -> Task<void> {
         const auto stream =
             co_await world.streams().connect("tls://" + to_string(loopback(node->port())));
-        EXPECT_FALSE(stream && co_await (*stream)->read(1));
+        if (stream) {
+            EXPECT_FALSE(co_await (*stream)->read(1));
+        }
     });
     EXPECT_TRUE(wait_until([&] { return lines.contains("certificate purpose"); }));
 }

@@ -120,7 +120,9 @@ Result<HttpTarget> parse_http_target(ByteView target) {
             continue;
         }
         const ByteView name = take_until(value, '=');
-        parsed.query.push_back({TRY(decoded(name, true)), TRY(decoded(value, true))});
+        auto plain_name = TRY(decoded(name, true));
+        auto plain_value = TRY(decoded(value, true));
+        parsed.query.push_back({std::move(plain_name), std::move(plain_value)});
     }
     return parsed;
 }

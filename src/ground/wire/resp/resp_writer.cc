@@ -17,7 +17,7 @@ char* write_header(char* to, char type, Integer value) {
     if (value >= 0 && value <= 9) {  // The common case.
         *to++ = static_cast<char>('0' + value);
     } else {
-        to = std::to_chars(to, to + kHeaderBytesMax, value).ptr;
+        to = std::to_chars(to, to + kHeaderBytesMax - 3, value).ptr;
     }
     *to++ = '\r';
     *to++ = '\n';

@@ -15,7 +15,8 @@ Task<Result<void>> fill_catalogue(Director& director) {
         writes.push_back(words_of(fmt::format("SET item:{0} {0}", item)));
     }
     Client client(director, director.virginia, kCatalogue);
-    for (const Reply& reply : co_await client.ask_all(std::move(writes))) {
+    const auto replies = co_await client.ask_all(std::move(writes));
+    for (const Reply& reply : replies) {
         CO_TRY(reply);
     }
     co_return Result<void>();
@@ -26,7 +27,8 @@ Task<Result<void>> serves_all_items(Director& director, std::string region) {
     for (int item = 0; item < kItems; ++item) {
         const Certified read =
             CO_TRY(co_await client.read("eventual", fmt::format("item:{}", item)));
-        CO_TRY(holds_if(read.region == region && read.value == std::to_string(item),
+        const bool is_right = read.region == region && read.value == std::to_string(item);
+        CO_TRY(holds_if(is_right,
                         fmt::format("{} answers '{}' for item:{}", read.region, read.value, item)));
     }
     co_return Result<void>();

@@ -198,7 +198,8 @@ private:
     Task<void> run_server(World& world) {
         const NodeId id = world.node();
         while (!may_join(id)) {
-            co_await world.sleep_for(is_large(run_) ? kJoinPoll / 4 : kJoinPoll);
+            const auto poll = is_large(run_) ? kJoinPoll / 4 : kJoinPoll;
+            co_await world.sleep_for(poll);
         }
         while (!world.stopping() && !bed_.dead().contains(id)) {
             const Result<void> ended =

@@ -44,7 +44,9 @@ public:
             Globetrotter here{running};
             co_await lose_writes(here);
             co_await go_on_without_the_witness(here);
-            co_await (how_.forgets_order ? expect_a_stopped_witness(here) : expect_the_truth(here));
+            auto expecting =
+                how_.forgets_order ? expect_a_stopped_witness(here) : expect_the_truth(here);
+            co_await std::move(expecting);
         });
     }
 
@@ -116,7 +118,8 @@ private:
             }
             co_await write_keys(there, "lost", kLostWrites);
         });
-        co_await world.sleep_for(how_.forgets_failover ? 20s : 8s);
+        const auto pause = how_.forgets_failover ? 20s : 8s;
+        co_await world.sleep_for(pause);
     }
 
     Task<void> go_on_without_the_witness(Globetrotter& here) {

@@ -18,7 +18,8 @@ constexpr time::Duration kUntilRefused = 10s;
 // Returns the replies, with only the code of an error.
 Task<std::string> replies_to(RespClient& client, Commands commands) {
     std::string said;
-    for (const auto& reply : co_await client.ask_all(std::move(commands), kOutlastsTheSplit)) {
+    const auto replies = co_await client.ask_all(std::move(commands), kOutlastsTheSplit);
+    for (const auto& reply : replies) {
         said += said.empty() ? "" : " ";
         said += !reply ? reply.error().detail.substr(0, reply.error().detail.find(' '))
                 : reply->kind == wire::RespValue::Kind::kInteger ? std::to_string(reply->integer)
@@ -47,7 +48,8 @@ void tell(SplitBrain& shop, const Story& story) {
             {"SELECT", story.keyspace}, {"CONSISTENCY", "strong"}, {"SET", story.key, "old"}};
         EXPECT_EQ(co_await replies_to(client, commands), "OK OK OK");
         co_await world.sleep_until(split + 500ms);
-        for (const auto& reply : co_await client.ask_all(story.writes, 1s)) {
+        const auto replies = co_await client.ask_all(story.writes, 1s);
+        for (const auto& reply : replies) {
             EXPECT_TRUE(reply.has_value());
         }
         co_await world.sleep_until(split + story.pause);

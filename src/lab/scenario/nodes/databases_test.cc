@@ -136,7 +136,8 @@ TEST(Databases, ReadsAndRemovalsGoOnBesideAWriteThatFindsNoRoom) {
             const std::vector<std::vector<std::string>> pipeline{
                 {"SET", "a", "new"}, {"GET", "a"}, {"DEL", "a"}, {"INCR", "a"}, {"GET", "a"}};
             std::string said;
-            for (const auto& reply : co_await client.ask_all(pipeline, kTimeout)) {
+            const auto replies = co_await client.ask_all(pipeline, kTimeout);
+            for (const auto& reply : replies) {
                 const std::string text = reply ? to_string(*reply) : reply.error().detail;
                 said += (text.contains("OOM") ? "OOM" : text) + " ";
             }

@@ -109,7 +109,9 @@ std::string anomalies_in(const Enclosure& in) {
         for (const auto& [letter, anomaly] : all) {
             co_await talk.say(2, "MSET a 1 b 1");
             co_await talk.world.sleep_for(100ms);  // Longer than the clocks differ.
-            shown += co_await anomaly(talk, in) ? std::string(1, letter) : "";
+            if (co_await anomaly(talk, in)) {
+                shown += letter;
+            }
         }
     });
     return shown;

@@ -54,7 +54,8 @@ std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::Keysp
 Task<Result<Reply>> execute_in_pipeline(coordinator::Coordinator& coordinator,
                                         model::Context context, std::vector<model::Op> ops) {
     Reply reply;
-    for (Result<model::Done>& each : co_await coordinator.execute_each(std::move(context), ops)) {
+    auto results = co_await coordinator.execute_each(std::move(context), ops);
+    for (Result<model::Done>& each : results) {
         model::Done done = CO_TRY(std::move(each));
         reply.answers.push_back(std::move(done.reply));
         reply.at = done.at;

@@ -82,14 +82,14 @@ Result<void> RegisterMachine::apply(std::span<const raft::Entry> entries,
         place.varint(entry.term);
         sum_ = base::crc32c(entry.body.view(), base::crc32c(place.view(), sum_));
         if (entry.kind == raft::EntryKind::kNormal) {
-            apply(entry);
+            apply_one(entry);
         }
         watch_.applied(entry, sum_);
     }
     return BlobMachine::apply({}, after);
 }
 
-void RegisterMachine::apply(const raft::Entry& entry) {
+void RegisterMachine::apply_one(const raft::Entry& entry) {
     const Result<RegisterCommand> command = decode_command(entry.body.view());
     CHECK(command.has_value());
     const bool swaps =

@@ -46,7 +46,7 @@ public:
 
 protected:
     void clear() override;
-    void apply(const raft::Entry& entry) override;
+    void apply_one(const raft::Entry& entry) override;
     [[nodiscard]] Bytes encode() const override;
     Result<void> decode(ByteView state) override;
 

@@ -21,9 +21,10 @@ public:
         for (const std::string& line : split(story, '\n')) {
             const TxnWords words = split(line);
             if (!words.empty()) {
-                co_await (words[0].ends_with(':')
-                              ? ask(words[0][0], line.substr(line.find(':') + 1))
-                              : act(words));
+                auto step = words[0].ends_with(':')
+                                ? ask(words[0][0], line.substr(line.find(':') + 1))
+                                : act(words);
+                co_await std::move(step);
             }
         }
     }
@@ -94,7 +95,8 @@ private:
                 words[0] == "cut" ? planet_.cut({one}, {one % 3 + 1})
                                   : planet_.mend({one}, {one % 3 + 1});
             }
-            co_await world.sleep_for(words[0] == "cut" ? 0s : 15s);
+            const auto pause = words[0] == "cut" ? 0s : 15s;
+            co_await world.sleep_for(pause);
         } else if (words[0] == "regions") {
             const directory::State& state = visitor_.node.directory.state();
             directory::SetRegions command{.keyspace = *state.keyspace_named("carts")};
@@ -113,14 +115,16 @@ private:
         } else if (words[0] == "get") {
             co_await administer("GET", words[1], "", joined(words, 2));
         } else if (words[0] == "PUT" || words[0] == "POST" || words[0] == "DELETE") {
-            co_await administer(words[0], words[1], words.size() > 2 ? words[2] : "",
-                                words.size() > 3 ? joined(words, 3) : "");
+            const std::string body = words.size() > 2 ? words[2] : "";
+            const std::string wanted = words.size() > 3 ? joined(words, 3) : "";
+            co_await administer(words[0], words[1], body, wanted);
         } else if (words[0] == "refused") {
             co_await administer("PUT", words[1], words[2], joined(words, 3), 4);
         } else if (words[0] == "away" || words[0] == "back" || words[0] == "crash" ||
                    words[0] == "start") {
             act_on_each(words[0], words[1]);
-            co_await world.sleep_for(words[0] == "back" ? 20s : 1s);
+            const auto pause = words[0] == "back" ? 20s : 1s;
+            co_await world.sleep_for(pause);
         } else if (words[0] == "until") {
             const directory::State& state = visitor_.node.directory.state();
             const model::KeyspaceId id = *state.keyspace_named("carts");
@@ -157,8 +161,9 @@ private:
         } else if (words[0] == "release") {
             const std::string agreed =
                 R"(,"release":[{"name":{"text":"seats"},"units":)" + words[3] + "}]";
-            co_await administer("POST", "/v1/regions/" + words[2] + "/release",
-                                R"({"keyspace":"carts")" + (words[3] == "?" ? "" : agreed) + "}",
+            const std::string body =
+                R"({"keyspace":"carts")" + (words[3] == "?" ? "" : agreed) + "}";
+            co_await administer("POST", "/v1/regions/" + words[2] + "/release", body,
                                 joined(words, 5), std::stoi(words[4]) / 100, node.value);
         } else if (words[0] == "plant") {
             plant(planet_.running(node.value)->store);
@@ -185,7 +190,8 @@ private:
         } else {
             planet_.at(0s, [this, verb = words[0], &its = planet_.planet().node(node)](
                                ThreeNodes&) { handle(verb, its); });
-            co_await world.sleep_for(words[0] == "backup" ? 1s : 8s);
+            const auto pause = words[0] == "backup" ? 1s : 8s;
+            co_await world.sleep_for(pause);
         }
     }
 

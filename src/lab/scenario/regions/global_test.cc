@@ -45,8 +45,9 @@ bool gets_branches_again(const char* setting, const char* without, const char* w
         co_await set(setting, without);
         EXPECT_EQ(co_await here.at(2, "SELECT x,SET a first,SET a last"), "OK");
         co_await set(setting, with);
-        is_well = co_await here.at(3, "SELECT x,WITH strong GET a") == "last" &&
-                  here.state().find(*here.state().keyspace_named("x"))->failovers.empty();
+        const bool is_last = co_await here.at(3, "SELECT x,WITH strong GET a") == "last";
+        is_well =
+            is_last && here.state().find(*here.state().keyspace_named("x"))->failovers.empty();
     });
     globe.play();
     return is_well;

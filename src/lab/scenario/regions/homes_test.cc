@@ -132,7 +132,10 @@ TEST(Children, AcknowledgeNoWriteBeforeTheyHaveStandbys) {
             EXPECT_EQ(co_await here.create(kChild), "OK");
         };
         creating.spawn("create", create());
-        while (!here.state().keyspace_named("eu") || co_await here.at(2, "SET eu:a 1") != "OK") {
+        while (!here.state().keyspace_named("eu")) {
+            co_await here.node.world.sleep_for(10ms);
+        }
+        while (co_await here.at(2, "SET eu:a 1") != "OK") {
             co_await here.node.world.sleep_for(10ms);
         }
         for (const auto home : here.state().branches_in(*here.state().keyspace_named("eu"))) {

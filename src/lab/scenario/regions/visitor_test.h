@@ -19,7 +19,8 @@ struct Visitor {
             commands.push_back(split(line));
         }
         std::vector<std::string> said;
-        for (const auto& reply : co_await client.ask_all(std::move(commands), patience)) {
+        const auto replies = co_await client.ask_all(std::move(commands), patience);
+        for (const auto& reply : replies) {
             said.push_back(reply ? to_string(*reply) : "failed: " + reply.error().detail);
             std::erase(said.back(), '"');
         }

@@ -122,7 +122,7 @@ private:
         for (const auto& [name, key] : *keys) {
             const std::string dead =
                 model::hidden_kind(name) == model::Hidden::kBacklog ? "a piece of a backlog"
-                : record.state.was_active                           ? strays_of(key, reaped)
+                : record.state.was_active ? strays_of(key, reaped)
                                           : dead_part_of(key, record.seen, reaped);
             if (!dead.empty()) {
                 note(fmt::format("{} has {}{}", name, dead, cells_text(key)));

@@ -62,7 +62,8 @@ private:
     }
 
     Task<void> anchor_and_verify(World& world) {
-        for (; !bed_.is_quiet(); co_await pause(world, anchors_.empty() ? 5s : 20s)) {
+        const auto gap = [this] { return anchors_.empty() ? 5s : 20s; };
+        for (; !bed_.is_quiet(); co_await pause(world, gap())) {
             const audit::Client client = client_of_any_node(world);
             if (auto anchor = co_await audit::take_anchor(client)) {
                 anchors_.push_back(*std::move(anchor));

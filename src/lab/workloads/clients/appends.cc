@@ -122,9 +122,9 @@ private:
         }
         const std::size_t place = history_.size();
         history_.push_back({.steps = std::move(steps), .called = bed_.now().count()});
-        const auto reply =
-            co_await (begins ? begin_and_commit(client, "SERIALIZABLE", std::move(requests))
-                             : ask_last(client, std::move(requests)));
+        auto asking = begins ? begin_and_commit(client, "SERIALIZABLE", std::move(requests))
+                             : ask_last(client, std::move(requests));
+        const auto reply = co_await std::move(asking);
         history::ListTransaction& txn = history_[place];
         txn.is_refused = outcome_of(reply) == Outcome::kRefused;
         if (!reply) {

@@ -126,9 +126,9 @@ private:
     Task<void> add(World& world, RespClient& client, Transfer transfer) {
         const std::vector<Words> writes{on_account(transfer.from, "INCRBY", -transfer.amount),
                                         on_account(transfer.to, "INCRBY", transfer.amount)};
-        const auto reply = co_await (world.rng().below(4) == 0
-                                         ? begin_and_commit(client, "SNAPSHOT", writes)
-                                         : ask_last(client, atomically(writes, world.rng())));
+        auto asking = world.rng().below(4) == 0 ? begin_and_commit(client, "SNAPSHOT", writes)
+                                                : ask_last(client, atomically(writes, world.rng()));
+        const auto reply = co_await std::move(asking);
         count("transfers", reply ? 1 : 0);
     }
 
@@ -162,9 +162,9 @@ private:
     Task<std::optional<Balances>> audit(World& world, RespClient& client,
                                         bool on_snapshot = false) {
         const std::vector<Words> reads = reads_of_all_accounts();
-        const auto reply =
-            co_await (on_snapshot ? begin_and_commit(client, "READONLY", reads)
-                                  : ask_last(client, atomically(reads, world.rng())));
+        auto asking = on_snapshot ? begin_and_commit(client, "READONLY", reads)
+                                  : ask_last(client, atomically(reads, world.rng()));
+        const auto reply = co_await std::move(asking);
         if (!reply) {
             last_error_ = reply.error().detail;
             co_return std::nullopt;
@@ -190,8 +190,10 @@ private:
         RespClient client(world);
         RespClient second(world);
         std::vector<Words> greeting{Words{"CONSISTENCY", "session"}};
-        if (server == bed_.up.end() ||
-            !co_await connect(client, server->first.value - 1, std::move(greeting)) ||
+        if (server == bed_.up.end()) {
+            co_return;
+        }
+        if (!co_await connect(client, server->first.value - 1, std::move(greeting)) ||
             !co_await connect(second, server->first.value - 1)) {
             co_return;
         }

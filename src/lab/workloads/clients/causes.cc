@@ -63,9 +63,11 @@ private:
             if (read[0] && read[1] && integer_of(*read[0]) > integer_of(*read[1])) {
                 violate("a causal read shows an effect without its cause");
             }
-            if (read[2] && read[3] &&
-                (world.rng().below(2) == 0 ||
-                 co_await enter(client, world.rng().next(), "SESSION " + read[3]->text))) {
+            if (!read[2] || !read[3]) {
+                continue;
+            }
+            if (world.rng().below(2) == 0 ||
+                co_await enter(client, world.rng().next(), "SESSION " + read[3]->text)) {
                 requests = {{"SET", effect, std::to_string(integer_of(*read[2]))}};
                 static_cast<void>(co_await ask(client, requests));
             }

@@ -38,8 +38,10 @@ private:
         RespClient client(world);
         for (; !has_ended(); co_await pause(world, 300ms)) {
             if (co_await enter(client, world.rng().next()) && !is_a_wall_ahead()) {
-                co_await (tags_.empty() || bed_.now() > next_keys_at_ ? create(client)
-                                                                      : write(client, world.rng()));
+                auto step = tags_.empty() || bed_.now() > next_keys_at_
+                                ? create(client)
+                                : write(client, world.rng());
+                co_await std::move(step);
             }
         }
     }

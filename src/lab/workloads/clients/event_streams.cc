@@ -85,8 +85,8 @@ private:
             }
             const std::size_t stream = rng.below(kEventStreams);
             const time::Hlc earlier = time::Hlc::at(world.wall_now() - up_to(rng, 20s));
-            co_await fold(client, stream,
-                          rng.below(3) == 0 ? std::optional(earlier) : std::nullopt);
+            const auto until = rng.below(3) == 0 ? std::optional(earlier) : std::nullopt;
+            co_await fold(client, stream, until);
             const std::size_t number = appends_.size();
             appends_.push_back(
                 {.stream = stream, .events = rng.between(1, rng.below(8) == 0 ? 500 : 3)});

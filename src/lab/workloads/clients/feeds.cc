@@ -122,14 +122,16 @@ private:
         }
         const time::Duration hurries_from = run_.length * 2 / 3;
         consumer.scans = world.node().value % 2 == 0;
-        co_await pause(world, consumer.scans && consumer.cursor.empty()
+        const auto at_first = consumer.scans && consumer.cursor.empty()
                                   ? std::min(run_.length / 3, bed_.time_until(hurries_from) + 1ms)
-                                  : 1ms);
+                                  : 1ms;
+        co_await pause(world, at_first);
         RespClient client(world);
         // A snapshot from a far home takes a second for each large key, so the consumer must hurry
         // in time.
         const auto hurries = [&] { return !consumer.first_mark && bed_.now() > hurries_from; };
-        for (; !is_settled(); co_await pause(world, hurries() ? 50ms : 500ms)) {
+        const auto gap = [&] { return hurries() ? 50ms : 500ms; };
+        for (; !is_settled(); co_await pause(world, gap())) {
             if (co_await stay_connected(world, client)) {
                 const bool is_slow = consumer.scans && !consumer.first_mark;
                 co_await read_on(client, consumer,

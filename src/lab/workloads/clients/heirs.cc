@@ -39,7 +39,8 @@ private:
         ++begun_;
         const std::string name = fmt::format("heir{}", begun_);
         const std::string its = prefix();
-        co_await pause(running.world, rng.below(2) == 0 ? 1ms : 500ms);
+        const auto gap = rng.below(2) == 0 ? 1ms : 500ms;
+        co_await pause(running.world, gap);
         if (auto command = plan(running, name, rng.below(run_.regions.size()))) {
             command->policy.parent = id;
             command->policy.prefix = its;

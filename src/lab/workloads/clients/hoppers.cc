@@ -193,7 +193,8 @@ private:
                 co_await raise(hopper, rng.below(4) == 0 ? kQuestion : kReply);
             }
             if (hopper.client.is_connected()) {
-                co_await (rng.below(4) == 0 ? read_plainly(hopper, rng) : read(hopper, rng));
+                auto reading = rng.below(4) == 0 ? read_plainly(hopper, rng) : read(hopper, rng);
+                co_await std::move(reading);
             }
         }
     }

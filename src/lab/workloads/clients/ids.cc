@@ -41,7 +41,8 @@ private:
                                       ? Words{"ID"}
                                       : Words{"SEQUENCE", key_on(world.rng().below(2), "numbers")};
             std::vector<Words> burst(1 + world.rng().below(kBurstMax), command);
-            for (const auto& reply : co_await ask(client, std::move(burst))) {
+            const auto replies = co_await ask(client, std::move(burst));
+            for (const auto& reply : replies) {
                 if (outcome_of(reply) != Outcome::kAnswered) {
                     continue;
                 }

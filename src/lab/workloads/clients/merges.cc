@@ -272,7 +272,10 @@ private:
     Task<void> replace_siblings(RespClient& client, std::string key, base::Rng& rng) {
         std::vector<Words> requests{{"SIBLINGS", "GET", key}};
         const auto read = (co_await ask(client, requests)).back();
-        if (!read || (rng.below(2) == 0 && !co_await enter(client, rng.next()))) {
+        if (!read) {
+            co_return;
+        }
+        if (rng.below(2) == 0 && !co_await enter(client, rng.next())) {
             co_return;
         }
         std::set<std::string> values;
@@ -317,7 +320,8 @@ private:
             std::ranges::copy(adds, std::back_inserter(requests[0]));
         } else if (kind > 10) {
             requests = {any_write(rng), any_write(rng)};
-            static_cast<void>(co_await ask(client, kind > 15 ? in_multi(requests) : requests));
+            const auto sent = kind > 15 ? in_multi(requests) : requests;
+            static_cast<void>(co_await ask(client, sent));
             co_return;
         }
         static_cast<void>(

@@ -107,7 +107,8 @@ private:
         while (!first_mark_) {
             co_await read_feed(world, client);
         }
-        co_await pause(world, attempt_.run == 0 ? run_.length / 4 : 1ms);
+        const auto gap = attempt_.run == 0 ? run_.length / 4 : 1ms;
+        co_await pause(world, gap);
         for (; !attempt_.is_done(); co_await pause(world, 1s)) {
             // A node refuses a fill while its disk is full, and notices new room within a second.
             const bool may_be_full = bed_.planet.stage().now() < bed_.planet.heals_at() + 1s;
@@ -133,8 +134,9 @@ private:
         const std::vector<Words> select{{"SELECT", std::string(kRestoredKeyspace)}};
         const std::vector<Words> wind{{"ZADD", "saga-clock", std::to_string(INT32_MAX - 1), "now"}};
         for (bool is_wound = false; !is_wound && !is_settled(); co_await pause(world, 1s)) {
-            is_wound = co_await connect(client, world.rng().next(), select) &&
-                       (co_await ask(client, wind)).back();
+            if (co_await connect(client, world.rng().next(), select)) {
+                is_wound = (co_await ask(client, wind)).back().has_value();
+            }
         }
     }
 

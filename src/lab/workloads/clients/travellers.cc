@@ -200,10 +200,10 @@ private:
                     .promise = Promise::kEventual,
                     .called = bed_.now().count(),
                     .returned = {}};
-        const auto answer = co_await traveller.connection.ask(
+        const auto words =
             lists ? std::vector<std::string>{"KEYS", "level*"}
-                  : std::vector<std::string>{"ASOF", "-1ms", "GET", name_of(visit.key)},
-            kTravellerTimeout);
+                  : std::vector<std::string>{"ASOF", "-1ms", "GET", name_of(visit.key)};
+        const auto answer = co_await traveller.connection.ask(words, kTravellerTimeout);
         const auto token = co_await traveller.connection.ask({"SESSION"}, kTravellerTimeout);
         if (!answer || !token || answer->kind == RespValue::Kind::kError) {
             co_return;

@@ -110,9 +110,10 @@ private:
             for (int n = 0; n < 2; ++n) {
                 const std::size_t key = rng.below(kTimedKeys);
                 const std::uint64_t what = rng.below(4);
-                co_await (what == 0   ? read(running, key)
-                          : what == 1 ? read_snapshot(running)
-                                      : write(running, key, what - 1));
+                auto step = what == 0   ? read(running, key)
+                            : what == 1 ? read_snapshot(running)
+                                        : write(running, key, what - 1);
+                co_await std::move(step);
             }
         }
     }

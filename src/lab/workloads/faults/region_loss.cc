@@ -84,8 +84,9 @@ private:
                 const directory::Member* const member = running.directory.state().find(node);
                 return member != nullptr && !member->is_removed();
             });
-            if (dead != bed_.dead().end() && bed_.now() > removal_at_ &&
-                running.directory.leads_in_term() != 0 &&
+            const bool is_due = dead != bed_.dead().end() && bed_.now() > removal_at_ &&
+                                running.directory.leads_in_term() != 0;
+            if (is_due &&
                 co_await submit(running, directory::Remove{.node = *dead, .forced = true}, 3s)) {
                 ++removed_;
             }

@@ -111,8 +111,9 @@ private:
         }
         if (is_dead || member->state == directory::MemberState::kDraining) {
             const directory::Remove remove{.node = leaver_, .forced = is_dead};
-            if ((is_dead || (state.branches_on(leaver_).empty() && !member->directory_voter)) &&
-                co_await submit(running, remove, kOperatorTimeout)) {
+            const bool may_go =
+                is_dead || (state.branches_on(leaver_).empty() && !member->directory_voter);
+            if (may_go && co_await submit(running, remove, kOperatorTimeout)) {
                 ++(is_dead ? removed_dead_ : drained_);
             }
         } else if (all_have_joined && is_at_rest(state) && is_directory_at_rest(running) &&

@@ -33,8 +33,8 @@ private:
             return;
         }
         const base::NodeId node = candidates[rng_.below(candidates.size())];
-        const time::Duration error =
-            up_to(rng_, rng_.below(2) == 0 ? 20s : 3600s) * (rng_.below(3) == 0 ? -1 : 1);
+        const time::Duration size = up_to(rng_, rng_.below(2) == 0 ? 20s : 3600s);
+        const time::Duration error = size * (rng_.below(3) == 0 ? -1 : 1);
         const time::Duration cut = rng_.below(2) == 0 ? up_to(rng_, kWrongForMax) : 0ns;
         const time::Duration wrong_for = up_to(rng_, kWrongForMax);
         bed_.log_disaster({node}, fmt::format("restart {} ms ahead for {} ms, cut off for {} ms",

@@ -39,9 +39,8 @@ Task<RespValue> Example::insist(Caller& caller, Words command, std::string refus
             continue;
         }
         const bool is_lost = !caller.is_auditor && rng.below(kLosesAnAnswerEvery) == 0;
-        const auto reply =
-            (co_await ask(caller.link, request, is_lost ? up_to(rng, kImpatienceMax) : kTimeout))
-                .back();
+        const auto timeout = is_lost ? up_to(rng, kImpatienceMax) : kTimeout;
+        const auto reply = (co_await ask(caller.link, request, timeout)).back();
         if (!is_lost && reply) {
             co_return *reply;
         }

@@ -70,7 +70,8 @@ Task<void> KvUsers::be_client(World& world, std::uint64_t number) {
             continue;
         }
         const Busy busy(busy_);
-        co_await (pause < until_rush ? use_something(client) : use_counter(client, 0));
+        auto step = pause < until_rush ? use_something(client) : use_counter(client, 0);
+        co_await std::move(step);
     }
 }
 
@@ -205,7 +206,8 @@ Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
     all.insert(all.end(), count, {.called = options_.now(), .returned = {}, .sum = 0});
     const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + decimal(key)});
     std::int64_t last_sum = 0;
-    for (const auto& reply : co_await client.connection.ask_all(requests, kUserTimeout)) {
+    const auto replies = co_await client.connection.ask_all(requests, kUserTimeout);
+    for (const auto& reply : replies) {
         note(client, reply);
         auto& increment = history_.increments[key].at(place++);
         increment.is_refused = !reply && reply.error().code != Errc::kUnknown;
@@ -262,8 +264,8 @@ Task<void> KvUsers::use_own_keys(Client& client) {
 Task<void> KvUsers::look_nearby(Client& client) {
     base::Rng& rng = client.world.rng();
     const auto epoch = static_cast<std::uint64_t>(options_.now() / kEpoch);
-    const std::uint64_t key =
-        (epoch - std::min(epoch, rng.below(kLooksBack))) * kUserKeys + rng.below(kUserKeys);
+    const std::uint64_t back = std::min(epoch, rng.below(kLooksBack));
+    const std::uint64_t key = (epoch - back) * kUserKeys + rng.below(kUserKeys);
     const std::string tag = options_.prefix + "{p" + decimal(rng.below(kPairs)) + "}";
     const auto replies =
         co_await client.connection.ask_all({{"READONLY"},
