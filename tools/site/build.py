@@ -27,9 +27,9 @@ from pages import Pages, broken_links
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 PORT = 8000
-MERMAID = "mermaid@11.17.2"  # `npm view mermaid@VERSION dist.integrity` prints the hash of another version.
-MERMAID_HASH = ("sha512-V6K3C8EBdEsPFZXSKMJe6ppQOENxuHARr9GvHX4hh47lAbhMRD9qf4oEK7LoaRQxULMa80/"
-                "qt5gHO73aCleBBg==")
+MERMAID = "mermaid@13.0.0"  # `npm view mermaid@VERSION dist.integrity` prints the hash of another version.
+MERMAID_HASH = ("sha512-0Uk8PJOpT+swi1Pl+tuja0rpeBFNpC8KXNQwFqyBvggxR3ywmM6fA4JJDSJCTjFvPHSjlly7"
+                "dsuedjHZR4GGIQ==")
 
 
 def fetch_mermaid():

@@ -1,12 +1,12 @@
 // Express with connect-redis: a session keeps all that was saved, until its user logs out.
 const assert = require('node:assert/strict');
 const {once} = require('node:events');
-const {RedisStore} = require('connect-redis');
 const express = require('express');
 const session = require('express-session');
 const {createClient} = require('redis');
 
 module.exports = async (stage) => {
+  const {RedisStore} = await import('connect-redis');  // It cannot be required.
   const {port, db, prefix, note} = stage;
   const client = await createClient({url: `redis://127.0.0.1:${port}/${db}`})
       .on('error', note).connect();
