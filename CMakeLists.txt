@@ -1,20 +1,19 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(distkv LANGUAGES CXX)
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR
-    "GCC ${CMAKE_CXX_COMPILER_VERSION} destroys coroutine temporaries twice "
-    "(docs/decisions/0001-toolchain.md). Build with clang 19: ./dev build")
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
-  message(FATAL_ERROR "clang ${CMAKE_CXX_COMPILER_VERSION} is too old. Install clang 19 or later, "
-    "and run ./dev clean")
+# GCC builds what users run, and clang the fuzzers (docs/decisions/0001-toolchain.md).
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}, which is too old. "
+    "DistKV needs GCC ${oldest_GNU} or later: run ./dev clean, and then ./dev build")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+set(CMAKE_LINKER_TYPE MOLD)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_ARCHIVE_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
@@ -38,9 +37,6 @@ endif()
 find_package(Threads REQUIRED)
 find_package(GTest REQUIRED)
 find_package(OpenSSL REQUIRED)
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # From CMake 3.30 on, Boost describes itself.
-endif()
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 list(APPEND CMAKE_MODULE_PATH /usr/share/cmake/geographiclib)  # Debian ships a find module
 find_package(GeographicLib REQUIRED)

@@ -2,16 +2,19 @@
 FROM debian:12-slim AS build
 # ./dev compiles at this path everywhere, so that ccache knows the files again.
 WORKDIR /tmp/distkv-tree
+# Debian's GCC and CMake are too old, so ./dev fetches newer ones with micromamba.
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+RUN apt-get -q update && apt-get -qq install -y --no-install-recommends ca-certificates patchelf
 COPY dev ./
-COPY tools/packages.txt tools/
+COPY tools/packages.txt tools/toolchain.sh tools/
 RUN ./dev packages build
 COPY . .
 # The last command lists the Debian packages of the libraries that the program loads.
 RUN --mount=type=cache,id=distkv,target=/root/.cache/ccache \
     ./dev build release distkv && \
-    strip --strip-debug -o /distkv build/distkv && \
+    tools/package/install_program.sh /distkv && \
     rm -r build && \
-    ldd /distkv | grep -oP '=> \K/\S+' | xargs readlink -f | sed 's|.*/|*/|' | \
+    ldd /distkv/bin/distkv | grep -oP '=> \K/\S+' | grep -v ^/distkv/ | xargs readlink -f | sed 's|.*/|*/|' | \
         xargs dpkg-query --search | cut -d : -f 1 | sort -u >/libraries
 
 FROM debian:12-slim
@@ -21,7 +24,7 @@ RUN apt-get -q update && \
     apt-get clean && rm -r /var/lib/apt/lists/* /tmp/libraries && \
     useradd --uid 7400 --user-group --home-dir /var/lib/distkv --shell /usr/sbin/nologin distkv && \
     install -d -m 700 -o distkv -g distkv /var/lib/distkv
-COPY --from=build /distkv /usr/local/bin/distkv
+COPY --from=build /distkv /usr/local
 COPY --chmod=644 docs/examples/node.toml /etc/distkv/node.toml
 COPY --chmod=755 tools/compose/set_up.sh /usr/local/bin/distkv-set-up
 

@@ -3,25 +3,46 @@
 add_library(distkv_flags INTERFACE)
 target_compile_options(distkv_flags INTERFACE
   -Wall -Wextra -Wpedantic -Werror
-  -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast -Wcast-align -Wextra-semi
-  -Wconversion -Wno-sign-conversion -Wimplicit-fallthrough -Wnull-dereference -Wunused
+  -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wextra-semi
+  -Wconversion -Wno-sign-conversion -Wimplicit-fallthrough -Wunused
   -Wdouble-promotion -Wformat=2
   # Options structs are filled by name; what is left out has its default.
-  -Wno-missing-designated-field-initializers
+  -Wno-missing-field-initializers
   # Debuggers and profilers must find the callers in release builds too.
   -fno-omit-frame-pointer
   # The same seed gives the same hash on every machine: never fuse a multiply with an add.
   -ffp-contract=off
-  # Without this, ccache never recognises a precompiled header again.
-  "SHELL:-Xclang -fno-pch-timestamp"
   # Keep the build machine's paths out of binaries: a failed CHECK says src/consensus/raft/log.cc.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
+# GCC takes a precompiled header only if the macros of these libraries are the same wherever it is used.
+target_link_libraries(distkv_flags INTERFACE $<COMPILE_ONLY:Boost::json> $<COMPILE_ONLY:fmt::fmt>)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(distkv_flags INTERFACE
+    # The frame of each coroutine has this warning, if one of its locals is private to the file.
+    -Wno-subobject-linkage
+    # Nested braces in a co_await share one empty std::allocator, which GCC then reports.
+    -Wno-dangling-pointer
+    # These point into std::variant and std::string, and come and go with what the profile inlines.
+    -Wno-maybe-uninitialized -Wno-restrict
+    # Without this, ccache cannot keep what is compiled with a precompiled header.
+    -fpch-preprocess -pipe)
+else()
+  # Clang would take the system's C++ library, which may be older than that of the GCC on the PATH.
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  target_compile_options(distkv_flags INTERFACE --gcc-install-dir=${gcc_folder}
+    # GCC gives these for harmless code too: the macros of OpenSSL, and the parameters of constructors.
+    -Wshadow -Wold-style-cast -Wnull-dereference
+    -Wno-c2y-extensions  # __COUNTER__
+    # Without this, ccache never recognises a precompiled header again.
+    "SHELL:-Xclang -fno-pch-timestamp")
+  target_link_options(distkv_flags INTERFACE --gcc-install-dir=${gcc_folder} LINKER:-rpath,${gcc_folder})
+endif()
 # A later compiler has warnings that we have not seen. They must not stop a user's build.
-if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^19\\.")
+if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^${oldest_${CMAKE_CXX_COMPILER_ID}}\\.")
   target_compile_options(distkv_flags INTERFACE -Wno-error)
 endif()
-find_program(DISTKV_LLD NAMES ld.lld-19 ld.lld REQUIRED)
-target_link_options(distkv_flags INTERFACE --ld-path=${DISTKV_LLD})
 
 add_library(distkv_allocator OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/allocator.cc)
 target_link_libraries(distkv_allocator PUBLIC distkv_flags -Wl,--no-as-needed mimalloc)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# `./dev test --bare`: tests the committed state in a fresh Debian 12 that has only git. This finds
-# packages that tools/packages.txt lacks. Needs root, debootstrap and the network.
+# `./dev test --bare`: tests the committed state in a fresh Debian 12 that has only git and micromamba.
+# This finds packages that tools/packages.txt lacks. Needs root, debootstrap, micromamba and the network.
 # With `--run RELEASE` it only tries `./dev run` there. With CCACHE_DIR set, it uses that cache.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
@@ -10,6 +10,10 @@ cd "$(dirname "$(readlink -f "$0")")/.."
 [[ ${DISTKV_BARE:-} ]] || DISTKV_BARE=1 exec unshare --mount --propagation private "$0" "$@"
 command -v debootstrap >/dev/null || {
     echo "debootstrap is missing: apt-get install debootstrap" >&2
+    exit 1
+}
+command -v micromamba >/dev/null || {
+    echo "micromamba is missing, with which the bare system fetches its compiler" >&2
     exit 1
 }
 
@@ -35,7 +39,8 @@ if [[ ${CCACHE_DIR:-} ]]; then
     mkdir -p "$root/root/.cache/ccache"
     mount --bind "$CCACHE_DIR" "$root/root/.cache/ccache"
 fi
-# Behind a company's proxy, npm must trust what this machine trusts.
+install "$(command -v micromamba)" "$root/usr/bin"
+# Behind a company's proxy, npm and micromamba must trust what this machine trusts.
 cp /etc/ssl/certs/ca-certificates.crt "$root/root/trusted.crt"
 
 [[ -z $(git status --porcelain) ]] || echo "note: only what is committed is tested"
@@ -43,7 +48,7 @@ cp /etc/ssl/certs/ca-certificates.crt "$root/root/trusted.crt"
 git clone -q --no-hardlinks . "$root/root/distkv"
 echo "${inside[*]} in a bare Debian $(cat "$root/etc/debian_version") at commit $(git rev-parse --short HEAD)"
 env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin TERM="${TERM:-dumb}" \
-    NODE_EXTRA_CA_CERTS=/root/trusted.crt \
+    NODE_EXTRA_CA_CERTS=/root/trusted.crt MAMBA_SSL_VERIFY=/root/trusted.crt \
     chroot "$root" /bin/bash -c 'cd /root/distkv && exec "$@"' bash "${inside[@]}" || code=$?
 if [[ ${code:-0} -ne 0 && -d $root/root/distkv/build/log ]]; then
     rm -rf build/bare/log

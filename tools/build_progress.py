@@ -26,7 +26,7 @@ COMPILE = re.compile(r" -o (\S+) -c (\S+)$")
 
 
 def cost_of(command, source):
-    if "-emit-pch" in command:
+    if "c++-header" in command:
         return SECONDS_FOR_A_PRECOMPILED_HEADER
     files = [source, *re.findall(r'^#include "(/.*\.cc)"$', source.read_text(), re.MULTILINE)]
     way = "unoptimised" if " -O0 " in command else "optimised"

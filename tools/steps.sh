@@ -20,7 +20,7 @@ step_layout() {
     local passed=build/layout-passed newer=()
     [[ ! $passed -nt .clang-format ]] || newer=(-cnewer "$passed")
     touch "$passed.next"
-    cpp_files "${newer[@]}" | xargs -r clang-format-19 --dry-run --Werror
+    cpp_files "${newer[@]}" | xargs -r clang-format-22 --dry-run --Werror
     mv "$passed.next" "$passed"
 }
 step_python() { flake8 examples tests tools; }
@@ -452,7 +452,7 @@ step_events() { timeout 180 tests/system/try_page.py docs/guide/events.md; }
 step_transactions() { timeout 180 tests/system/try_page.py docs/guide/transactions.md; }
 
 step_consistency() {
-    NODE_PATH=$PWD/tests/clients/node_modules CXX=clang++-19 timeout 300 tests/system/try_page.py \
+    NODE_PATH=$PWD/tests/clients/node_modules CXX=clang++-22 timeout 300 tests/system/try_page.py \
         docs/guide/{near-cache,consistency}.md docs/operate/hot.md
     echo "3 0 0" >"$COUNTS"
 }
@@ -478,7 +478,7 @@ step_fuzz() {
 }
 # lint_modules [MODULE...]: all of them, unless some are named.
 lint_modules() {
-    configure release
+    configure dev
     env "${FAST_HEAP[@]}" tools/lint/lint.py --all "$@"
 }
 step_lint() { lint_modules; }

@@ -19,8 +19,10 @@ jobs:
     env:
       CCACHE_DIR: /ccache
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git zstd
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates bzip2 git zstd
       - uses: actions/checkout@v4
+      # With this, ./dev fetches GCC, CMake and Node.js.
+      - uses: mamba-org/setup-micromamba@v2
       - uses: actions/cache@v4
         with:
           path: /ccache

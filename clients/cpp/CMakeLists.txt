@@ -1,5 +1,6 @@
-# The C++ client. It shares no code with the server, and needs only C++17 and OpenSSL.
-cmake_minimum_required(VERSION 3.16)
+# The C++ client. It shares no code with the server. It becomes part of other people's programs, and is
+# built with their tools, so it needs only C++17, CMake 3.16 and OpenSSL.
+cmake_minimum_required(VERSION 3.16...4.4)
 project(distkv_client LANGUAGES CXX)
 include(GNUInstallDirs)
 find_package(OpenSSL REQUIRED)

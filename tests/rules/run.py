@@ -70,9 +70,9 @@ def by_symbols(tree, parts):
     small_tree(tree, parts)
     for path, _ in parts:
         module = pathlib.Path(path).parts[1]
-        errors = run("clang++-19", "-std=c++23", "-O2", "-I", tree / "src", "-c", tree / path, "-o",
+        errors = run("g++", "-std=c++23", "-O2", "-I", tree / "src", "-c", tree / path, "-o",
                      tree / f"{module}.o")
-        errors += run("llvm-ar-19", "rcs", tree / f"libdistkv_{module}.a", tree / f"{module}.o")
+        errors += run("llvm-ar-22", "rcs", tree / f"libdistkv_{module}.a", tree / f"{module}.o")
         if errors:
             return [f"fixture is broken: {errors}"]
     return symbols.check("time", tree, tree / "src/layers.txt")
@@ -83,16 +83,16 @@ def by_compile(tree, parts):
     commands = json.loads((ROOT / "build/lint/compile_commands.json").read_text())
     ours = next(c for c in commands if c["file"].endswith("/base/check.cc"))
     command = ours["command"].replace("-Xclang -fno-pch-timestamp", "")
-    flags = [word for word in shlex.split(command) if re.match("-[WfDIsOg]", word)]
+    flags = [word for word in shlex.split(command) if re.match("-[WfDIsOg]|--gcc", word)]
     path = parts[-1][0]
     (tree / "all.cc").write_text(f'#include "{path}"\n#include "{path}"\n' if path.endswith(".h")
                                  else parts[-1][1])
-    return run("clang++-19", *flags, "-I", tree, "-fsyntax-only", tree / "all.cc")
+    return run("clang++-22", *flags, "-I", tree, "-fsyntax-only", tree / "all.cc")
 
 
 def by_lint(tree, parts):
     entry = {"directory": str(tree), "file": f"{tree}/a.cc",
-             "command": f"clang++-19 -std=c++23 -I{tree}/src -c {tree}/a.cc"}
+             "command": f"clang++-22 -std=c++23 -I{tree}/src -c {tree}/a.cc"}
     (tree / "compile_commands.json").write_text(json.dumps([entry]))
 
     def complaint():
@@ -107,7 +107,7 @@ def by_lint(tree, parts):
 
 def by_layout(tree, parts):
     write(tree, parts)
-    return run("clang-format-19", f"--style=file:{ROOT}/.clang-format", "--dry-run", "--Werror",
+    return run("clang-format-22", f"--style=file:{ROOT}/.clang-format", "--dry-run", "--Werror",
                tree / parts[-1][0])
 
 

@@ -36,6 +36,9 @@ END
     podman image exists debian:12-slim ||
         podman import --quiet --change 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin' \
             build/bare/bookworm.tar docker.io/library/debian:12-slim
+    podman image exists mambaorg/micromamba:2 ||
+        tar -C "$(dirname "$(command -v micromamba)")" --dereference --transform 's,^,bin/,' -c micromamba |
+        podman import --quiet - docker.io/mambaorg/micromamba:2
 
     # The build shares this machine's ccache. For hits it needs this machine's headers, which may
     # differ from those that it installs by a security update.
@@ -43,7 +46,9 @@ END
     for cache in /var/tmp/buildah-cache{,-0}/distkv; do
         mount --bind "$(ccache --get-config cache_dir)" "$cache"
     done
-    podman build --format docker --layers --network host --volume /usr/include:/usr/include:O .
+    # Behind a company's proxy, micromamba must trust what this machine trusts.
+    podman build --format docker --layers --network host --volume /usr/include:/usr/include:O \
+        --volume /usr/local/share/ca-certificates:/usr/local/share/ca-certificates:O .
 }
 
 start_engine() {

@@ -13,7 +13,7 @@ def build(target):
     """Tests and benchmarks see the tree at different paths, so each configures anew."""
     folder = ROOT / "build/client"
     for words in (["-S", ROOT / "clients/cpp", "-B", folder, "--fresh", "-GNinja", "-DDISTKV_CLIENT_TESTS=ON",
-                   "-DCMAKE_BUILD_TYPE=Release", "-DCMAKE_CXX_COMPILER=clang++-19"],
+                   "-DCMAKE_BUILD_TYPE=Release"],
                   ["--build", folder, "--target", target]):
         subprocess.run(["cmake", *words], check=True, stdout=2)
     return folder / target

@@ -72,7 +72,7 @@ def main(stack):
     redis_cli(one, other)
     redis_benchmark(one)
     hiredis = stack.enter_context(tempfile.TemporaryDirectory()) + "/hiredis"
-    run("clang-19", "-Wall", "-Werror", FOLDER / "hiredis.c", "-lhiredis", "-o", hiredis)
+    run("gcc", "-std=c23", "-Wall", "-Werror", FOLDER / "hiredis.c", "-lhiredis", "-o", hiredis)
     ports = one.resp, other.resp, one.cluster
     for name, words in {
         "hiredis": [hiredis, *ports[:2]],

@@ -27,7 +27,7 @@ def use_generated_client(at, folder):
     (folder / "package.json").write_text('{"type": "module"}')
     shutil.copy(CLIENTS / "openapi/use_client.ts", folder)
     run(folder, TOOLS / "oazapfts", "openapi.json", "distkv.ts")
-    run(folder, TOOLS / "tsc", "--strict", "--module", "node16", "--target", "es2022",
+    run(folder, TOOLS / "tsc", "--strict", "--module", "nodenext", "--target", "esnext",
         "--skipLibCheck", "use_client.ts")
     run(folder, "node", "-e", f"import('./use_client.js').then((it) => it.main('http://{at}'))")
 

@@ -19,16 +19,15 @@ echo ID=other >os-release
 mount --bind os-release /etc/os-release
 cd tree
 rm /usr/bin/{dpkg*,apt*} /usr/lib/*/lib{rocksdb,sodium,nghttp2,lua5.1*}.a
-mv /usr/bin/ld.lld{-19,}
 
 set -x
 mv /usr/include/sodium.h{,.hidden}
-mv /usr/bin/ld.lld{,.hidden}
+mv /usr/bin/mold{,.hidden}
 said=$(! ./dev run 2>&1)
-[[ $said == *'program ld.lld-19 or ld.lld'*'<sodium.h>'*libsodium-dev* ]]
+[[ $said == *'program mold'*'<sodium.h>'*libsodium-dev* ]]
 [[ $(grep -c 'Debian calls it' <<<"$said") -eq 2 ]]
 mv /usr/include/sodium.h{.hidden,}
-mv /usr/bin/ld.lld{.hidden,}
+mv /usr/bin/mold{.hidden,}
 
 tests/system/first_run.sh
 ldd build/distkv | grep librocksdb

@@ -191,7 +191,7 @@ def run(*words):
 
 def possible_faults():
     faults = ["kill", "stop", "term"]
-    if shutil.which("gcc") or shutil.which("clang-19"):
+    if shutil.which("gcc"):
         faults += ["clock", "sync"]
         if os.geteuid() == 0 and pathlib.Path("/dev/net/tun").exists():
             faults.append("cut")

@@ -136,7 +136,8 @@ def measure_all(folder, chosen):
     """Prints the table, and returns the names of the counts that have grown."""
     # Valgrind 3.19 cannot read our compiler's debug information. Function names are kept.
     subprocess.run(["strip", "-g", "-o", folder / "distkv", real_nodes.PROGRAM], check=True)
-    subprocess.run(["clang-19", "-O2", "-shared", "-fPIC", pathlib.Path(__file__).with_name("slow_clock.c"),
+    subprocess.run(["gcc", "-std=gnu23", "-O2", "-shared", "-fPIC",
+                    pathlib.Path(__file__).with_name("slow_clock.c"),
                     "-o", folder / "slow_clock.so"], check=True)
     print(f"{'':8}{'instructions':>14}{'recorded':>10}{'wanted':>10}{'allocations':>13}")
     grown = []

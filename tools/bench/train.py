@@ -7,10 +7,8 @@ less on a branch that the profile never takes.
 import contextlib
 import os
 import pathlib
-import re
 import subprocess
 import tarfile
-import tempfile
 
 import large
 from bench_cluster import DistKv
@@ -19,7 +17,6 @@ from bench_planet import MIX, Dev
 from bench_redis import VALUE, WRITES, Benchmarked, fill_hash
 from real_nodes import PROGRAM, ROOT, Redis as Client
 
-COUNT_MIN = 2000  # A function that has run less is left out, and so is compiled as without a profile.
 COMMANDS = [*(words for _, words, _ in WORK), ("MSET", KEY, VALUE, KEY, VALUE), ("MGET", KEY, KEY, KEY),
             ("DEL", KEY), ("HGET", "hash", KEY), ("HGETALL", "read"), ("LRANGE", "list", 0, 20),
             ("RPOP", "list"), ("ZRANGE", "zset", 0, 20), ("XRANGE", "stream", "-", "+", "COUNT", 10)]
@@ -72,24 +69,14 @@ def work():
         subprocess.run([PROGRAM, "sim", *swarm.split()], check=True, stdout=subprocess.DEVNULL)
 
 
-def is_kept(record):
-    counts = re.search(r"# Counter Values:\n([\d\n]+)", record)
-    return counts and max(map(int, counts[1].split())) >= COUNT_MIN
-
-
 def main():
-    with tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        os.environ["LLVM_PROFILE_FILE"] = str(folder / "%m.profraw")
-        work()
-        counts = folder.glob("*.profraw")
-        text = subprocess.check_output(["llvm-profdata-19", "merge", "--text", *counts], text=True)
-        kept = list(filter(is_kept, text.partition(":ir\n")[2].split("\n\n")))
-        (folder / "kept").write_text(":ir\n" + "\n\n".join(kept) + "\n")
-        subprocess.run(["llvm-profdata-19", "merge", "-o", folder / "profile", folder / "kept"], check=True)
-        with tarfile.open(ROOT / "cmake" / "profile.tar.xz", "w:xz") as archive:
-            archive.add(folder / "profile", "distkv.profdata")
-        print(f"cmake/profile.tar.xz has {len(kept):,} functions")
+    work()
+    units = sorted(pathlib.Path(PROGRAM).parents[1].glob("counts/*.gcda"))
+    assert units, f"{PROGRAM} has written no counts; ./dev train builds a program that does"
+    with tarfile.open(ROOT / "cmake" / "profile.tar.xz", "w:xz") as archive:
+        for unit in units:
+            archive.add(unit, unit.name)
+    print(f"cmake/profile.tar.xz has the counts of {len(units)} units")
 
 
 if __name__ == "__main__":

@@ -6,5 +6,5 @@ made=$(dirname "$(realpath "$0")")/$1
 source=${made%.so}.c
 [[ ! $made -nt $source ]] || exit 0
 trap 'rm -f "$made.$$.part"' EXIT
-"$(command -v gcc || command -v clang-19)" -O2 "${@:2}" -o "$made.$$.part" "$source"
+gcc -std=gnu23 -O2 "${@:2}" -o "$made.$$.part" "$source"
 mv "$made.$$.part" "$made"

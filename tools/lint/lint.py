@@ -25,7 +25,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNITS = ROOT / "build/lint-units"
-TIDY = "clang-tidy-19"
+TIDY = "clang-tidy-22"
 KEPT_FOR = 30 * 24 * 3600  # Seconds since a verdict was last used.
 
 
@@ -60,6 +60,7 @@ class Passed:
 def lint(passed, left_out, entry):
     """Returns clang-tidy's complaints, if any."""
     question = [TIDY, "-p", str(entry["directory"]), "--quiet", f"--config-file={ROOT}/.clang-tidy",
+                "--experimental-custom-checks",
                 "--checks=" + ",".join("-" + check for check in left_out),
                 r"--header-filter=.*/src/.*\.(h|cc)$", str(entry["file"])]
     stamp = passed.stamp(question, entry)
@@ -84,14 +85,14 @@ def touched():
 
 
 def units_of(modules):
-    """Returns how the release compiles these modules, or all, without what only a real build has."""
+    """Returns how the preset dev compiles these modules, or all, without what only a real build has."""
     entries = []
-    for entry in json.loads(pathlib.Path("build/release/compile_commands.json").read_text()):
+    for entry in json.loads(pathlib.Path("build/dev/compile_commands.json").read_text()):
         file = pathlib.Path(entry["file"])
         is_main = file.name == "distkv_main.cc"
         is_unit = re.search(r"optimised(_throwing)?\.\d+$", file.parent.name)
         if (is_main or is_unit) and (not modules or (file.parent.name if is_main else file.stem) in modules):
-            command = re.sub(r" -Xclang -include(-pch)? -Xclang \S+| -fprofile-use=\S+| -mllvm \S+", "",
+            command = re.sub(r" -Xclang -include(-pch)? -Xclang \S+| -f(no-)?sanitize\S+| -mllvm \S+", "",
                              entry["command"])
             entries.append(entry | {"command": command, "directory": str(UNITS)})
     UNITS.mkdir(exist_ok=True)

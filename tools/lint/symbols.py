@@ -56,7 +56,7 @@ EXEMPT = {
 @functools.cache
 def nm(library, *flags):
     """Symbol -> object file, for one archive."""
-    out = subprocess.run(["llvm-nm-19", *flags, "--format=posix", "-A", str(library)], check=True,
+    out = subprocess.run(["llvm-nm-22", *flags, "--format=posix", "-A", str(library)], check=True,
                          capture_output=True, text=True).stdout
     symbols = {}
     for line in out.splitlines():
@@ -67,7 +67,7 @@ def nm(library, *flags):
 
 
 def readable(symbol):
-    return subprocess.run(["llvm-cxxfilt-19", symbol], check=True, capture_output=True,
+    return subprocess.run(["llvm-cxxfilt-22", symbol], check=True, capture_output=True,
                           text=True).stdout.strip()
 
 
@@ -77,7 +77,8 @@ def check(module, folder, layers):
     if not library.exists():
         return [f"{library}:1: no such library: ./dev build release"]
     wanted = nm(library, "--undefined-only")
-    foreign = wanted.keys() - nm(library, "--defined-only").keys()
+    # Any library may hold a copy of a function of std, whose mangled names begin so.
+    foreign = {name for name in wanted if not name.startswith("_ZNSt")} - nm(library, "--defined-only").keys()
     for other in allowed:
         neighbour = folder / f"libdistkv_{other}.a"
         if other == module or other in allowed.get(module, set()) or not neighbour.exists():

@@ -24,8 +24,7 @@ licences_of() {
 # What both forms have, as it stands below a prefix.
 make_tree() {
     local tree=$WORK/tree
-    install -D "$PROGRAM" "$tree/bin/distkv"
-    strip --strip-debug "$tree/bin/distkv"
+    tools/package/install_program.sh "$tree"
     install -D -m 644 docs/examples/node.toml "$tree/etc/distkv/node.toml"
     mkdir -p "$tree"/share/{man/man1,bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d,doc/distkv}
     tools/package/manual.py "$PROGRAM" "$(git log -1 --format=%cs)" >"$tree/share/man/man1/distkv.1"
@@ -58,12 +57,10 @@ make_tarball() {
     mv "$WORK/tree" "$WORK/$name"
     cd "$WORK/$name"
     mv share/zsh/vendor-completions share/zsh/site-functions
-    mkdir -p lib/distkv
-    for library in $(ldd bin/distkv | grep -oP '=> \K/\S+' | grep -vE '/lib[cm]\.so'); do
+    for library in $(ldd bin/distkv | grep -oP '=> \K/\S+' | grep -vE '/lib[cm]\.so|/lib/distkv/'); do
         install -m 644 "$library" lib/distkv
         packages+=("$(dpkg-query --search "*/$(basename "$(readlink -f "$library")")" | head -n 1 | cut -d : -f 1)")
     done
-    patchelf --force-rpath --set-rpath '$ORIGIN/../lib/distkv' bin/distkv
     { cat ../debian/copyright && licences_of $(printf '%s\n' "${packages[@]}" | sort -u); } \
         >share/doc/distkv/copyright
     install -D -m 644 ../debian/distkv.sysusers lib/sysusers.d/distkv.conf

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 3.16...4.4)
 project(prices LANGUAGES CXX)
 find_package(distkv REQUIRED)
 add_executable(prices prices.cc)
