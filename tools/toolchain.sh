@@ -17,7 +17,8 @@ need_tool() {
             "with which ./dev fetches it; or use Docker (docs/operate/compose.md)"
     say "fetching $3 $2 from conda-forge into $TOOLCHAIN"
     rm -rf "${TOOLCHAIN:?}/$1"
-    micromamba create -q -y -p "$TOOLCHAIN/$1" -c conda-forge "$4=$2"
+    micromamba create -q -y -p "$TOOLCHAIN/$1" -c conda-forge "$4=$2" ||
+        die "$3 could not be fetched. To see why: micromamba create -p $TOOLCHAIN/$1 -c conda-forge $4=$2"
     mkdir -p "$TOOLCHAIN/bin"
     case $1 in
         cmake) ln -sf "$TOOLCHAIN"/cmake/bin/{cmake,ctest} "$TOOLCHAIN/bin" ;;

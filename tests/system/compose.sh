@@ -48,7 +48,7 @@ END
     done
     # Behind a company's proxy, micromamba must trust what this machine trusts.
     podman build --format docker --layers --network host --volume /usr/include:/usr/include:O \
-        --volume /usr/local/share/ca-certificates:/usr/local/share/ca-certificates:O .
+        --volume /etc/ssl/certs:/etc/ssl/certs:O .
 }
 
 start_engine() {
