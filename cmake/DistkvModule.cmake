@@ -160,7 +160,6 @@ function(distkv_library)
     distkv_units(${target} ${module} ${units} ${sources_${part}})
     distkv_compile_as(${target} ${part} ${module} ${deps})
     if(part MATCHES "^optimised")
-      target_compile_options(${target} PRIVATE ${DISTKV_PROFILE_FLAGS})
       # Of all copies of an inline function, the linker keeps the first. Link options stand before
       # everything else, so no unoptimised copy can replace one that optimised code calls.
       target_link_options(${library} INTERFACE $<TARGET_OBJECTS:${target}>)

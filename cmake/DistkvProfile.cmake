@@ -23,5 +23,7 @@ elseif(DISTKV_PROFILE STREQUAL "use" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # A function that has changed since is compiled without its profile. That is no error.
     -Wno-coverage-mismatch -Wno-missing-profile
     # What the profile lacks may be common for some user, so it is not optimised for size.
-    --profile-partial-training)
+    --profile-partial-training
+    # Calls that the profile knows to be frequent may inline larger functions, and small units may grow.
+    --param=inline-heuristics-hint-percent=800 --param=large-unit-insns=30000)
 endif()

@@ -51,6 +51,10 @@ function(distkv_compile_as target way)
   if(NOT way MATCHES "throwing")
     list(APPEND flags -fno-exceptions)
   endif()
+  # The precompiled header needs these too: GCC silently takes its options of optimisation from there.
+  if(way MATCHES "^optimised" AND NOT way MATCHES "test")
+    list(APPEND flags ${DISTKV_PROFILE_FLAGS})
+  endif()
   target_compile_options(${target} PRIVATE ${flags})
   if(DISTKV_PRESET STREQUAL "lint" OR way MATCHES "throwing")
     return()  # The few units with exceptions would not repay a precompiled header of their own.
