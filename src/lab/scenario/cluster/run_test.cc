@@ -181,6 +181,8 @@ TEST(ClusterRunLong, MixedSeedsThatOnceShowedABugShowNoneNow) {
     expect_correct(mixed_run(75));    // A new home restarted, and resigned as if its disk were old.
     expect_correct(mixed_run(132));   // A replica on an old disk waited for destroyed voters.
     expect_correct(mixed_run(4767));  // So did all three replicas of a region.
+    expect_correct(mixed_run(1000));  // A branch was compared with a home that had not split yet.
+    expect_correct(mixed_run(1084));  // A former home showed the close of an auction for ever.
 }
 
 TEST(ClusterRun, ASeedGivesTheSameHashTwice) {

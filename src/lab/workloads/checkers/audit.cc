@@ -22,17 +22,17 @@ namespace {
 constexpr time::Duration kAuditBefore = 5s;  // Before the end of the run.
 constexpr std::size_t kPrefetchBytes = std::size_t{256} << 10;
 
-using Contents = std::map<std::string, std::string>;
+using SlotAndKey = std::pair<model::SlotId, std::string>;
+using Contents = std::map<SlotAndKey, std::string>;
 
 // Returns a digest of each live key. The names omit the space, which differs from group to group.
 Task<Result<Contents>> contents_of(partition::Store& store, partition::Record record,
                                    const storage::Snapshot& at) {
     Contents contents;
     const storage::Range rows = storage::slots(record.state.space(), record.state.slots);
-    const std::size_t space = storage::space_prefix(record.state.space()).size();
     VersionWalk walk = CO_TRY(VersionWalk::over(store.engine(), rows, &at, &record.seen));
     VersionWalk::Place place = CO_TRY(walk.seek(rows.from));
-    std::map<std::string, crdt::KeyState> states;
+    std::map<SlotAndKey, crdt::KeyState> states;
     while (place != VersionWalk::Place::kEnd) {
         if (place == VersionWalk::Place::kWouldBlock) {
             CO_TRY(co_await store.engine().prefetch_ranges({walk.missing()}, kPrefetchBytes, &at));
@@ -40,8 +40,9 @@ Task<Result<Contents>> contents_of(partition::Store& store, partition::Record re
             continue;
         }
         if (place == VersionWalk::Place::kAtCell) {
-            const std::size_t end = CO_TRY(storage::extents_of(walk.raw_key())).key;
-            states[std::string(walk.raw_key().substr(space, end - space))].put(CO_TRY(walk.cell()));
+            const storage::VersionKey row = CO_TRY(walk.key());
+            crdt::Effect cell = CO_TRY(walk.cell());
+            states[{row.name.slot, row.name.key}].put(std::move(cell));
         }
         place = CO_TRY(walk.next());
     }
@@ -54,12 +55,15 @@ Task<Result<Contents>> contents_of(partition::Store& store, partition::Record re
     co_return contents;
 }
 
+Contents within(model::SlotRange slots, const Contents& contents) {
+    return {contents.lower_bound({slots.from, ""}), contents.lower_bound({slots.until, ""})};
+}
+
 std::string first_difference(const Contents& one, const Contents& other) {
     for (const auto& [name, cells] : one) {
         const auto found = other.find(name);
         if (found == other.end() || found->second != cells) {
-            return name.substr(sizeof(std::uint16_t), name.size() - 2 * sizeof(std::uint16_t)) +
-                   (found == other.end() ? " is missing" : " differs");
+            return name.second + (found == other.end() ? " is missing" : " differs");
         }
     }
     return one == other ? "" : "it has extra keys";
@@ -86,7 +90,10 @@ public:
                     continue;
                 }
                 ++branches_compared_;
-                const std::string difference = first_difference(home->contents, replica.contents);
+                // Each group learns of a split by itself, so one of the two may have given up the
+                // upper half already. That half is then a partition of its own.
+                const std::string difference = first_difference(
+                    within(replica.slots, home->contents), within(home->slots, replica.contents));
                 if (!difference.empty()) {
                     bed_.violate(fmt::format(
                         "group {} on node {} has followed group {} up to index {}, but {}",
@@ -100,6 +107,7 @@ private:
     struct Replica {
         NodeId node;
         GroupId group;
+        model::SlotRange slots;
         Contents contents;
     };
 
@@ -154,7 +162,8 @@ private:
         const auto at = record.state.is_home()
                             ? Checksums::Position{group, record.mark.at.index}
                             : Checksums::Position{record.followed.source, record.followed.index};
-        contents_[at].push_back({running.world.node(), group, *std::move(contents)});
+        contents_[at].push_back(
+            {running.world.node(), group, record.state.slots, *std::move(contents)});
     }
 
     Checksums checksums_;

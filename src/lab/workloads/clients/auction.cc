@@ -3,9 +3,11 @@
 // - The winner has made that bid, and was not told that it had failed.
 // - Every other bid that was accepted is lower, and none that was outbid is higher.
 // - Every close names the same winner. In the end the copy of each region shows it too.
+#include <algorithm>
 #include <optional>
 #include <set>
 
+#include "model/slot.h"
 #include "workloads/support/example.h"
 
 namespace distkv::workloads {
@@ -108,6 +110,25 @@ private:
         winner = shown;
     }
 
+    // An eventual read does not wait for the standby. So a home that is cut off shows a close that
+    // it never acknowledges, while its successor accepts a higher bid. The former home shows that
+    // close until the successor has sent it a copy, and for ever if the successor dies first.
+    [[nodiscard]] bool is_close_of_former_home(std::uint64_t server, std::size_t lot,
+                                               const RespValue& shown) const {
+        if (integer_of(shown.items.at(0)) == lots_.at(lot).winner->price) {
+            return false;
+        }
+        const auto awaits_its_new_home = [slot = model::slot_of(name_of(lot))](const auto& at) {
+            const partition::Record& record = at.second->now();
+            return record.state.keyspace == kDefaultKeyspace && record.state.holds(slot) &&
+                   !record.state.is_home() && record.followed.source != record.state.follows;
+        };
+        return std::ranges::any_of(bed_.reactors, [&](const auto& at) {
+            return bed_.layout.regions.at(at.first.node) == bed_.layout.regions.at({server + 1}) &&
+                   std::ranges::any_of(at.second->store.machines(), awaits_its_new_home);
+        });
+    }
+
     // Asks one server until its nearest copy shows all sold lots as closed.
     Task<void> look_at_end(World& world, std::uint64_t server) {
         co_await until_settled(world);
@@ -121,7 +142,8 @@ private:
                 continue;
             }
             const Replies seen = co_await ask(client, looks, 2s);
-            for (; closed < seen.size() && seen[closed] && seen[closed]->items.at(2).text == "1";
+            for (; closed < seen.size() && seen[closed] && seen[closed]->items.at(2).text == "1" &&
+                   !is_close_of_former_home(server, closed, *seen[closed]);
                  ++closed) {
                 note_winner(closed, *seen[closed]);
             }
