@@ -70,14 +70,29 @@ std::vector<placement::Move> moves_off_surplus(const directory::State& state,
 
 }  // namespace
 
+time::MonoTime Planner::changed_at() {
+    if (std::exchange(revision_seen_, client_.state().revision()) != client_.state().revision()) {
+        revision_seen_at_ = world_.mono_now();
+    }
+    return revision_seen_at_;
+}
+
+// A node still counts as up for a moment after its death. If an operator lowers the replication in
+// that moment, a living voter could leave and the dead one stay, which would stop the group. So the
+// voters that stay must show that they have outlived the last change of the directory.
+bool Planner::has_heard_those_who_stay(base::GroupId group, NodeId leaving) {
+    const time::Duration unchanged_for = world_.mono_now() - changed_at();
+    const auto was_heard = [&](NodeId node) {
+        return node == world_.node() ||
+               probes_.heard_ago(node).value_or(unchanged_for) < unchanged_for;
+    };
+    return has_live_majority({.is_up = was_heard}, *client_.state().find(group), leaving);
+}
+
 Task<void> Planner::run() {
-    std::uint64_t revision = 0;
-    for (time::MonoTime changed = world_.mono_now();;) {
-        if (std::exchange(revision, client_.state().revision()) != client_.state().revision()) {
-            changed = world_.mono_now();
-        }
-        co_await world_.sleep_for(world_.mono_now() < changed + kPlanEvery ? kWhileChanging
-                                                                           : kPlanEvery);
+    for (;;) {
+        const bool is_changing = world_.mono_now() < changed_at() + kPlanEvery;
+        co_await world_.sleep_for(is_changing ? kWhileChanging : kPlanEvery);
         const std::uint64_t term = client_.leads_in_term();
         if (term == 0) {
             continue;
@@ -292,7 +307,8 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     for (const placement::Move& move : moves) {
         // A partition's moves must keep their order, so consider only its first one.
         const base::GroupId group = view.group_of(move.partition);
-        if (!touched.insert(group).second || !view.may_place(group, move)) {
+        if (!touched.insert(group).second || !view.may_place(group, move) ||
+            (!move.to && !has_heard_those_who_stay(group, *move.from))) {
             continue;
         }
         const bool fits =

@@ -24,6 +24,9 @@ public:
     Task<void> run();
 
 private:
+    // Returns when this planner first saw the present revision of the directory.
+    time::MonoTime changed_at();
+    bool has_heard_those_who_stay(base::GroupId group, base::NodeId leaving);
     Task<Result<void>> step();
     Task<Result<void>> raise_feature_level();
     Task<Result<void>> activate_members();
@@ -44,6 +47,8 @@ private:
     const Probes& probes_;
     SplitSchedule splits_;
     std::uint64_t read_in_term_ = 0;
+    std::uint64_t revision_seen_ = 0;
+    time::MonoTime revision_seen_at_{};
     time::MonoTime place_again_{};
     DeathWatch deaths_;
 };

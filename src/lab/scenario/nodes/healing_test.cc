@@ -130,6 +130,23 @@ TEST(Healing, ALowerReplicationKeepsTheVotersThatAreNeededMeanwhile) {
     });
 }
 
+// The order comes before any probe can have missed the node.
+TEST(Healing, ALowerReplicationRightAfterADeathKeepsTheLivingVoters) {
+    Ward ward(in_one_region(4));
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        co_await set_healing(here, R"({"after_s":2})");
+        EXPECT_EQ(co_await here.call("POST", "/v1/keyspaces", R"({"name":"shop","partitions":8})"),
+                  "OK");
+        co_await here.settle();
+        co_await wait_for(here, 2s);
+        ward.crash({2});
+        EXPECT_EQ(co_await here.try_set("replication", "1", "shop"), "OK");
+        co_await wait_for(here, 20s);
+        EXPECT_EQ(co_await here.at(4, "SELECT shop,DBSIZE"), "0");
+        EXPECT_EQ(ward.votes_of(2), 0U);
+    });
+}
+
 TEST(Healing, ASilentNodeGetsNoNewReplicaAndADeadOneLosesItsVote) {
     Ward ward(in_one_region(5), "abcab");
     ward.tell([&](Globetrotter& here) -> Task<void> {
