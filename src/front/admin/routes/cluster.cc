@@ -1,12 +1,17 @@
 // Answers the operations of api/cluster.h.
+#include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "admin/routes/handlers.h"
 #include "admin/status/cluster_info.h"
 #include "base/format.h"
 #include "directory/branch.h"
+#include "directory/global.h"
+#include "directory/weight.h"
 #include "http/caller.h"
+#include "placement/planner.h"
 #include "world/scope.h"
 
 namespace distkv::admin {
@@ -88,6 +93,39 @@ Task<Result<Changed>> set_healing(const Parts& parts, SetHealing request, Call& 
     co_return done;
 }
 
+// Refuses a move after which the loss of one rack would stop the partition, in a region that has
+// enough racks to avoid that. The planner would only take such a move back.
+Result<void> check_racks(const directory::State& state, const directory::Branch& branch,
+                         const MoveReplica& move) {
+    const directory::Member* const target = state.find(move.to);
+    const std::vector<base::NodeId> nodes = directory::wanted_nodes(branch);
+    if (target == nullptr || std::ranges::contains(nodes, move.to) ||
+        directory::must_span(state, branch)) {
+        return {};  // The directory has its own rules for these.
+    }
+    std::set<std::string_view> racks;
+    for (const auto& [node, member] : state.contents().members) {
+        if (member.region == target->region && directory::takes_replicas(member)) {
+            racks.insert(member.info.rack);
+        }
+    }
+    std::map<std::string_view, std::size_t> replicas_in;
+    for (const base::NodeId node : nodes) {
+        ++replicas_in[state.find(node)->info.rack];
+    }
+    const std::string& from = state.find(move.from)->info.rack;
+    const std::string& to = target->info.rack;
+    const std::size_t afterwards = replicas_in[to] + 1;
+    if (racks.size() < placement::kRacksEnough || nodes.size() < placement::kRacksEnough ||
+        from == to || afterwards <= replicas_in[from] || 2 * afterwards < nodes.size()) {
+        return {};
+    }
+    return fail(Errc::kInvalid,
+                fmt::format("rack '{}' would have {} of the partition's {} replicas, and its loss "
+                            "would stop the partition; choose a node in a rack that has fewer",
+                            to, afterwards, nodes.size()));
+}
+
 Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
     const auto groups =
         parts.state().branches_in(TRY(find_keyspace(parts.state(), request.keyspace)));
@@ -107,6 +145,7 @@ Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
         return fail(Errc::kInvalid, fmt::format("node {} has no replica of partition {}",
                                                 request.from, request.partition));
     }
+    TRY(check_racks(parts.state(), branch, request));
     return Commands{directory::Place{
         .group = group, .expected_change = branch.change, .add = request.to, .remove = leaves}};
 }

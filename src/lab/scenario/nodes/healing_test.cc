@@ -396,6 +396,23 @@ TEST(Healing, ACutLinkKillsNobody) {
     });
 }
 
+TEST(Racks, AnOperatorCannotMoveTwoReplicasIntoOneRack) {
+    Ward ward(in_one_region(4), "abca");
+    ward.tell([&](Globetrotter& here) -> Task<void> {
+        const base::GroupId group = here.state().branches_in(kDefaultKeyspace).front();
+        const std::uint64_t holder = directory::holds_any(*here.state().find(group), {1}) ? 1 : 4;
+        const auto move = [&](std::uint64_t from) {
+            return here.call(
+                "POST", "/v1/cluster/moves",
+                fmt::format(R"({{"keyspace":"default","partition":0,"from":{},"to":{}}})", from,
+                            5 - holder));
+        };
+        EXPECT_SAYS(co_await move(2), "rack 'a' would have 2 of the partition's 3 replicas");
+        EXPECT_FALSE(directory::is_changing(*here.state().find(group)));
+        EXPECT_EQ(co_await move(holder), "OK");
+    });
+}
+
 // The first nine nodes are in three racks, and the directory's leader is in the one that dies.
 void expect_to_outlast_a_rack(const Regions& regions, time::Duration election_of_directory) {
     Ward ward(regions, "abcabcabc");
