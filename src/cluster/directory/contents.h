@@ -260,6 +260,9 @@ struct Keyspace : Policy {
     // Its name before the last rename, until another keyspace takes that. A node that has missed
     // the rename still serves this keyspace under it.
     std::string former_name = {};
+    // The name under which it was created, once it has been renamed. A late retry of the creation
+    // still has that name, and must not make a second keyspace.
+    std::string first_name = {};
 
     // Whether any partition is active, and whether any is not.
     [[nodiscard]] bool has_active() const {

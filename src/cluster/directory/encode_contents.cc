@@ -90,6 +90,7 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
             [](auto& f, auto& why) { f.choice(why, SplitTrouble::kNone, SplitTrouble::kAllBusy); });
     f.since(model::kFeatureLevel2, keyspace.was_audited, false);
     f.since(model::kFeatureLevel2, keyspace.former_name, {}, base::BytesUpTo{kNameBytesMax});
+    f.since(model::kFeatureLevel2, keyspace.first_name, {}, base::BytesUpTo{kNameBytesMax});
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {

@@ -233,7 +233,7 @@ Result<void> State::check_placement(const std::vector<std::vector<NodeId>>& plac
 Result<Answer> State::run(const CreateKeyspace& command) {
     TRY(check_level(command.policy.level));
     for (const auto& [id, keyspace] : contents_.keyspaces) {
-        if (!command.name.empty() && keyspace.former_name == command.name &&
+        if (!command.name.empty() && keyspace.first_name == command.name &&
             keyspace.created == command.created) {
             return Answer{.keyspace = id};  // A late retry.
         }

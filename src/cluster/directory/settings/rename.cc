@@ -47,6 +47,9 @@ Result<Answer> State::run(const RenameKeyspace& command) {
     }
     TRY(contents_.settings.change(command.users));
     take_name(command.to);
+    if (keyspace.first_name.empty()) {
+        keyspace.first_name = keyspace.name;
+    }
     keyspace.former_name = std::exchange(keyspace.name, command.to);
     return Answer{.changed = true};
 }

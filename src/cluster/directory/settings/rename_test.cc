@@ -28,6 +28,17 @@ TEST(DirectoryRename, ChangesNameAndUsersTogetherAndOnce) {
     EXPECT_EQ(state.find(id)->former_name, "");
 }
 
+TEST(DirectoryRename, ARetryOfTheCreationIsRecognisedAfterSeveralRenames) {
+    State state = cluster_of(1);
+    done(state, SetFeatureLevel{2});
+    const KeyspaceId id = done(state, creation_of("shop", 5)).keyspace;
+    done(state, RenameKeyspace{id, "shop", "store", state.contents().settings.version});
+    done(state, RenameKeyspace{id, "store", "mall", state.contents().settings.version});
+    EXPECT_EQ(State::decode(state.encode())->find(id)->first_name, "shop");
+    unchanged(state, creation_of("shop", 5));
+    EXPECT_EQ(state.keyspace_named("shop"), std::nullopt);
+}
+
 TEST(DirectoryRename, TakesTheNameOfANewerKeyspaceThatIsBeingDropped) {
     State state = cluster_of(1);
     done(state, SetFeatureLevel{2});
