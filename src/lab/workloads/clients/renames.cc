@@ -1,9 +1,6 @@
 // An operator gives a keyspace one new name after another. Each rename closes the connections of
 // its clients, and those that come back may ask a node that has not heard of the newest name. In
 // the end the keyspace must have all its keys.
-//
-// Clients write nothing under the first name. Two leaders of the directory may each have asked to
-// create it, and the later request then makes another keyspace as soon as that name is free.
 #include "workloads/support/depositing.h"
 
 namespace distkv::workloads {
@@ -12,21 +9,18 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr const char* kNameAtCreation = "renamed";
-
 class Renames final : public Depositing {
 public:
-    explicit Renames(Testbed& bed) : Depositing(bed, kNameAtCreation) { stays_empty_ = true; }
+    explicit Renames(Testbed& bed) : Depositing(bed, "renamed") {}
 
 private:
     [[nodiscard]] std::string prefix() const override { return "n"; }
 
     Task<void> operate(node::Running& running, model::KeyspaceId id) override {
-        const directory::State& state = running.directory.state();
-        stays_empty_ = state.find(id)->name == kNameAtCreation;
-        if (is_late() || (!stays_empty_ && running.world.rng().below(4) != 0)) {
+        if (is_late() || running.world.rng().below(4) != 0) {
             co_return;
         }
+        const directory::State& state = running.directory.state();
         directory::RenameKeyspace command{id, state.find(id)->name,
                                           fmt::format("renamed-{}", ++names_),
                                           state.contents().settings.version};

@@ -52,6 +52,10 @@ Task<void> Depositing::tend(node::Running& running) {
             keyspace_ = found->name;
             co_await operate(running, *id_);
         } else if (auto command = plan(running, keyspace_, 0); command && !id_ && !is_late()) {
+            // Two leaders may each get here. With one stamp, the later request is a retry of the
+            // earlier one, and makes no second keyspace even if the first has been renamed.
+            created_ = created_.value_or(command->created);
+            command->created = *created_;
             co_await submit(running, *std::move(command), 3s);
         }
     }

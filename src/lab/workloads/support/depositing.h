@@ -39,6 +39,7 @@ private:
 
     std::string keyspace_;  // Its newest name.
     std::optional<model::KeyspaceId> id_;
+    std::optional<time::Hlc> created_;  // The stamp of the first request to create it.
     std::map<std::string, Outcome> keys_;
     std::set<std::string> brief_;  // These keys expire long before the end.
     bool is_read_back_ = false;
