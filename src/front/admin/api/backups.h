@@ -8,8 +8,11 @@ namespace distkv::admin {
 struct ChildWords {
     std::string name;
     std::vector<std::string> settings;
+    std::optional<std::uint64_t> id = {};
     Fields fields() {
-        return {{"name", name}, {"settings", settings, "Those that place its keys."}};
+        return {{"name", name},
+                {"settings", settings, "Those that place its keys."},
+                maybe({"id", id})};
     }
 };
 // A restore gives these to a keyspace when it creates it.

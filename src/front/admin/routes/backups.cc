@@ -83,7 +83,7 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
     std::vector<ChildWords> children;
     for (const auto& [number, child] : state.find(id)->children) {
         if (const directory::Keyspace& one = *state.find(child); !one.is_opening) {
-            children.push_back({one.name, words_for(state, one)});
+            children.push_back({one.name, words_for(state, one), child.value});
             std::erase_if(children.back().settings, [](const std::string& word) {
                 return std::ranges::count(kPlacingSettings, word.substr(0, word.find('='))) == 0;
             });
