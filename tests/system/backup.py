@@ -576,26 +576,83 @@ def renamed(stack, folder):
     done(f"backup run {folder}", node)
     for names in "a old", "b a", "p-eu europe", "q r":
         distkv(at(node), f"keyspace rename {names}")
-    for name in "old", "a", "p", "r":
+    distkv(at(node), "keyspace create late")
+    for name in "old", "a", "p", "r", "late":
         done(f"backup run {folder} --keyspace {name}", node)
     notes = done(f"restore {folder}", new)["notes"]
     for user in "alice", "bob":
         client = Redis(new.resp)
         expect(f"{user} reads only what {user} has written",
                [client.ask(["AUTH", user, "pw"]), client.ask(["GET", "secret"])] == ["+OK", user])
-    expect("the restore names what it leaves out", "--keyspace a --as" in notes)
+    expect("the restore names only what it leaves out",
+           notes.count("left out") == 1 and "--keyspace late --as" in notes)
     expect_same("a renamed child comes once", dump(node, "p"), dump(new, "p"))
     expect_same("a renamed parent has its child", dump(node, "r"), dump(new, "q"))
 
-    # Now Bob's name passes to Alice's keyspace, which the run of the cluster fails to save.
-    for words in "rename a b", "rename old a", "set a access=closed":
-        distkv(at(node), f"keyspace {words}")
-    expect("that run fails", "error" in tried(f"backup run {folder}", node))
-    (third,) = start_nodes(stack, 1)
-    done(f"restore {folder}", third)
-    client = Redis(third.resp)
-    client.ask(["AUTH", "alice", "pw"])
-    expect("Alice does not get Bob's keys", client.ask(["GET", "secret"]) != "bob")
+
+def start_tenants(stack, place):
+    """Alice has `a` and its child `a-eu`, and Bob has `b` and `b-eu`. The cluster is backed up."""
+    node, = start_nodes(stack, 1)
+    for name, user in ("a", "alice"), ("b", "bob"):
+        distkv(at(node), f"keyspace create {name} journal=1h")
+        distkv(at(node), f"keyspace create {name}-eu parent={name} prefix=eu: journal=1h")
+        ask_all(connect(node, name), [
+            ["MSET", "who", user, "eu:who", user],
+            f"ACL SETUSER {user} on >pw keyspace={name} keyspaces={name},{name}-eu ~* +get".split()])
+    done(f"backup run {place}", node)
+    return node
+
+
+def swap(node, one, other):
+    for names in f"{one} spare", f"{other} {one}", f"spare {other}":
+        distkv(at(node), f"keyspace rename {names}")
+
+
+def restore_tenants(stack, place, lacking=None):
+    """Restores the cluster into a new one. It must fail exactly if a keyspace is `lacking`."""
+    node, = start_nodes(stack, 1)
+    error = tried(f"restore {place}", node).get("error", "")
+    for user, other in ("alice", "bob"), ("bob", "alice"):
+        client = Redis(node.resp)
+        client.ask(["AUTH", user, "pw"])
+        read = [client.ask(["GET", key]) for key in ("who", "eu:who")]
+        expect(f"{user} reads no key of {other}", other not in read)
+        if not lacking:
+            expect(f"{user} has both keys", read == [user, user])
+    expect(f"the restore names what it lacks: {error or 'nothing'}", lacking in error if lacking else not error)
+    return node
+
+
+def swapped_children(stack, folder):
+    node = start_tenants(stack, folder)
+    swap(node, "a-eu", "b-eu")
+    done(f"backup run {folder} --keyspace a", node)
+    new = restore_tenants(stack, folder)
+    expect("a child has the name that the users know", dump(new, "a-eu")["eu:who"][2] == "alice")
+
+
+def swapped_families(stack, folder):
+    """The children's last backups lie under each other's names. Then a name passes to a new child."""
+    node = start_tenants(stack, folder)
+    swap(node, "a", "b")
+    swap(node, "a-eu", "b-eu")
+    done(f"backup run {folder} --no-children", node)
+    restore_tenants(stack, folder)
+    distkv(at(node), "keyspace drop a-eu --yes")
+    distkv(at(node), f"keyspace create a-eu parent=a prefix=eu: allow={only_region(node)}")
+    expect("the run lacks the pinned child", "error" in tried(f"backup run {folder}", node))
+    restore_tenants(stack, folder, lacking="child a-eu")
+
+
+def swapped_after_take_over(stack, folder):
+    start_tenants(stack, folder)
+    node = restore_tenants(stack, folder)
+    swap(node, "a", "b")
+    done(f"backup run {folder} --keyspace a --take-over", node)
+    restore_tenants(stack, folder)
+    distkv(at(node), "keyspace set b access=closed")
+    expect("the run lacks a keyspace", "error" in tried(f"backup run {folder} --take-over", node))
+    restore_tenants(stack, folder, lacking="had the name b")
 
 
 def child_elsewhere(stack, folder):
@@ -763,6 +820,7 @@ def memory(stack, folder):
 
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, older_cluster, omitted, children, renamed, child_elsewhere,
+    swapped_children, swapped_families, swapped_after_take_over,
     exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
 
 

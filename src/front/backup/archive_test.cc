@@ -82,8 +82,8 @@ protected:
 
     // Returns the keys that a restore would write, or "-" if it refuses.
     std::string restored(std::optional<int> at) {
-        Result<Plan> plan = Plan::choose(Folder::open(archive_, "shop").value(),
-                                         at ? std::optional(second(*at)) : std::nullopt);
+        Result<Plan> plan = Catalog::open(archive_).value().choose(
+            "shop", {}, at ? std::optional(second(*at)) : std::nullopt);
         if (!plan || !plan->examine({})) {
             return "-";
         }
@@ -278,6 +278,18 @@ TEST_F(Backups, PruningKeepsTheBaseOfEveryKeptMoment) {
         }
     }
     EXPECT_EQ(files_.size(), 3U);
+}
+
+// Without a journal, such a backup does not say whose it is.
+TEST_F(Backups, AClusterOfRelease10GetsTheCopyThatItsOwnRunHasMade) {
+    run(base_at(10, ""), 10, {scanned("a")});
+    run(base_at(20, ""), 20, {scanned("b")});
+    const Manifest cluster =
+        run({.from = second(21), .keyspaces = {"shop"}, .shared = "u"}, 21, {});
+    run(base_at(30, ""), 30, {scanned("c")});
+    Catalog catalog = Catalog::open(archive_).value();
+    const Reference shop = catalog.keyspaces_of(cluster).value().at(0);
+    EXPECT_EQ(catalog.choose(shop.name, shop.identity, {}).value().moment, second(20));
 }
 
 TEST_F(Backups, NothingIsPrunedForABackupThatLacksAFile) {

@@ -104,6 +104,31 @@ Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
                     admin::value_in(settings, "allow")));
 }
 
+// A cluster that has no region of the backup's pin has other names for them. There, any pin that
+// the operator has set will do.
+Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin::Settings present,
+                                   admin::Settings saved) {
+    const std::string allow = admin::value_in(present, "allow");
+    const std::string pin = admin::value_in(saved, "allow");
+    if (pin.empty() || pin == "any") {
+        co_return Result<void>();
+    }
+    const admin::RegionList all = CO_TRY(co_await calls.ask(admin::kListRegions, {}));
+    bool knows_the_pin = false;
+    bool is_wider = false;
+    for (const auto& region : all.regions) {
+        knows_the_pin = knows_the_pin || lists(pin, region.name);
+        is_wider = is_wider || (lists(allow, region.name) && !lists(pin, region.name));
+    }
+    if (allow == "any" || (knows_the_pin && is_wider)) {
+        co_return base::fail(Errc::kInvalid,
+                             fmt::format("keyspace {} has allow={}, and the backup is pinned to "
+                                         "{}; first pin it within those regions",
+                                         name, allow, pin));
+    }
+    co_return Result<void>();
+}
+
 std::unexpected<base::Error> as_refusal(base::Error error) {
     error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
     return std::unexpected(std::move(error));

@@ -40,6 +40,10 @@ private:
 Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
                                     admin::Settings settings);
 
+// Refuses a keyspace that exists, and may have keys outside the pin of the backup.
+Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin::Settings present,
+                                   admin::Settings saved);
+
 // A view that the cluster refuses is only noted, so it does not cost the keys.
 Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Teller& teller);
 

@@ -1,7 +1,11 @@
-// What the manifest of a keyspace says beside its settings. It is stored as one more setting, so
-// release 1.0 can still read the manifest: its restore says that it does without that setting.
+// What a manifest says that release 1.0 does not know. It is stored where that release can still
+// read the manifest: a keyspace's as one more setting, and a cluster's in place of the cursor.
+//
+// A name may pass from one keyspace to another. So a manifest refers to a keyspace by its
+// *identity*, which is the id of its cluster and its own id there.
 #pragma once
 
+#include <algorithm>
 #include <ranges>
 #include <string>
 #include <vector>
@@ -19,31 +23,40 @@ inline std::string cluster_in(const std::string& cursor) {
     const auto parsed = service::FeedCursor::parse(cursor);
     return parsed ? to_string(parsed->cluster) : "";
 }
-inline std::uint64_t keyspace_in(const std::string& cursor) {
+inline std::string identity_of(const std::string& cluster, std::uint64_t keyspace) {
+    return cluster + '/' + std::to_string(keyspace);
+}
+inline std::string identity_in(const std::string& cursor, std::string otherwise) {
     const auto parsed = service::FeedCursor::parse(cursor);
-    return parsed ? parsed->keyspace.value : 0;
+    return parsed ? identity_of(cluster_in(cursor), parsed->keyspace.value) : std::move(otherwise);
 }
 
+// A keyspace as the manifest of its parent or its cluster knows it.
+struct Reference {
+    std::string name;
+    std::string identity;
+    admin::Settings settings = {};  // Those that place its keys. A cluster has only the parent.
+    std::uint64_t after_us = 0;     // It did not exist up to this moment.
+    bool is_left_out = false;       // The run of the cluster was not to save it in this place.
+
+    admin::Fields fields() {
+        return {{"name", name},
+                {"identity", identity},
+                {"settings", settings},
+                admin::maybe({"after_us", after_us}),
+                admin::maybe({"is_left_out", is_left_out})};
+    }
+};
+
 struct Facts {
-    struct Child {
-        std::string name;
-        admin::Settings settings;
-        std::uint64_t after_us = 0;  // It did not exist up to this moment.
-
-        admin::Fields fields() {
-            return {{"name", name}, {"settings", settings}, {"after_us", after_us}};
-        }
-    };
-
     std::vector<std::string> omitted = {};  // The first things that it lacks, each with the reason.
     // All that any run has found, also those that are not saved here.
-    std::vector<Child> children = {};
-    std::string cluster = {};       // The id of the one that it was read from.
+    std::vector<Reference> children = {};
+    std::vector<Reference> keyspaces = {};  // Of a cluster, by the names that its users know.
+    std::string cluster = {};               // The id of the one that it was read from.
     bool is_outdated = false;       // Its children have changed, or release 1.0 has made its base.
     bool is_from_old_node = false;  // A node of release 1.0 has served its base.
-    std::uint64_t id = 0;           // The keyspace's, in that cluster. 0: it is not known.
-    // If the name has meant another keyspace before: the moment of this one's first backup.
-    std::uint64_t named_us = 0;
+    std::string identity = {};
 
     admin::Fields fields() {
         return {admin::maybe({"omitted", omitted}),
@@ -51,16 +64,21 @@ struct Facts {
                 admin::maybe({"children", children}),
                 admin::maybe({"is_outdated", is_outdated}),
                 admin::maybe({"is_from_old_node", is_from_old_node}),
-                admin::maybe({"id", id}),
-                admin::maybe({"named_us", named_us})};
+                admin::maybe({"keyspaces", keyspaces}),
+                admin::maybe({"identity", identity})};
     }
 
-    // A manifest of release 1.0 has none. If it has a cursor, that tells whose it is.
+    // A manifest of release 1.0 has none. If it has a cursor, that tells whose it is. Otherwise it
+    // gets an identity that no other backup has.
     static Facts of(const Manifest& manifest) {
-        return admin::from_json<Facts>(admin::value_in(manifest.settings, kFactsSetting))
-            .value_or(Facts{.cluster = cluster_in(manifest.cursor),
-                            .is_outdated = !manifest.settings.empty(),
-                            .id = keyspace_in(manifest.cursor)});
+        const std::string text = manifest.keyspace.empty()
+                                     ? manifest.cursor
+                                     : admin::value_in(manifest.settings, kFactsSetting);
+        const std::string alone = manifest.keyspace + '@' + std::to_string(manifest.from.word);
+        return admin::from_json<Facts>(text).value_or(
+            Facts{.cluster = cluster_in(manifest.cursor),
+                  .is_outdated = !manifest.settings.empty(),
+                  .identity = identity_in(manifest.cursor, alone)});
     }
     // A damaged manifest must not make the folder forget whose its backups are.
     static Facts last_in(const Folder& folder) {
@@ -71,15 +89,19 @@ struct Facts {
         }
         return {};
     }
-    // `earlier` are the facts of the folder's last backup. A cluster that has replaced another has
-    // ids of its own for the same keyspaces. A backup that does not say whose it is counts as
-    // another keyspace's: a restore had better be old than give users keys that are not theirs.
-    void note_identity(const Manifest& manifest, const Facts& earlier) {
-        id = keyspace_in(manifest.cursor);
-        const bool is_another = earlier.cluster.empty()
-                                    ? earlier.is_outdated
-                                    : earlier.cluster == cluster && earlier.id != id;
-        named_us = is_another ? manifest.from.micros() : earlier.named_us;
+    // A dropped child stays in the list, because earlier moments need it.
+    void note_children(const std::vector<Reference>& present, time::Hlc until_before) {
+        for (const Reference& child : present) {
+            const auto known = std::ranges::find(children, child.identity, &Reference::identity);
+            if (known != children.end()) {
+                *known = {child.name, child.identity, child.settings, known->after_us};
+            } else {
+                children.push_back(
+                    {child.name, child.identity, child.settings, until_before.micros()});
+                is_outdated = is_outdated || until_before != time::Hlc{};
+            }
+        }
+        is_outdated = is_outdated || children.size() > present.size();
     }
     [[nodiscard]] std::string as_setting() const {
         return std::string(kFactsSetting) + '=' + admin::to_json(*this).line();

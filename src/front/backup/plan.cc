@@ -4,6 +4,7 @@
 #include <ranges>
 #include <span>
 
+#include "backup/settings.h"
 #include "backup/upkeep.h"
 #include "base/format.h"
 #include "model/hidden.h"
@@ -20,17 +21,6 @@ Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> momen
         backups.pop_back();
     }
     return folder.read(backups.back());
-}
-
-// Returns Facts::named_us of the keyspace that had the folder's name at that moment.
-std::uint64_t naming_at(const Folder& folder, time::Hlc moment) {
-    for (const std::string& name : folder.backups() | std::views::reverse) {
-        const Result<Manifest> manifest = folder.read(name);
-        if (manifest && Facts::of(*manifest).named_us <= moment.micros()) {
-            return Facts::of(*manifest).named_us;
-        }
-    }
-    return 0;
 }
 
 }  // namespace
@@ -54,36 +44,6 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
     return base::fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
-Result<Plan> Plan::choose(Folder folder, std::optional<time::Hlc> moment,
-                          std::optional<time::Hlc> named_at) {
-    const std::uint64_t naming = named_at ? naming_at(folder, *named_at) : 0;
-    const time::Hlc wanted = moment.value_or(time::kHlcMax);
-    std::vector<std::string> backups = folder.backups();
-    std::erase_if(backups, [begun = time_in_name(wanted.physical())](const std::string& name) {
-        return from_in(name) > begun;
-    });
-    if (!moment) {  // An older base may reach further, if two runs have overlapped.
-        std::ranges::stable_sort(backups, {}, until_in);
-    }
-    for (bool is_latest = true; !backups.empty(); backups.pop_back()) {
-        Manifest manifest = TRY(folder.read(backups.back()));
-        if (manifest.from > wanted || (named_at && Facts::of(manifest).named_us != naming)) {
-            continue;
-        }
-        const bool stands_in =
-            std::exchange(is_latest, false) && (!moment || manifest.cursor.empty());
-        if (wanted <= manifest.until || stands_in) {
-            TRY(wanted <= manifest.until ? Result<void>() : folder.check_has_newest(wanted));
-            const time::Hlc found = std::min(wanted, manifest.until);
-            return Plan{std::move(folder), std::move(manifest), found};
-        }
-    }
-    return base::fail(Errc::kNotFound,
-                      fmt::format("no backup of keyspace {} has the moment {}; `distkv backup "
-                                  "list` shows those that are kept",
-                                  folder.keyspace(), wanted));
-}
-
 Result<void> Plan::examine(const Teller& teller) {
     flushed.assign(model::kSlots, 0);
     const std::string what = manifest.keyspace + ": files checked";
@@ -96,6 +56,13 @@ Result<void> Plan::examine(const Teller& teller) {
         teller.progress(what, reader.files_begun() - 1, manifest.files.size());
     }
     return {};
+}
+
+void Plan::take_later_pin(const Reference& child, const Plan& parent) {
+    if (const std::string pin = admin::value_in(child.settings, "allow");
+        pin != "any" && manifest.until < parent.manifest.until) {
+        replace_setting(manifest.settings, "allow", pin);
+    }
 }
 
 bool Plan::overlaps(const Plan& other) const {
@@ -113,46 +80,110 @@ std::uint64_t Plan::run() const {
     return (base::Decoder(digest).fixed<std::uint64_t>().value() >> 12U) | 1U;
 }
 
-bool is_backup_of(const Archive& archive, const Manifest& manifest, const Facts::Child& child,
-                  const Plan& parent) {
-    const auto is_same = [&](std::string_view setting) {
-        return admin::value_in(manifest.settings, setting) ==
-               admin::value_in(child.settings, setting);
-    };
-    if (!is_same("prefix") || is_same("parent")) {
-        return is_same("prefix");
+// ---- Catalog
+
+Result<Catalog> Catalog::open(const Archive& archive) {
+    Catalog catalog;
+    for (const std::string& keyspace : TRY(archive.keyspaces())) {
+        Folder folder = TRY(Folder::open(archive, keyspace));
+        for (const std::string& name : folder.backups()) {
+            catalog.entries_.push_back({name, keyspace});
+        }
+        catalog.folders_.emplace(keyspace, std::move(folder));
     }
-    const auto folders = folders_of(archive, admin::value_in(manifest.settings, "parent"));
-    const Result<Plan> renamed =
-        folders ? Plan::choose(folders->front(), {}) : std::unexpected(folders.error());
-    const Facts ours = Facts::of(parent.manifest);
-    const Facts theirs = renamed ? Facts::of(renamed->manifest) : Facts{};
-    return ours.id != 0 && ours.id == theirs.id && ours.cluster == theirs.cluster;
+    std::ranges::sort(catalog.entries_, {}, &Entry::name);
+    return catalog;
 }
 
-bool has_only_later(const Archive& archive, const std::string& keyspace, time::Hlc named_at) {
-    const Result<Folder> folder = Folder::open(archive, keyspace);
-    if (!folder || folder->backups().empty()) {
-        return false;
+// Damage under another name, or another key there, must not cost this keyspace its restore.
+Result<std::optional<Manifest>> Catalog::read_if_of(
+    Entry& entry, const std::string& name, const std::optional<std::string>& identity) const {
+    const bool has_the_name = entry.keyspace == name;
+    if (!has_the_name && (!identity || entry.identity.value_or(*identity) != *identity)) {
+        return std::nullopt;
     }
-    const Result<Manifest> first = folder->read(folder->backups().front());
-    return first && Facts::of(*first).named_us > named_at.micros();
+    Result<Manifest> manifest = folders_.at(entry.keyspace).read(entry.name);
+    if (!manifest && (has_the_name || !is_unreadable(manifest.error()))) {
+        return std::unexpected(manifest.error());
+    }
+    entry.identity = manifest ? Facts::of(*manifest).identity : "";
+    if (!manifest || (identity && identity != entry.identity)) {
+        return std::nullopt;
+    }
+    return *std::move(manifest);
 }
 
-Result<void> tell_of_later(const Archive& archive, const Manifest& cluster,
-                           const std::set<std::string>& taken, const Teller& teller) {
-    for (const Folder& folder : TRY(folders_of(archive, {}))) {
-        const Result<Manifest> last = folder.read(folder.backups().back());
-        if (last && !folder.keyspace().empty() && last->until > cluster.until &&
-            (!taken.contains(folder.keyspace()) ||
-             Facts::of(*last).named_us > cluster.until.micros())) {
-            teller.note(fmt::format(
-                "A keyspace may have got the name {0} after the last backup of the whole cluster. "
-                "It is left out; to have it too: distkv restore PLACE --keyspace {0} --as NAME",
-                folder.keyspace()));
+Result<Plan> Catalog::choose(const std::string& name, const std::optional<std::string>& identity,
+                             std::optional<time::Hlc> moment) {
+    const time::Hlc wanted = moment.value_or(time::kHlcMax);
+    const std::string begun = time_in_name(wanted.physical());
+    std::vector<Entry*> backups;
+    for (Entry& entry : entries_) {
+        if (from_in(entry.name) <= begun) {
+            backups.push_back(&entry);
         }
     }
-    return {};
+    if (!moment) {  // An older base may reach further, if two runs have overlapped.
+        std::ranges::stable_sort(backups, {}, [](const Entry* one) { return until_in(one->name); });
+    }
+    for (bool is_latest = true; Entry* const entry : backups | std::views::reverse) {
+        std::optional<Manifest> manifest = TRY(read_if_of(*entry, name, identity));
+        if (!manifest || manifest->from > wanted) {
+            continue;
+        }
+        const bool stands_in =
+            std::exchange(is_latest, false) && (!moment || manifest->cursor.empty());
+        if (wanted <= manifest->until || stands_in) {
+            for (const std::string& keyspace : {name, entry->keyspace}) {
+                if (wanted > manifest->until && folders_.contains(keyspace)) {
+                    TRY(folders_.at(keyspace).check_has_newest(wanted));
+                }
+            }
+            const time::Hlc found = std::min(wanted, manifest->until);
+            return Plan{folders_.at(entry->keyspace), *std::move(manifest), found};
+        }
+    }
+    return base::fail(Errc::kNotFound,
+                      moment
+                          ? fmt::format("no backup of keyspace {} has the moment {}; `distkv "
+                                        "backup list` shows those that are kept",
+                                        name, wanted)
+                          : "no backup is known to be of the keyspace that had the name " + name);
+}
+
+// Release 1.0 lists only names. But it has written the list only after it had saved each of them.
+Result<std::vector<Reference>> Catalog::keyspaces_of(const Manifest& cluster) const {
+    std::vector<Reference> all = Facts::of(cluster).keyspaces;
+    if (!all.empty()) {
+        return all;
+    }
+    const std::string ended = time_in_name(cluster.until.physical());
+    for (const std::string& name : cluster.keyspaces) {
+        const auto saved = std::ranges::find_last_if(entries_, [&](const Entry& entry) {
+            return entry.keyspace == name && from_in(entry.name) <= ended;
+        });
+        Manifest its{.keyspace = name};  // No backup has the identity that this gives.
+        if (!saved.empty()) {
+            its = TRY(folders_.at(name).read(saved.front().name));
+        }
+        all.push_back({name, Facts::of(its).identity, its.settings});
+    }
+    return all;
+}
+
+void Catalog::tell_of_later(const Manifest& cluster, const std::set<std::string>& taken,
+                            const Teller& teller) const {
+    for (const auto& [name, folder] : folders_) {
+        const std::vector<std::string> backups = folder.backups();
+        if (!backups.empty() && until_in(backups.back()) > time_in_name(cluster.until.physical()) &&
+            !taken.contains(Facts::last_in(folder).identity)) {
+            teller.note(fmt::format(
+                "The last backup of {0} is not known to be of a keyspace that the cluster's backup "
+                "has. It is left out; to have it too: distkv restore PLACE --keyspace {0} --as "
+                "NAME",
+                name));
+        }
+    }
 }
 
 }  // namespace distkv::backup

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,13 +26,6 @@ struct Plan {
     std::vector<std::uint64_t> flushed = {};
     bool has_counters = false;  // Escrow counters.
 
-    // Without a moment it takes the newest. A copy that was made without a journal also stands for
-    // the time until the next backup, so the plan may have an earlier moment.
-    // A name may have meant several keyspaces in turn. With `named_at`, only the backups count of
-    // the one that had the name then.
-    static Result<Plan> choose(Folder folder, std::optional<time::Hlc> moment,
-                               std::optional<time::Hlc> named_at = {});
-
     // Reads all files that are needed, which shows that they are sound, and fills the last two.
     Result<void> examine(const Teller& teller);
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.
@@ -39,6 +33,13 @@ struct Plan {
         return !change.is_flush() && number > flushed.at(change.slot.value);
     }
 
+    [[nodiscard]] std::string mode() const { return admin::value_in(manifest.settings, "mode"); }
+    // An active keyspace can get no child. So a parent is primary until it has its children.
+    [[nodiscard]] bool begins_as_primary() const {
+        return mode() == "active" && !Facts::of(manifest).children.empty();
+    }
+    // A child's backup may be from before a pin that has kept it out of this place since.
+    void take_later_pin(const Reference& child, const Plan& parent);
     // Whether both are children of one parent, with prefixes that some key has in common.
     [[nodiscard]] bool overlaps(const Plan& other) const;
 
@@ -47,16 +48,43 @@ struct Plan {
     [[nodiscard]] std::uint64_t run() const;
 };
 
-// Whether the manifest is that child's. The parent may have had another name when it was made.
-bool is_backup_of(const Archive& archive, const Manifest& manifest, const Facts::Child& child,
-                  const Plan& parent);
+// Whether a file is damaged or has another key, so that another try would not read it either.
+inline bool is_unreadable(const base::Error& error) {
+    return error.code == Errc::kCorrupt || error.code == Errc::kInvalid;
+}
 
-// Whether all backups under that name are of a keyspace that has got it only after that moment.
-bool has_only_later(const Archive& archive, const std::string& keyspace, time::Hlc named_at);
+// The backups of all keyspaces in a place. It reads a manifest only when it must.
+class Catalog {
+public:
+    static Result<Catalog> open(const Archive& archive);  // The archive must outlive it.
 
-// Names the keyspaces that have got their names after the backup of a whole cluster. Its restore
-// leaves them out. `taken` has the names that it restores.
-Result<void> tell_of_later(const Archive& archive, const Manifest& cluster,
-                           const std::set<std::string>& taken, const Teller& teller);
+    // With an identity, the backups of that keyspace count, under whatever name. Without one, those
+    // under the name do. Without a moment it takes the newest. A copy that was made without a
+    // journal also stands for the time until the next backup, so the plan may have an earlier
+    // moment.
+    Result<Plan> choose(const std::string& name, const std::optional<std::string>& identity,
+                        std::optional<time::Hlc> moment);
+
+    // Returns the keyspaces that the manifest of a cluster refers to.
+    [[nodiscard]] Result<std::vector<Reference>> keyspaces_of(const Manifest& cluster) const;
+
+    // Names the backups that are later than the cluster's, and of none of these identities.
+    void tell_of_later(const Manifest& cluster, const std::set<std::string>& taken,
+                       const Teller& teller) const;
+
+private:
+    struct Entry {
+        std::string name;  // Of the manifest.
+        std::string keyspace;
+        std::optional<std::string> identity = {};  // Once it is read. Empty: it cannot be read.
+    };
+
+    // Returns nullopt if the backup is of another keyspace.
+    Result<std::optional<Manifest>> read_if_of(Entry& entry, const std::string& name,
+                                               const std::optional<std::string>& identity) const;
+
+    std::map<std::string, Folder> folders_;
+    std::vector<Entry> entries_;  // The oldest base first.
+};
 
 }  // namespace distkv::backup

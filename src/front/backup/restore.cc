@@ -10,10 +10,8 @@
 #include "backup/facts.h"
 #include "backup/plan.h"
 #include "backup/settings.h"
-#include "backup/upkeep.h"
 #include "base/format.h"
 #include "commands/copies/pieces.h"
-#include "service/feed.h"
 #include "world/scope.h"
 
 namespace distkv::backup {
@@ -108,7 +106,7 @@ public:
     // These come last: a limit would evict during the fill, and a journal would double it.
     Task<Result<void>> give_settings() {
         world::World& world = calls_.world();
-        for (const auto due = world.mono_now() + 1min; !was_done_ && begins_as_primary();) {
+        for (const auto due = world.mono_now() + 1min; !was_done_ && plan_.begins_as_primary();) {
             const Result<void> set = co_await calls_.set(name_, "mode=active");
             if (set || world.mono_now() > due) {
                 CO_TRY(set);
@@ -133,8 +131,8 @@ public:
         }
         CO_TRY(co_await calls_.set(name_, "access=readwrite"));
         world::World& world = calls_.world();
-        for (const auto due = world.mono_now() + 1min; mode() == "active" && world.mono_now() < due;
-             co_await world.sleep_for(100ms)) {
+        for (const auto due = world.mono_now() + 1min;
+             plan_.mode() == "active" && world.mono_now() < due; co_await world.sleep_for(100ms)) {
             if (CO_TRY(co_await copies_.fill_cursor()).position == kFilled) {
                 break;
             }
@@ -151,12 +149,6 @@ private:
     [[nodiscard]] std::unexpected<base::Error> refuse(const std::string& predicate) const {
         return base::fail(Errc::kInvalid, fmt::format("keyspace {} {}", name_, predicate));
     }
-    [[nodiscard]] std::string mode() const { return value_in(plan_.manifest.settings, "mode"); }
-
-    // An active keyspace can get no child. So a parent is primary until give_settings().
-    [[nodiscard]] bool begins_as_primary() const {
-        return mode() == "active" && !Facts::of(plan_.manifest).children.empty();
-    }
     [[nodiscard]] bool is_the_child(const Settings& present) const {
         return std::ranges::is_permutation(with(present, {"parent", "prefix"}),
                                            with(plan_.manifest.settings, {"parent", "prefix"}));
@@ -172,7 +164,7 @@ private:
             co_return refuse("exists, but is not that child of " + parent_->name_ +
                              "; drop it, or choose other names by --as");
         }
-        CO_TRY(co_await check_pin(value_in(*settings, "allow")));
+        CO_TRY(co_await check_pin_holds(calls_, name_, *settings, plan_.manifest.settings));
         const commands::FillCursor cursor = CO_TRY(co_await copies_.fill_cursor());
         const bool is_ours = cursor.run == plan_.run();
         if (is_ours && access_ == "closed") {
@@ -181,11 +173,11 @@ private:
         // A restore removes old cursors only from a primary keyspace without escrow counters.
         auto is_vacant = cursor.run == 0 ? copies_.is_flushed() : copies_.is_empty();
         const bool is_empty = CO_TRY(co_await std::move(is_vacant));
-        if (is_empty && (cursor.run == 0 || mode() != "active")) {
-            if (value_in(*settings, "mode") != mode() && !begins_as_primary()) {
+        if (is_empty && (cursor.run == 0 || plan_.mode() != "active")) {
+            if (value_in(*settings, "mode") != plan_.mode() && !plan_.begins_as_primary()) {
                 co_return refuse(fmt::format(
                     "needs the mode of the backup; first: distkv keyspace set {} mode={}", name_,
-                    mode()));
+                    plan_.mode()));
             }
             co_return State::kEmpty;
         }
@@ -202,28 +194,6 @@ private:
                                "--keyspace and --as under another name, or drop it");
     }
 
-    // A cluster that has no region of the backup's pin has other names for them. There, any pin
-    // that the operator has set will do.
-    Task<Result<void>> check_pin(std::string allow) {
-        const std::string pin = value_in(plan_.manifest.settings, "allow");
-        if (pin.empty() || pin == "any") {
-            co_return Result<void>();
-        }
-        const admin::RegionList all = CO_TRY(co_await calls_.ask(admin::kListRegions, {}));
-        bool knows_the_pin = false;
-        bool is_wider = false;
-        for (const auto& region : all.regions) {
-            knows_the_pin = knows_the_pin || lists(pin, region.name);
-            is_wider = is_wider || (lists(allow, region.name) && !lists(pin, region.name));
-        }
-        if (allow == "any" || (knows_the_pin && is_wider)) {
-            co_return refuse(fmt::format(
-                "has allow={}, and the backup is pinned to {}; first pin it within those regions",
-                allow, pin));
-        }
-        co_return Result<void>();
-    }
-
     // A client may have written between the first look and the closing.
     Task<Result<void>> close() {
         const std::string before = access_;
@@ -233,7 +203,7 @@ private:
             co_return refuse("was written meanwhile, and stays as it was");
         }
         const bool has_counters = !CO_TRY(co_await copies_.is_empty());
-        if (mode() == "active" || has_counters) {
+        if (plan_.mode() == "active" || has_counters) {
             co_return Result<void>();
         }
         co_return co_await copies_.empty();
@@ -244,7 +214,7 @@ private:
     Task<Result<void>> create() {
         Settings settings = with(plan_.manifest.settings, Names(std::begin(admin::kPlacingSettings),
                                                                 std::end(admin::kPlacingSettings)));
-        if (begins_as_primary()) {
+        if (plan_.begins_as_primary()) {
             settings = without(std::move(settings), {"mode"});
         }
         if (name_ != plan_.manifest.keyspace) {
@@ -256,7 +226,7 @@ private:
             all && avoid_dead_home(*all, settings)) {
             note("gets another home, because that of the backup is down.");
         }
-        const Creation creation(calls_, name_, mode());
+        const Creation creation(calls_, name_, plan_.mode());
         const Result<void> made = co_await creation.create_with(settings);
         if (!made && made.error().code == Errc::kInvalid &&
             (made.error().detail.contains("parent") || made.error().detail.contains("prefix"))) {
@@ -349,19 +319,26 @@ private:
 // The keyspaces of one restore. Each parent comes before its children.
 struct WholeRestore {
     Calls& calls;
-    const Archive& archive;
+    Catalog catalog;
     const RestoreOptions& options;
     const Teller& teller;
     bool is_cluster = false;
-    // When the users of a cluster were saved. Their rights go by the names of that moment.
-    std::optional<time::Hlc> named_at = {};
+    // The users of a cluster's backup have their rights by these names.
+    std::vector<Reference> of_cluster = {};
     std::deque<KeyspaceRestore> each = {};
     std::deque<KeyspaceRestore> without_keys = {};  // Children that are only reserved.
-    std::set<std::string> taken = {};  // Those of both lists, by their names in the backup.
+    std::set<std::string> taken = {};               // The identities that have had their turn.
+    RestoreOutcome outcome = {};
 
-    Result<Plan> plan_for(const std::string& keyspace) const {
-        Plan plan =
-            TRY(Plan::choose(TRY(folders_of(archive, keyspace)).front(), options.moment, named_at));
+    void lack(const std::string& what) {
+        outcome.lacks += (outcome.lacks.empty() ? "" : "; ") + what;
+    }
+    [[nodiscard]] bool has_any(const auto& fits) const {
+        return std::ranges::any_of(each, fits) || std::ranges::any_of(without_keys, fits);
+    }
+
+    Result<Plan> plan_for(const std::string& keyspace, const std::optional<std::string>& identity) {
+        Plan plan = TRY(catalog.choose(keyspace, identity, options.moment));
         if (!options.as.empty()) {  // The clients of the original must not write to a copy.
             plan.manifest.settings = without(std::move(plan.manifest.settings), {"database"});
         }
@@ -372,30 +349,27 @@ struct WholeRestore {
         return plan;
     }
 
+    // Makes the plan that of a child with these names. Returns false if it must be left out.
+    bool adopt(Plan& plan, const std::string& name, const std::string& parent) const {
+        plan.manifest.keyspace = name;
+        replace_setting(plan.manifest.settings, "parent", parent);
+        if (has_any([&](const KeyspaceRestore& one) { return one.plan().overlaps(plan); })) {
+            teller.note(fmt::format("Child {} is left out: a later one has its prefix.", name));
+            return false;
+        }
+        return true;
+    }
+
     // Changes nothing.
-    Task<Result<void>> add(std::string keyspace) {
-        if (!taken.insert(keyspace).second) {
-            co_return Result<void>();  // Its parent has brought it.
-        }
-        if (is_cluster && !options.moment && has_only_later(archive, keyspace, *named_at)) {
-            co_return Result<void>();  // tell_of_later() names it.
-        }
-        Plan plan = CO_TRY(plan_for(keyspace));
-        // The parent's backup may be newer than the cluster's, and know the child by another name.
-        const auto is_heir = [&](const auto& one) { return one.plan().overlaps(plan); };
-        if (std::ranges::any_of(each, is_heir) || std::ranges::any_of(without_keys, is_heir)) {
-            teller.note(fmt::format("Child {} is left out: a later one has its prefix.", keyspace));
-            co_return Result<void>();
-        }
+    Task<Result<void>> add(std::string name, Plan plan) {
         const Facts facts = Facts::of(plan.manifest);
-        KeyspaceRestore& parent = each.emplace_back(
-            calls, std::move(plan), options.as.empty() ? keyspace : options.as, is_cluster, teller);
+        KeyspaceRestore& parent =
+            each.emplace_back(calls, std::move(plan), name, is_cluster, teller);
         CO_TRY(co_await parent.check());
-        if (const Settings& settings = parent.plan().manifest.settings;
-            !is_cluster && options.as.empty() && !taken.contains(value_in(settings, "parent"))) {
-            CO_TRY(co_await check_lone_child(calls, keyspace, settings));
+        if (!is_cluster && options.as.empty()) {
+            CO_TRY(co_await check_lone_child(calls, name, parent.plan().manifest.settings));
         }
-        for (const Facts::Child& child : facts.children) {
+        for (const Reference& child : facts.children | std::views::reverse) {
             if (child.after_us < parent.plan().moment.micros()) {
                 CO_TRY(co_await add_child(parent, child));
             }
@@ -403,37 +377,61 @@ struct WholeRestore {
         co_return Result<void>();
     }
 
-    // The child may have been renamed since the backup. Its prefix tells which it is.
-    Task<std::string> name_for(const KeyspaceRestore& parent, const Facts::Child& child) {
-        const auto present = co_await children_of(calls, parent.name());
-        for (std::size_t i = 0; present && i < present->size(); ++i) {
-            if (with((*present)[i].settings, {"prefix"}) == with(child.settings, {"prefix"})) {
-                co_return (*present)[i].name;
-            }
+    // A wrong moment fails the whole restore, before it has changed anything.
+    Task<Result<void>> add_of_cluster(const Reference& keyspace, bool was_saved) {
+        if (keyspace.is_left_out || !taken.insert(keyspace.identity).second) {
+            co_return Result<void>();  // Its parent may have brought it.
         }
-        co_return parent.name() == parent.plan().manifest.keyspace
-            ? child.name
-            : parent.name() + '.' + child.name;
+        Result<Plan> found = plan_for(keyspace.name, keyspace.identity);
+        if (!found && found.error().code == Errc::kNotFound && !(options.moment && was_saved)) {
+            lack(found.error().detail);
+            co_return Result<void>();
+        }
+        Plan plan = CO_TRY(std::move(found));
+        const std::string parent = value_in(keyspace.settings, "parent");
+        const bool is_child = !value_in(plan.manifest.settings, "prefix").empty();
+        if (is_child && !std::ranges::contains(each, parent, &KeyspaceRestore::name)) {
+            lack(fmt::format("child {} is left out with its parent", keyspace.name));
+        } else if (!is_child || adopt(plan, keyspace.name, parent)) {
+            CO_TRY(co_await add(keyspace.name, std::move(plan)));
+        }
+        co_return Result<void>();
     }
 
-    Task<Result<void>> add_child(const KeyspaceRestore& parent, const Facts::Child& child) {
-        Result<Plan> found =
-            options.takes_children ? plan_for(child.name) : base::fail(Errc::kNotFound, "");
+    // A child that the cluster's backup does not know must not get the name of one that it knows.
+    Task<std::string> name_for(const KeyspaceRestore& parent, const Reference& child) {
+        if (auto present = co_await child_with_prefix(calls, parent.name(), child.settings)) {
+            co_return *std::move(present);
+        }
+        const auto known = std::ranges::find(of_cluster, child.identity, &Reference::identity);
+        if (known != of_cluster.end()) {
+            co_return known->name;
+        }
+        const std::string front = parent.name() + '.';
+        std::string name =
+            (parent.name() == parent.plan().manifest.keyspace ? "" : front) + child.name;
+        while (std::ranges::contains(of_cluster, name, &Reference::name) ||
+               has_any([&](const KeyspaceRestore& one) { return one.name() == name; })) {
+            name.insert(0, front);
+        }
+        co_return name;
+    }
+
+    Task<Result<void>> add_child(const KeyspaceRestore& parent, const Reference& child) {
+        Result<Plan> found = options.takes_children ? plan_for(child.name, child.identity)
+                                                    : base::fail(Errc::kNotFound, "");
         if (!found && found.error().code != Errc::kNotFound) {
             co_return std::unexpected(found.error());
         }
-        const bool is_saved = found && is_backup_of(archive, found->manifest, child, parent.plan());
+        const bool is_saved = found.has_value();
         Plan plan = is_saved ? *std::move(found)
                              : Plan{parent.plan().folder, {.settings = child.settings}, {}};
-        taken.insert(child.name);
+        taken.insert(child.identity);
         const std::string name = co_await name_for(parent, child);
-        plan.manifest.keyspace = name;
-        replace_setting(plan.manifest.settings, "parent", parent.name());
-        // The child's backup may be from before a pin that has kept it out of this place since.
-        if (const std::string pin = value_in(child.settings, "allow");
-            pin != "any" && plan.manifest.until < parent.plan().manifest.until) {
-            replace_setting(plan.manifest.settings, "allow", pin);
+        if (!adopt(plan, name, parent.name())) {
+            co_return Result<void>();
         }
+        plan.take_later_pin(child, parent.plan());
         (is_saved ? each : without_keys)
             .emplace_back(calls, std::move(plan), name, is_cluster, teller);
         if (is_saved) {
@@ -443,16 +441,14 @@ struct WholeRestore {
     }
 
     Task<Result<RestoreOutcome>> run() {
-        RestoreOutcome outcome;
         for (KeyspaceRestore& one : each) {
             outcome.restored.push_back(CO_TRY(co_await one.run()));
         }
         for (KeyspaceRestore& child : without_keys) {
             const std::string advice = CO_TRY(co_await child.reserve());
             if (options.takes_children) {
-                outcome.lacks +=
-                    fmt::format("{}this place has no backup of child {} for that moment, so {}",
-                                outcome.lacks.empty() ? "" : "; ", child.name(), advice);
+                lack(fmt::format("this place has no backup of child {} for that moment, so {}",
+                                 child.name(), advice));
             } else {
                 teller.note(fmt::format("Child {} is left out, so {}.", child.name(), advice));
             }
@@ -474,16 +470,21 @@ struct WholeRestore {
 Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, RestoreOptions options,
                                      const Teller& teller) {
     const Manifest whole = CO_TRY(what_to_restore(archive, options));
-    WholeRestore all{calls, archive, options, teller, !whole.shared.empty()};
-    all.named_at = all.is_cluster ? std::optional(whole.until) : std::nullopt;
-    for (const std::string& keyspace : whole.keyspaces) {
-        CO_TRY(co_await all.add(keyspace));
-    }
+    WholeRestore all{calls, CO_TRY(Catalog::open(archive)), options, teller, !whole.shared.empty()};
     if (all.is_cluster) {
+        all.of_cluster = CO_TRY(all.catalog.keyspaces_of(whole));
+        for (const Reference& one : all.of_cluster) {
+            CO_TRY(
+                co_await all.add_of_cluster(one, std::ranges::contains(whole.keyspaces, one.name)));
+        }
         if (!options.moment) {
-            CO_TRY(tell_of_later(archive, whole, all.taken, teller));
+            all.catalog.tell_of_later(whole, all.taken, teller);
         }
         CO_TRY(co_await add_shared(calls, whole.shared, teller));
+    } else {
+        const std::string& name = whole.keyspaces.front();
+        Plan plan = CO_TRY(all.plan_for(name, std::nullopt));
+        CO_TRY(co_await all.add(options.as.empty() ? name : options.as, std::move(plan)));
     }
     const RestoreOutcome outcome = CO_TRY(co_await all.run());
     for (std::size_t i = 0; all.is_cluster && i < whole.settings.size(); ++i) {

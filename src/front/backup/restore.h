@@ -27,7 +27,7 @@ struct Restored {
 
 struct RestoreOutcome {
     std::vector<Restored> restored = {};
-    // The children that have no backup here. If there are any, the restore has failed.
+    // The keyspaces that have no backup here. If there are any, the restore has failed.
     std::string lacks = {};
 };
 

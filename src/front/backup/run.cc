@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/api/cluster.h"
 #include "admin/api/views.h"
 #include "audit/anchor.h"
 #include "backup/events.h"
@@ -155,8 +156,7 @@ private:
             return std::nullopt;
         }
         Result<Manifest> last = folder.read(backups.back());
-        earlier_ = Facts::last_in(folder);
-        owner_ = options_.takes_over ? "" : earlier_.cluster;
+        owner_ = options_.takes_over ? "" : Facts::last_in(folder).cluster;
         const Result<void> whole =
             last ? folder.check_has_files(*last) : std::unexpected(last.error());
         if (!whole && whole.error().code == Errc::kCorrupt) {
@@ -299,9 +299,8 @@ private:
                                      "cluster status` and `distkv txn list`");
             }
         }
-        note_children(CO_TRY(co_await children_of(calls_, options_.keyspace)), until_before);
-        facts_.note_identity(manifest, earlier_);
-        earlier_ = facts_;
+        facts_.note_children(CO_TRY(co_await children()), until_before);
+        facts_.identity = identity_in(manifest.cursor, {});
         manifest.settings = settings_;
         manifest.settings.push_back(facts_.as_setting());
         manifest.cursor = has_journal_ && !manifest.is_blurred ? manifest.cursor : "";
@@ -312,18 +311,14 @@ private:
         co_return std::move(manifest);
     }
 
-    // A dropped child stays in the list, because earlier moments need it.
-    void note_children(const std::vector<admin::ChildWords>& present, time::Hlc until_before) {
-        for (const auto& [name, settings] : present) {
-            const auto known = std::ranges::find(facts_.children, name, &Facts::Child::name);
-            if (known != facts_.children.end()) {
-                known->settings = settings;
-            } else {
-                facts_.children.push_back({name, settings, until_before.micros()});
-                facts_.is_outdated = facts_.is_outdated || until_before != time::Hlc{};
-            }
+    Task<Result<std::vector<Reference>>> children() {
+        std::vector<Reference> all;
+        const auto present = CO_TRY(co_await children_of(calls_, options_.keyspace));
+        for (const admin::ChildWords& child : present) {
+            std::string identity = co_await identify(calls_, archive_, facts_.cluster, child);
+            all.push_back({child.name, std::move(identity), child.settings});
         }
-        facts_.is_outdated = facts_.is_outdated || facts_.children.size() > present.size();
+        co_return all;
     }
 
     Result<void> take(const model::Change& change, Writer& writer) {
@@ -392,7 +387,6 @@ private:
     Settings settings_;
     bool has_old_node_ = false;  // Release 1.0 leaves escrow counters out, and does not say so.
     Facts facts_;                // Of the backup that is being written, or was written last.
-    Facts earlier_;              // Of the last one that is finished.
     PackKeeper packs_{archive_, options_.events_from};
     std::set<std::string> lacking_packs_;  // Those that `facts_` has named.
     std::string owner_;                    // The cluster of the last backup. Empty: any may go on.
@@ -430,7 +424,7 @@ Task<Result<void>> run_for_family(Calls& calls, const Archive& archive, RunOptio
     co_return Result<void>();
 }
 
-// Its manifest comes last, so each keyspace that it names has a backup, if only an earlier one.
+// Its manifest comes last. The list that release 1.0 reads has only keyspaces with a backup.
 Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOptions options,
                                    const Teller& teller, Outcome& outcome) {
     const Folder folder = CO_TRY(Folder::open(archive, {}));
@@ -443,6 +437,7 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
     Bytes shared = CO_TRY(co_await calls.send(std::move(question))).body;
     Manifest manifest{.shared = std::move(shared)};
     const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
+    Facts facts{.cluster = CO_TRY(co_await calls.ask(admin::kClusterStatus, {})).cluster.id};
     std::set<std::string> views;  // A restore builds them again.
     const auto listed = CO_TRY(co_await calls.ask(admin::kListViews, {}));
     for (const admin::ViewInfo& view : listed.views) {
@@ -450,33 +445,35 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
         manifest.settings.push_back(admin::to_json(view.definition).line());
     }
     for (const admin::KeyspaceInfo& keyspace : list.keyspaces) {
-        const bool is_child = !keyspace.policy.text("prefix").empty();
-        if ((is_child && !options.takes_children) || keyspace.state == "dropping" ||
-            keyspace.name.starts_with("_orphans.") || keyspace.name.starts_with("_view.") ||
-            views.contains(keyspace.name)) {
+        if (keyspace.state == "dropping" || keyspace.name.starts_with("_orphans.") ||
+            keyspace.name.starts_with("_view.") || views.contains(keyspace.name)) {
             continue;
         }
         std::string allow = keyspace.policy.text("allow");
         std::erase(allow, ' ');
-        // A parent that is saved here is not whole without its child, so the child's run must fail.
-        const bool is_needed =
-            is_child && std::ranges::count(manifest.keyspaces, keyspace.policy.text("parent")) > 0;
+        const std::string parent = keyspace.policy.text("parent");
+        const bool is_child = !keyspace.policy.text("prefix").empty();
+        const bool is_wanted = !is_child || options.takes_children;
         const Result<void> fits = archive.check_pin(allow);
-        if (!fits && options.skips_pinned && !is_needed) {
+        const admin::ChildWords words{keyspace.name, {"allow=" + allow}, keyspace.id};
+        const std::string identity = co_await identify(calls, archive, facts.cluster, words);
+        facts.keyspaces.push_back(
+            {keyspace.name, identity, {"parent=" + parent}, 0, !is_wanted || !fits});
+        // A parent that is saved here is not whole without its child, so the child's run must fail.
+        const bool is_needed = is_child && std::ranges::count(manifest.keyspaces, parent) > 0;
+        if (is_wanted && !fits && options.skips_pinned && !is_needed) {
             teller.note(
                 fmt::format("Keyspace {} is left out: {}.", keyspace.name, fits.error().detail));
-            continue;
-        }
-        options.keyspace = keyspace.name;
-        CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
-        // If that has failed, the backups under its name may be those of a former keyspace. A node
-        // of release 1.0 gives no id, and a cluster that takes over has other ids than its backups.
-        const Folder its = CO_TRY(Folder::open(archive, keyspace.name));
-        if (fits && !its.backups().empty() &&
-            (!keyspace.id || options.takes_over || Facts::last_in(its).id == keyspace.id)) {
-            manifest.keyspaces.push_back(keyspace.name);
+        } else if (is_wanted) {
+            options.keyspace = keyspace.name;
+            CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+            const Folder its = CO_TRY(Folder::open(archive, keyspace.name));
+            if (fits && Facts::last_in(its).identity == identity) {
+                manifest.keyspaces.push_back(keyspace.name);
+            }
         }
     }
+    manifest.cursor = admin::to_json(facts).line();
     for (const Saved& saved : outcome.saved) {
         manifest.from = manifest.until = std::max(manifest.until, saved.until);
     }

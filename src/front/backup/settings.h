@@ -8,6 +8,7 @@
 #include "admin/api/backups.h"
 #include "admin/api/regions.h"
 #include "admin/calls.h"
+#include "backup/facts.h"
 #include "base/format.h"
 
 namespace distkv::backup {
@@ -54,6 +55,31 @@ inline Task<Result<std::vector<admin::ChildWords>>> children_of(admin::Calls& ca
         }
     }
     co_return children;
+}
+
+// A child may have been renamed since its backup. Its prefix tells which it is.
+inline Task<std::optional<std::string>> child_with_prefix(admin::Calls& calls, std::string parent,
+                                                          admin::Settings settings) {
+    const auto present = co_await children_of(calls, std::move(parent));
+    for (std::size_t i = 0; present && i < present->size(); ++i) {
+        if (with((*present)[i].settings, {"prefix"}) == with(settings, {"prefix"})) {
+            co_return (*present)[i].name;
+        }
+    }
+    co_return std::nullopt;
+}
+
+// A node of release 1.0 tells the id only in a cursor, and that comes with a page of keys. If they
+// may not be read, the keyspace gets an identity that no backup has.
+inline Task<std::string> identify(admin::Calls& calls, const Archive& archive, std::string cluster,
+                                  admin::ChildWords keyspace) {
+    std::string unknown = keyspace.name + "@unknown";
+    if (keyspace.id || !archive.check_pin(admin::value_in(keyspace.settings, "allow"))) {
+        co_return keyspace.id ? identity_of(cluster, *keyspace.id) : unknown;
+    }
+    const admin::CopiesClient copies = calls.copies(keyspace.name);
+    const Result<service::CopyPage> page = co_await copies.read("snapshot");
+    co_return identity_in(page ? page->cursor : "", std::move(unknown));
 }
 
 // A restore often follows the loss of a region. A keyspace whose first home is there would

@@ -159,7 +159,7 @@ Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string
     if (!keyspace.empty()) {
         // The caller finds out by itself if this manifest is damaged.
         const Result<Manifest> last = folders.front().read(folders.front().backups().back());
-        for (const Facts::Child& child : Facts::of(last.value_or(Manifest())).children) {
+        for (const Reference& child : Facts::of(last.value_or(Manifest())).children) {
             if (Folder folder = TRY(Folder::open(archive, child.name)); !folder.backups().empty()) {
                 folders.push_back(std::move(folder));
             }
