@@ -655,6 +655,17 @@ def swapped_after_take_over(stack, folder):
     restore_tenants(stack, folder, lacking="had the name b")
 
 
+def swapped_and_pruned(stack, folder):
+    node = start_tenants(stack, folder)
+    swap(node, "a", "b")
+    done(f"backup run {folder} --keyspace a --keep 0s", node)
+    restore_tenants(stack, folder)
+    done(f"backup run {folder} --keyspace b", node)
+    done(f"backup prune {folder} --keep 0s")
+    restore_tenants(stack, folder)
+    expect("no base stays without need", len(list(folder.glob("keyspaces/[ab]/*.manifest"))) == 2)
+
+
 def child_elsewhere(stack, folder):
     """The place of the parent is outside the pin of a child."""
     (node,), (new,) = start_nodes(stack, 1), start_nodes(stack, 1)
@@ -820,7 +831,7 @@ def memory(stack, folder):
 
 CASES = {case.__name__: case for case in (
     under_load, killed, archived, whole_cluster, older_cluster, omitted, children, renamed, child_elsewhere,
-    swapped_children, swapped_families, swapped_after_take_over,
+    swapped_children, swapped_families, swapped_after_take_over, swapped_and_pruned,
     exported_children, damaged_stream, second_place, shared_place, changing_mode, pinned, s3, memory)}
 
 

@@ -287,6 +287,8 @@ TEST_F(Backups, AClusterOfRelease10GetsTheCopyThatItsOwnRunHasMade) {
     const Manifest cluster =
         run({.from = second(21), .keyspaces = {"shop"}, .shared = "u"}, 21, {});
     run(base_at(30, ""), 30, {scanned("c")});
+    pruned(100);
+    EXPECT_EQ(restored(10), "-");
     Catalog catalog = Catalog::open(archive_).value();
     const Reference shop = catalog.keyspaces_of(cluster).value().at(0);
     EXPECT_EQ(catalog.choose(shop.name, shop.identity, {}).value().moment, second(20));

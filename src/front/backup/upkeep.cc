@@ -5,6 +5,7 @@
 
 #include "admin/calls.h"
 #include "backup/facts.h"
+#include "backup/plan.h"
 #include "base/format.h"
 #include "base/log.h"
 #include "commands/copies/pieces.h"
@@ -97,15 +98,49 @@ struct Verifier {
     }
 };
 
+// Returns the bases, as KEYSPACE/FROM, that a restore of the cluster or of a parent would take.
+// They need not be the last of their folders, because a name may have passed to another keyspace.
+Result<std::set<std::string>> bases_in_use(const Archive& archive) {
+    Catalog catalog = TRY(Catalog::open(archive));
+    std::vector<Reference> wanted;
+    for (const Folder& folder : TRY(folders_of(archive, {}))) {
+        const Result<Manifest> last = folder.read(folder.backups().back());
+        if (!last && !is_unreadable(last.error())) {
+            return std::unexpected(last.error());
+        }
+        if (last && folder.keyspace().empty()) {
+            wanted.append_range(TRY(catalog.keyspaces_of(*last)));
+        } else if (last) {
+            wanted.append_range(Facts::of(*last).children);
+        }
+    }
+    std::set<std::string> bases;
+    for (std::size_t i = 0; i < wanted.size(); ++i) {
+        const Result<Plan> plan = catalog.choose(wanted[i].name, wanted[i].identity, {});
+        if (!plan && plan.error().code != Errc::kNotFound && !is_unreadable(plan.error())) {
+            return std::unexpected(plan.error());
+        }
+        if (plan && bases
+                        .insert(plan->folder.keyspace() + '/' +
+                                time_in_name(plan->manifest.from.physical()))
+                        .second) {
+            wanted.append_range(Facts::of(plan->manifest).children);
+        }
+    }
+    return bases;
+}
+
 // Receipts come first, then manifests. If it is killed, files are left over, but no backup lacks
 // one.
-Result<std::vector<std::string>> needless_in(const Folder& folder, const std::string& oldest) {
+Result<std::vector<std::string>> needless_in(const Folder& folder, const std::string& oldest,
+                                             const std::set<std::string>& in_use) {
     const std::vector<std::string> backups = folder.backups();
     TRY(folder.check_has_newest());  // Its files are needed if it is put back.
     std::set<std::string> kept;
     for (std::size_t i = 0; i < backups.size(); ++i) {
         if (i + 1 == backups.size() || until_in(backups[i]) >= oldest ||
-            from_in(backups[i + 1]) >= oldest) {
+            from_in(backups[i + 1]) >= oldest ||
+            in_use.contains(fmt::format("{}/{}", folder.keyspace(), from_in(backups[i])))) {
             const Manifest manifest = TRY(folder.read(backups[i]));
             if (i + 1 == backups.size()) {
                 TRY(folder.check_has_files(manifest));
@@ -213,8 +248,10 @@ Result<Verified> verify(const Archive& archive, const std::string& keyspace, con
 Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,
                             time::WallTime oldest, const Teller& teller) {
     std::uint64_t removed = 0;
-    for (const Folder& folder : TRY(folders_of(archive, keyspace))) {
-        const std::vector<std::string> needless = TRY(needless_in(folder, time_in_name(oldest)));
+    const std::vector<Folder> folders = TRY(folders_of(archive, keyspace));
+    const std::set<std::string> in_use = TRY(bases_in_use(archive));
+    for (const Folder& folder : folders) {
+        const auto needless = TRY(needless_in(folder, time_in_name(oldest), in_use));
         for (std::size_t i = 0; i < needless.size(); ++i, ++removed) {
             teller.progress(folder.keyspace() + ": files removed", i, needless.size());
             TRY(folder.remove(needless[i]));
