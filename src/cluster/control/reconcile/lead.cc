@@ -29,6 +29,13 @@ bool reaches_more(const Probes& probes, NodeId other) {
            last->news.hears.size() > probes.hears().size();
 }
 
+// Whether this node's copy of the directory stands still. A full disk refuses the directory's
+// entries, but may still store a vote, so its node can win an election.
+bool gets_no_fresh_copy(const Probes& probes) {
+    return probes.reports(probes.here(), Condition::kCutOff) ||
+           probes.reports(probes.here(), Condition::kDiskFull);
+}
+
 std::vector<model::Origin> origins_of_peers(const directory::State& state, GroupId group) {
     std::vector<model::Origin> peers;
     for (const GroupId peer : state.peers_of(group)) {
@@ -139,8 +146,9 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
         world_.log().info("members_changed",
                           {{"group", group}, {"now", to_string(here->core.membership())}});
     }
-    // Any voter may lead, so this alone needs no fresh copy.
-    const bool is_unfit = probes_.reports(world_.node(), Condition::kCutOff) || clock_.is_ahead();
+    // Any voter may lead, so this alone needs no fresh copy. A node that can get none must do it
+    // first, or it would lead for ever without serving.
+    const bool is_unfit = gets_no_fresh_copy(probes_) || clock_.is_ahead();
     if (is_unfit && CO_TRY(co_await hand_to_better(group))) {
         co_return Result<void>();
     }

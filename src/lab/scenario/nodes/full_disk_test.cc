@@ -1,0 +1,88 @@
+// Tests that a node without a free block does not keep the lead of a partition. Its copy of the
+// directory stands still, but it can win elections: a real log has room in the file that it writes.
+#include "directory/branch.h"
+#include "scenario/regions/globe_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+// Three nodes in one region. The story is told beside the node whose disk fills up.
+class FullThird : public ThreeNodes {
+public:
+    static constexpr std::uint64_t kFull = 3;
+
+    FullThird() : ThreeNodes(1, 120s, Regions(3, three_continents().front()), true) {
+        keep_defaults();
+    }
+    void tell(const std::function<Task<void>(Globetrotter&)>& story) {
+        act(13s, kFull, [&](node::Running& running) -> Task<void> {
+            Globetrotter here{running};
+            co_await here.settle();
+            co_await story(here);
+        });
+        play();
+    }
+    void fill() { spawn(kFull, stay_full(*running(kFull))); }
+
+    // A leader that is removed from its group does this too, and knows nothing of disks.
+    Task<void> hand_to_full(base::GroupId group) {
+        const multiraft::GroupView& there = *running(kFull)->host.find(group);
+        for (std::uint64_t node = 1; node < kFull; ++node) {
+            if (multiraft::Host& host = running(node)->host; host.find(group)->is_leader()) {
+                spawn(node, transfer(host, group, there.replica));
+            }
+        }
+        for (int i = 0; i < 1000 && !there.is_leader(); ++i) {
+            co_await running(kFull)->world.sleep_for(100us);
+        }
+        EXPECT_TRUE(there.is_leader());
+    }
+
+private:
+    static Task<void> transfer(multiraft::Host& host, base::GroupId group, raft::ReplicaId to) {
+        EXPECT_TRUE(co_await host.transfer(group, to));
+    }
+
+    // A simulated disk that is full refuses votes too. So this sets the condition instead, anew
+    // after each look of the node at its disk.
+    static Task<void> stay_full(node::Running& running) {
+        running.room.set_reserve(std::uint64_t{4} << 40U);
+        while (!running.room.is_short()) {
+            co_await running.world.sleep_for(100us);
+        }
+        for (;; co_await running.world.sleep_for(100us)) {
+            running.probes.set_condition(control::Condition::kDiskFull, true);
+        }
+    }
+};
+
+TEST(FullDisk, ALeaderThatCannotReadTheDirectoryHandsOver) {
+    FullThird planet;
+    planet.tell([&](Globetrotter& here) -> Task<void> {
+        // Nobody writes to it, so the full node's log stays good enough to be elected.
+        EXPECT_EQ(co_await here.create(R"("name":"idle")"), "OK");
+        co_await here.settle();
+        planet.fill();
+        co_await here.node.world.sleep_for(2s);
+        planet.ask_at(0s, 1,
+                      {.method = "POST",
+                       .target = "/v1/keyspaces",
+                       .body = R"({"name":"new"})",
+                       .is_json = true});
+        co_await here.node.world.sleep_for(3s);
+        EXPECT_TRUE(planet.running(1)->directory.state().keyspace_named("new"));
+        EXPECT_FALSE(here.state().keyspace_named("new"));
+
+        for (const base::GroupId group :
+             here.state().branches_in(*here.state().keyspace_named("idle"))) {
+            co_await planet.hand_to_full(group);
+        }
+        EXPECT_FALSE(planet.verdict_at(1).healthy);
+        co_await here.node.world.sleep_for(1s);
+        EXPECT_EQ(planet.led_by(FullThird::kFull), 0U);
+        EXPECT_EQ(co_await here.at(1, "SELECT idle,MSET a 1 b 2 c 3 d 4"), "OK");
+    });
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test
