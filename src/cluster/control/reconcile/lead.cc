@@ -363,16 +363,22 @@ Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
                                may_lead(world_.node()) && directory::is_adding(*partition);
     }
     now.stays = wanted.contains(group.replica);
+    // A full node takes no write, and its copy may be too old to tell who stays. So any voter that
+    // is well is better, even one that leaves.
+    const bool is_full = probes_.reports(world_.node(), Condition::kDiskFull);
     for (const raft::Member& voter : group.core.membership().voters) {
         if (voter.id == group.replica) {
             continue;
         }
-        const bool can = may_take_over(group, voter.id);
-        const auto away =
-            can ? host_.round_trip(*client_.addresses().address_of(group.id, voter.id))
-                : time::Duration{};
-        now.others.push_back(
-            {.id = voter.id, .stays = wanted.contains(voter.id), .can = can, .away = away});
+        Voter other{.id = voter.id,
+                    .stays = wanted.contains(voter.id),
+                    .can = may_take_over(group, voter.id)};
+        if (other.can) {
+            const world::Address at = *client_.addresses().address_of(group.id, voter.id);
+            other.away = host_.round_trip(at);
+            other.stays = other.stays || (is_full && !probes_.conditions_of(at.node).bar_leading());
+        }
+        now.others.push_back(other);
     }
     return now;
 }

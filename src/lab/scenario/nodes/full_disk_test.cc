@@ -84,5 +84,20 @@ TEST(FullDisk, ALeaderThatCannotReadTheDirectoryHandsOver) {
     });
 }
 
+// The full node would not learn of it if the drains were taken back.
+TEST(FullDisk, ALeaderHandsOverEvenToANodeThatDrains) {
+    FullThird planet;
+    planet.tell([&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.call("POST", "/v1/cluster/nodes/1/drain", ""), "OK");
+        EXPECT_EQ(co_await here.call("POST", "/v1/cluster/nodes/2/drain", ""), "OK");
+        co_await here.node.world.sleep_for(5s);
+        EXPECT_EQ(planet.busiest(), FullThird::kFull);
+        planet.fill();
+        co_await here.node.world.sleep_for(2s);
+        EXPECT_EQ(planet.led_by(FullThird::kFull), 0U);
+        EXPECT_EQ(co_await here.at(1, "MSET a 1 b 2 c 3 d 4"), "OK");
+    });
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
