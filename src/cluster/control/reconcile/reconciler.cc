@@ -99,12 +99,21 @@ Task<void> Reconciler::run() {
         co_await client_.copy().changed();
         co_return Result<void>();
     };
-    for (;;) {
-        client_.addresses().learn_from_copy();
-        reconcile_led_groups();
-        co_await do_duties();
+    const auto pause = [&]() -> Task<void> {
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.next_multiple(kReconcileEvery), changed()));
+    };
+    // A duty may wait for as long as the disk is full, and just then the groups need other leaders.
+    const auto keep_doing_duties = [&]() -> Task<void> {
+        for (;; co_await pause()) {
+            co_await do_duties();
+        }
+    };
+    world::Scope duties(world_.scheduler());
+    duties.spawn("duties", keep_doing_duties());
+    for (;; co_await pause()) {
+        client_.addresses().learn_from_copy();
+        reconcile_led_groups();
     }
 }
 

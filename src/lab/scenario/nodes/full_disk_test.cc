@@ -6,6 +6,55 @@
 namespace distkv::scenario::test {
 namespace {
 
+// Takes no batch while `stalls` is set, as RocksDB after a flush that found no room.
+class StallingEngine : public storage::Engine {
+public:
+    using Snapshot = storage::Snapshot;
+    using Range = storage::Range;
+
+    StallingEngine(std::unique_ptr<Engine> below, const bool& stalls)
+        : below_(std::move(below)), stalls_(stalls) {}
+
+    Result<storage::Sequence> apply(const storage::Batch& batch) override {
+        return stalls_ ? base::fail(Errc::kRetry, "writes are stalled") : below_->apply(batch);
+    }
+
+    Result<storage::Lookup> get(ByteView key, const Snapshot* at) override {
+        return below_->get(key, at);
+    }
+    Result<storage::First> first(ByteView from, ByteView until) override {
+        return below_->first(from, until);
+    }
+    Result<std::unique_ptr<storage::Cursor>> cursor(Range range, const Snapshot* at) override {
+        return below_->cursor(std::move(range), at);
+    }
+    std::unique_ptr<Snapshot> snapshot() override { return below_->snapshot(); }
+    Task<Result<void>> prefetch(std::vector<Bytes> keys, const Snapshot* at) override {
+        return below_->prefetch(std::move(keys), at);
+    }
+    Task<Result<void>> prefetch_ranges(std::vector<Range> ranges, std::size_t bytes_max,
+                                       const Snapshot* at) override {
+        return below_->prefetch_ranges(std::move(ranges), bytes_max, at);
+    }
+    Task<Result<void>> flush() override { return below_->flush(); }
+    [[nodiscard]] storage::Sequence durable() const override { return below_->durable(); }
+    Task<Result<void>> compact(Range range) override { return below_->compact(std::move(range)); }
+    [[nodiscard]] storage::EngineStats stats() const override { return below_->stats(); }
+    Task<Result<std::uint64_t>> disk_bytes(Range range) override {
+        return below_->disk_bytes(std::move(range));
+    }
+
+private:
+    std::unique_ptr<Engine> below_;
+    const bool& stalls_;
+};
+
+Task<Result<std::unique_ptr<storage::Engine>>> open_stalling(
+    Task<Result<std::unique_ptr<storage::Engine>>> opening, const bool& stalls) {
+    auto below = CO_TRY(co_await std::move(opening));
+    co_return std::make_unique<StallingEngine>(std::move(below), stalls);
+}
+
 // Three nodes in one region. The story is told beside the node whose disk fills up.
 class FullThird : public ThreeNodes {
 public:
@@ -92,6 +141,31 @@ TEST(FullDisk, ALeaderHandsOverEvenToANodeThatDrains) {
         EXPECT_EQ(co_await here.call("POST", "/v1/cluster/nodes/2/drain", ""), "OK");
         co_await here.node.world.sleep_for(5s);
         EXPECT_EQ(planet.busiest(), FullThird::kFull);
+        planet.fill();
+        co_await here.node.world.sleep_for(2s);
+        EXPECT_EQ(planet.led_by(FullThird::kFull), 0U);
+        EXPECT_EQ(co_await here.at(1, "MSET a 1 b 2 c 3 d 4"), "OK");
+    });
+}
+
+TEST(FullDisk, AReplicaThatCannotBeDestroyedDelaysNoHandOver) {
+    bool stalls = false;
+    FullThird planet;
+    planet.configure = [&stalls](node::AssemblyOptions& options) {
+        options.open_engine = [&stalls, open = options.open_engine](world::World& world) {
+            return world.node().value == FullThird::kFull ? open_stalling(open(world), stalls)
+                                                          : open(world);
+        };
+    };
+    planet.tell([&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.create(R"("name":"old")"), "OK");
+        co_await here.settle();
+        EXPECT_EQ(co_await here.at(1, "SELECT old,MSET a 1 b 2 c 3 d 4"), "OK");
+        stalls = true;
+        EXPECT_EQ(co_await here.call("DELETE", "/v1/keyspaces/old", ""), "OK");
+        co_await here.node.world.sleep_for(3s);
+        EXPECT_FALSE(here.node.store.being_removed().empty());
+        EXPECT_GT(planet.led_by(FullThird::kFull), 0U);
         planet.fill();
         co_await here.node.world.sleep_for(2s);
         EXPECT_EQ(planet.led_by(FullThird::kFull), 0U);
