@@ -129,7 +129,7 @@ private:
             const directory::State& state = visitor_.node.directory.state();
             const model::KeyspaceId id = *state.keyspace_named("carts");
             const auto is_sealed = [&](base::GroupId home) { return state.find(home)->is_sealed; };
-            while (words[1] == "sealed" ? std::ranges::none_of(state.branches_in(id), is_sealed)
+            while (words[1] == "sealed" ? !std::ranges::all_of(state.branches_in(id), is_sealed)
                                         : state.find(id)->changing > 0) {
                 co_await world.sleep_for(1ms);
             }

@@ -18,7 +18,7 @@
 //     PUT /v1/a {} done        also POST and DELETE, with a body and what the answer must contain
 //     refused /v1/a {} why     a PUT that must fail with those words
 //     release 2 eu-west 50 200 text   node 2 is asked to release 50 `seats`, or with ? to list
-//     until sealed, changed    node 1 has heard that of one partition; that all have the new mode
+//     until sealed, changed    node 1 has heard that of all partitions; that all have the new mode
 //     remains 3 1, losses 0    so many replicas of dropped branches; losses that sessions hear of
 #pragma once
 
