@@ -76,6 +76,18 @@ bool has_long_attempt(partition::LocalReplicas& replicas, GroupId group) {
            });
 }
 
+std::optional<raft::Change> next_change_of(const directory::State& state,
+                                           const multiraft::GroupView& leader) {
+    return directory::next_change(
+        state, leader.id, leader.core.membership(),
+        [&leader](ReplicaId id) { return leader.core.has_caught_up(id); });
+}
+
+bool removes_itself(const directory::State& state, const multiraft::GroupView& leader) {
+    const std::optional<raft::Change> next = next_change_of(state, leader);
+    return next && std::ranges::contains(next->remove, leader.replica);
+}
+
 }  // namespace
 
 bool has_forgotten_voters(const directory::State& state, const multiraft::GroupView& here) {
@@ -185,7 +197,9 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     if (here == nullptr) {
         co_return Result<void>();
     }
-    if (successor_of(*here) != raft::kNobody) {
+    // A lead ends by plan in two ways: by a handover, or by a change that removes the leader, after
+    // which Raft hands over by itself. Both come after this one wait.
+    if (successor_of(*here) != raft::kNobody || removes_itself(client_.state(), *here)) {
         co_await partitions_.replicas.wind_down({group});
         const bool still_leads = led(group, term) != nullptr;
         if (still_leads && CO_TRY(co_await hand_to_better(group))) {
@@ -196,10 +210,7 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     if (here == nullptr) {
         co_return Result<void>();
     }
-    CO_TRY(co_await change(
-        group,
-        directory::next_change(client_.state(), group, here->core.membership(),
-                               [&here](ReplicaId id) { return here->core.has_caught_up(id); })));
+    CO_TRY(co_await change(group, next_change_of(client_.state(), *here)));
     co_return co_await report(group, term);
 }
 

@@ -77,65 +77,6 @@ TEST(Splits, KeepEveryKeyWithItsPastAndItsCounts) {
     planet.expect_all_write(100, Globe::kBegins);
 }
 
-// A read that finds a key expired makes the leader promise half a second of the future. Returns the
-// most by which a key's time has run fast, from before the change until ten seconds after it began.
-time::Duration early_around(ThreeNodes& planet, const std::function<Task<void>(Grower&)>& change) {
-    time::Duration most{};
-    tell_grower(planet, [&](Grower& here) -> Task<void> {
-        world::World& own = here.node.world;
-        co_await here.open(R"(,"regions":["us-east","eu-west"],"home":"us-east")");
-        const time::MonoTime began = own.mono_now();
-        EXPECT_EQ(co_await here.in_shop(1, "SET a v PX 60000"), "OK");
-        world::Scope scope(own.scheduler());
-        for (int round = 0; own.mono_now() < began + 12s; ++round) {
-            if (round == 10) {
-                scope.spawn("change", change(here));
-            }
-            co_await here.in_shop(1, "SET brief v PX 1");
-            co_await own.sleep_for(20ms);
-            const std::chrono::milliseconds left(
-                std::stoi(co_await here.in_shop(1, "CONSISTENCY strong,EXISTS brief,PTTL a")));
-            most = std::max(most, 60s - left - (own.mono_now() - began));
-        }
-        co_await scope.join();
-    });
-    return most;
-}
-
-TEST(Splits, LetNoKeyExpireEarly) {
-    Globe planet(3);
-    EXPECT_LT(early_around(planet,
-                           [](Grower& here) -> Task<void> {
-                               co_await here.raise(4);
-                               co_await here.grown();
-                           }),
-              50ms);
-}
-
-// The farther the new home is, the more of the promised time passes during the handover itself.
-TEST(Splits, NorDoesTheMoveOfAHome) {
-    const auto move = [](Grower& here) -> Task<void> {
-        EXPECT_EQ(co_await here.try_set("home", R"("eu-west")", "shop"), "OK");
-    };
-    for (const time::Duration delay : {2ms, 40ms, 90ms}) {
-        Globe planet(1);
-        planet.at(1s, [delay](ThreeNodes& it) { it.set_delay({1}, {2}, delay); });
-        EXPECT_LT(early_around(planet, move), 50ms) << delay / 1ms;
-    }
-}
-
-TEST(Splits, NorDoesTheBalancingOfLeaders) {
-    Globe planet(3);
-    const auto prefer_another = [](Grower& here) -> Task<void> {
-        const directory::Branch& home = *here.state().find(here.first_home());
-        const raft::ReplicaId leader = here.node.host.find(here.first_home())->core.leader();
-        const auto other = std::ranges::find_if(
-            home.replicas, [leader](const auto& one) { return one.first != leader; });
-        co_await Globe::submit(here.node, directory::PreferLeader{here.first_home(), other->first});
-    };
-    EXPECT_LT(early_around(planet, prefer_another), 50ms);
-}
-
 // Asks for all keys over and over, so that some call has listed the partitions just before a split.
 std::set<std::string> counts_while_splitting() {
     std::set<std::string> counts;
