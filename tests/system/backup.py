@@ -619,7 +619,8 @@ def restore_tenants(stack, place, lacking=None):
         expect(f"{user} reads no key of {other}", other not in read)
         if not lacking:
             expect(f"{user} has both keys", read == [user, user])
-    expect(f"the restore names what it lacks: {error or 'nothing'}", lacking in error if lacking else not error)
+    expect(f"the restore names what it lacks: {error or 'nothing'}",
+           lacking in error if lacking else not error)
     return node
 
 
