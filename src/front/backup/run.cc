@@ -437,7 +437,8 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
     Bytes shared = CO_TRY(co_await calls.send(std::move(question))).body;
     Manifest manifest{.shared = std::move(shared)};
     const admin::KeyspaceList list = CO_TRY(co_await calls.ask(admin::kListKeyspaces, {false}));
-    Facts facts{.cluster = CO_TRY(co_await calls.ask(admin::kClusterStatus, {})).cluster.id};
+    const auto status = CO_TRY(co_await calls.ask(admin::kClusterStatus, {}));
+    Facts facts{.cluster = status.cluster.id};
     std::set<std::string> views;  // A restore builds them again.
     const auto listed = CO_TRY(co_await calls.ask(admin::kListViews, {}));
     for (const admin::ViewInfo& view : listed.views) {
