@@ -183,6 +183,7 @@ TEST(ClusterRunLong, MixedSeedsThatOnceShowedABugShowNoneNow) {
     expect_correct(mixed_run(4767));  // So did all three replicas of a region.
     expect_correct(mixed_run(1000));  // A branch was compared with a home that had not split yet.
     expect_correct(mixed_run(1084));  // A former home showed the close of an auction for ever.
+    expect_correct(mixed_run(1783));  // The model did not know that GET shows a HyperLogLog.
 }
 
 TEST(ClusterRun, ASeedGivesTheSameHashTwice) {

@@ -14,6 +14,10 @@ using Values = std::map<std::string, TypeModel::Value>;
 
 namespace {
 
+// GET shows a HyperLogLog as a string in Redis's format. The model knows only how that begins, and
+// PFCOUNT judges the rest.
+constexpr std::string_view kSketchMagic = "HYLL";
+
 RespValue text(std::string bytes, Kind kind = Kind::kBulk) {
     RespValue value;
     value.kind = kind;
@@ -317,6 +321,11 @@ RespValue answer_for_one_key(Values& values, const Words& words) {
     if (name == "DEL" || name == "EXISTS") {
         return integer(name == "DEL" ? values.erase(words[1]) : values.count(words[1]));
     }
+    if (const auto found = values.find(words[1]);
+        name == "GET" && found != values.end() &&
+        std::holds_alternative<TypeModel::HyperLogLog>(found->second)) {
+        return text(std::string(kSketchMagic));
+    }
     if (name == "GET" || name.contains("BIT")) {
         return answer_as<TypeModel::Bits>(values, words);
     }
@@ -426,6 +435,8 @@ RespValue TypeModel::run(const Words& words) {
 RespValue comparable(const Words& words, RespValue reply) {
     if (reply.kind == Kind::kError) {
         reply.text = split(reply.text).at(0);
+    } else if (words[0] == "GET" && reply.text.starts_with(kSketchMagic)) {
+        reply.text = kSketchMagic;
     } else if (words[0] == "SMEMBERS" || words[0] == "SDIFF") {
         std::ranges::sort(reply.items, {}, &RespValue::text);
     } else if (words[0] == "HGETALL") {
