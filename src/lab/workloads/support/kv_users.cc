@@ -127,7 +127,9 @@ void KvUsers::note(const Client& client, const Result<RespValue>& outcome) {
     ++(unknown ? operations_.unknown : operations_.definite);
     if (outcome) {
         options_.answered();
-    } else if (unknown && outcome.error().detail == "the server closed the connection") {
+    } else if (unknown && (outcome.error().detail == "the server closed the connection" ||
+                           outcome.error().detail == "the connection is broken")) {
+        // As with TCP, a request that arrives after the close is answered by a reset.
         options_.cut_off(client.endpoint);
     }
     options_.ended();
