@@ -152,10 +152,11 @@ TEST(Network, ASlowReceiverSlowsTheSenderAndMemoryStaysBounded) {
         };
         // Send until the network accepts no more.
         for (int still = 0; still < 50;) {
-            if (world.network().send(address(2), payload())) {
+            if (const Result<void> sent = world.network().send(address(2), payload())) {
                 ++accepted;
                 still = 0;
             } else {
+                EXPECT_EQ(sent.error().code, Errc::kRetry);
                 ++still;
                 co_await world.sleep_for(2ms);
             }
@@ -165,7 +166,6 @@ TEST(Network, ASlowReceiverSlowsTheSenderAndMemoryStaysBounded) {
         // The bound is the outbox, the peer's inbox and read buffer, and the socket buffers.
         EXPECT_LE(queued, base::limits::kPeerOutboxBytesMax +
                               base::limits::kInboxFramesMax * kPayload + (std::size_t{4} << 20));
-        EXPECT_EQ(world.network().send(address(2), payload()).error().code, Errc::kRetry);
         EXPECT_GT(marked(world, Mark::kOutboxFull), 0U);
         may_receive = true;
         co_await world.network().room(address(2));
