@@ -47,7 +47,8 @@ def servers(stack, folder):
     wait("default is protected", lambda: '"protected"' in http(far.http, "/v1/keyspaces/default")[1])
     wait("all three vote", lambda: all(
         '"voters_settled":true' in http(node.http, "/v1/regions/us-east/failover")[1] for node in nodes))
-    expect("shop is made", "is created" in says(far.http, "keyspace create shop"))
+    said = says(far.http, "keyspace create shop")
+    expect(f"shop is made: {said.strip()}", "is created" in said)
     for keyspace in ("shop", "db1"):
         expect(f"{keyspace} takes a write", http(far.http, f"/v1/kv/{keyspace}/a", b"one")[0] == 201)
     home.kill()

@@ -102,7 +102,12 @@ Task<Result<void>> await_living_home(world::World& world, control::DirectoryClie
         const auto node =
             regions.empty() ? std::nullopt : taker_in(directory.state(), probes, regions.front());
         const bool is_here = !node || node == probes.here();
-        if (is_here || co_await directory.is_answering(*node, budget)) {
+        if (is_here) {
+            co_return Result<void>();
+        }
+        // A node that has only just joined counts the others as down until their first probes.
+        const bool was_heard = probes.heard_ago(*node).has_value();
+        if (was_heard && co_await directory.is_answering(*node, budget)) {
             co_return Result<void>();
         }
     }
