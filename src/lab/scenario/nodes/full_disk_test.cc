@@ -108,7 +108,7 @@ private:
 TEST(FullDisk, ALeaderThatCannotReadTheDirectoryHandsOver) {
     FullThird planet;
     planet.tell([&](Globetrotter& here) -> Task<void> {
-        // Nobody writes to it, so the full node's log stays good enough to be elected.
+        // No client writes to it, so the full node's log stays good enough to be elected.
         EXPECT_EQ(co_await here.create(R"("name":"idle")"), "OK");
         co_await here.settle();
         planet.fill();
