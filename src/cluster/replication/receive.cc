@@ -36,8 +36,16 @@ Task<Result<Bytes>> Replicator::serve(Bytes bytes) {
 
 Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
     if (part.began) {
-        CO_TRY(co_await parts_.partitions.follower.join(part.group, part.epoch,
-                                                        *std::move(part.began)));
+        const Result<void> joined = co_await parts_.partitions.follower.join(
+            part.group, part.epoch, *std::move(part.began));
+        // A branch with orphans refuses until it has listed them, for which it asks the home about
+        // their fates. A deposed home tells none until it has lifted its seal, and after a restart
+        // it waits for this branch's receipt before it does that (history.h). So it gets the
+        // receipt now. The orphans stay safe, because the last piece of a copy is still refused.
+        const directory::Branch* const home = parts_.directory().find(part.what.source);
+        if (home == nullptr || home->deposed == directory::Deposed::kNo) {
+            CO_TRY(joined);
+        }
     }
     const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation();
     const auto current_at = tells_age ? std::optional(echo.at) : std::nullopt;

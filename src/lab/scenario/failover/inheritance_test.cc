@@ -42,6 +42,41 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
     planet.expect_all_is_well();
 }
 
+// Ireland takes over while Virginia is cut off, and dies just as Virginia returns with its orphans.
+// It is deposed, gets no successor, and restarts. It lifts its seal only after it has compared its
+// log with Virginia's, which can list its orphans only after the seal is lifted.
+TEST(OldDiskLong, ADeposedHomeComparesWithABranchThatHasOrphans) {
+    Disks planet(1, 44s);
+    planet.make_async(directory::FailoverRule::kManual);
+    const auto depose = [&](time::Duration when, FailoverCause cause) {
+        planet.order(when, [&planet, cause] {
+            directory::FailOver order{.cause = cause};
+            if (cause == FailoverCause::kForced) {
+                order.to = *planet.state().region_named("eu-west");
+            }
+            for (const base::GroupId home : planet.state().branches_in(model::KeyspaceId{1})) {
+                order.homes[home] = planet.state().find(home)->epoch;
+            }
+            return order;
+        });
+    };
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) {
+        its.cut(kVirginia, kIreland);
+        its.cut(kVirginia, kTokyo);
+    });
+    depose(kDiskFailsAt + 4s, FailoverCause::kForced);
+    planet.at(kDiskFailsAt + 20s, [](ThreeNodes& its) {
+        its.planet().node(kIreland).kill();
+        its.mend(kVirginia, kIreland);
+        its.mend(kVirginia, kTokyo);
+    });
+    depose(kDiskFailsAt + 26s, FailoverCause::kSilence);
+    planet.at(kDiskFailsAt + 28s, [](ThreeNodes& its) { its.planet().node(kIreland).start(); });
+    planet.run();
+    EXPECT_LT(planet.noticed(planet.far(), kDiskFailsAt + 34s, 1h).longest, 2s);
+    planet.expect_writes(planet.far(), 4, kDiskFailsAt + 34s);
+}
+
 // The home goes to Ireland and back, and Virginia then starts on a disk of its first reign. No
 // branch can contradict it, because both are paused. But the directory knows what it has inherited.
 TEST(OldDiskLong, AHomeThatHasForgottenItsReturnResigns) {
