@@ -348,6 +348,10 @@ bad_disks() {
 }
 step_bad_disks() { bad_disks 1; }
 step_bad_disks_3() { bad_disks 3; }
+step_stopped_store() {
+    can_mount || { skip "root, and namespaces" && return; }
+    timeout 240 tests/system/bad_disks.py stopped
+}
 step_forgotten() {
     timeout 240 tests/system/forgotten.py failover
     timeout 240 tests/system/forgotten.py order

@@ -76,10 +76,29 @@ struct PermissionWatch {
     }
 };
 
+// Once RocksDB has run out of space, it takes no writes until it has been resumed. It can hang in
+// that attempt, and a quota can deny it space that the disk has. The log may work all the while, so
+// the node would go on leading partitions whose entries it cannot apply.
+struct StoreWatch {
+    Running& running;
+    time::MonoTime worked_at = running.world.mono_now();
+
+    time::Duration stopped_for() {
+        // An empty batch changes nothing, and only an engine that has stopped refuses it. A full
+        // disk is a condition of its own, in which the node still listens to the others.
+        if (running.store.engine().apply(storage::Batch()) ||
+            running.probes.reports(running.world.node(), control::Condition::kDiskLow)) {
+            worked_at = running.world.mono_now();
+        }
+        return running.world.mono_now() - worked_at;
+    }
+};
+
 }  // namespace
 
 Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
     PermissionWatch permission{running};
+    StoreWatch store{running};
     bool was_removed = false;
     for (bool hung = false;; co_await running.world.sleep_aligned(kWatchDiskEvery)) {
         permission.look();
@@ -89,8 +108,8 @@ Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
                 session->client().hang_up();
             }
         }
-        const time::Duration waited =
-            std::max(running.clock.writing_for(), running.host.log().writing_for());
+        const time::Duration waited = std::max(
+            {running.clock.writing_for(), running.host.log().writing_for(), store.stopped_for()});
         const bool hangs = waited >= kDiskHangsAfter && !MUTANT(node_ignores_hanging_disk);
         running.probes.set_condition(control::Condition::kDiskHangs, hangs);
         switchboard.set_deaf(

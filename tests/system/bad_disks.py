@@ -5,6 +5,8 @@
     tests/system/bad_disks.py hang [NODES]    its file system is frozen; needs root and xfsprogs
     tests/system/bad_disks.py full [NODES]    it shares a file system with its standby, which fills up;
                                        needs the same
+    tests/system/bad_disks.py stopped [NODES] its store gets no space, although the disk has some;
+                                       needs root
 
 NODES is the number of nodes in each of three regions; 1 if left out.
 """
@@ -86,6 +88,26 @@ def hang(stack, disk, home, far):
     expect_return(home, far)
 
 
+def stopped(stack, disk, home, far):
+    uncover = stack.enter_context(contextlib.ExitStack())
+    for store in [current.parent for current in disk.rglob("CURRENT")]:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4k", "tmpfs", store], check=True)
+        uncover.callback(subprocess.run, ["umount", "--lazy", store], check=True)
+    client = Redis(far.resp)
+
+    def have_stopped():  # The error comes with the first flush, so fill the memtables.
+        if all("store_takes_nothing" in node.log.read_text() for node in home):
+            return True
+        client.send(*(["SET", f"large {key}", os.urandom(100_000).hex()] for key in KEYS))
+        return False
+
+    wait("the stores stop", have_stopped)
+    wait("the nodes notice", lambda: all(http(node.http, "/health")[0] == 503 for node in home))
+    expect_takeover(home, far, "hangs")
+    uncover.close()
+    expect_return(home, far)
+
+
 def full(_stack, disk, home, far):
     with open(disk / "filler", "wb") as filler:
         os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (8 << 20))
@@ -96,14 +118,14 @@ def full(_stack, disk, home, far):
 
 
 def main():
-    cases = {case.__name__: case for case in (old, hang, full)}
+    cases = {case.__name__: case for case in (old, hang, full, stopped)}
     must(sys.argv[1:2] and sys.argv[1] in cases, __doc__)
     each = int(sys.argv[2]) if sys.argv[2:] else 1
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # A frozen disk must be thawed.
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         disk = folder / "disk" / "mnt"
-        if sys.argv[1] != "old":
+        if sys.argv[1] in ("hang", "full"):
             subprocess.run([TOOLS / "powercut.sh", "up", disk.parent, "4096"], check=True)
             stack.callback(subprocess.run, [TOOLS / "powercut.sh", "down", disk.parent], check=True)
         disk.mkdir(parents=True, exist_ok=True)

@@ -170,6 +170,9 @@ std::size_t MemoryEngine::warm(Range range, std::size_t bytes_max, const MemoryT
 }
 
 Result<Sequence> MemoryEngine::apply(const Batch& batch) {
+    if (batch.empty()) {
+        return Sequence{table_.newest()};
+    }
     if (options_.stall_ppm > 0 && rng_.chance(options_.stall_ppm)) {
         return fail(Errc::kRetry, "writes are stalled");
     }

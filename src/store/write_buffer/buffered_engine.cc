@@ -218,6 +218,9 @@ public:
         if (trouble_) {
             return std::unexpected(*trouble_);
         }
+        if (batch.empty()) {  // The caller only wants to know whether the engine has stopped.
+            return applied_;
+        }
         if (!filling_) {
             filling_ = std::make_shared<Buffer>(options_.write_bytes);
         }

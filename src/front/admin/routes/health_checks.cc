@@ -38,7 +38,8 @@ Result<std::optional<std::chrono::milliseconds>> tolerated_by(const Availability
 
 std::string disk_trouble(const control::Probes& probes) {
     if (probes.reports(probes.here(), control::Condition::kDiskHangs)) {
-        return "the disk of this node hangs; it serves again when the disk finishes its writes";
+        return "the disk of this node hangs or has failed a write; it serves again when its writes "
+               "succeed";
     }
     return probes.reports(probes.here(), control::Condition::kDiskLow)
                ? "this node has too little disk space for writes; they resume when space is freed"

@@ -55,8 +55,8 @@ std::string hanging_disks(const ClusterStatus& status) {
     const auto hung = those(status, [&](NodeId node) { return status.nodes.at(node).disk_hangs; });
     return hung.empty() ? ""
                         : "The disk of " + names_of(hung) +
-                              " hangs, and other nodes take over where they can. Check the device, "
-                              "and `distkv keyspace list` on another node.";
+                              " hangs or has failed a write, and other nodes take over where they "
+                              "can. Check the device, and restart the node if the device is well.";
 }
 
 std::string stuck_directory(const ClusterStatus& status) {
