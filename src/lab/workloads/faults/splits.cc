@@ -20,7 +20,14 @@ constexpr std::uint64_t kGrownPartitionsMax = 8;
 
 class Splits final : public Workload {
 public:
-    using Workload::Workload;
+    // An outbox of a few hundred bytes outlasts the healing, and drops a part of each burst of
+    // parcels. A split is then given up again and again, and the pause before its next try doubles
+    // until it reaches beyond the run. So such outboxes end when the last split has been asked for.
+    explicit Splits(Testbed& bed) : Workload(bed) {
+        bed.after(raises_until(), [&bed] {
+            bed.planet.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
+        });
+    }
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
         tasks.spawn("splits", raise(running));
@@ -48,6 +55,8 @@ public:
     }
 
 private:
+    [[nodiscard]] time::Duration raises_until() const { return run_.length * 3 / 5; }
+
     // The directory refuses what cannot split. Simulated reactors are never busy, so this asks in
     // the place of a leader whose partition is hot. That leaves partitions of unequal sizes.
     static std::optional<directory::Command> next_step(const directory::State& state,
@@ -84,7 +93,7 @@ private:
         for (;;) {
             co_await running.world.sleep_for(1s + up_to(rng, 12s));
             const directory::State& state = running.directory.state();
-            if (running.directory.leads_in_term() == 0 || bed_.now() > run_.length * 3 / 5 ||
+            if (running.directory.leads_in_term() == 0 || bed_.now() > raises_until() ||
                 state.find(kDefaultKeyspace) == nullptr) {
                 continue;
             }
