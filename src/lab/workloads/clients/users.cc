@@ -46,12 +46,19 @@ public:
         undecided_ = verdict.undecided;
     }
 
-    // A lost home may wait for an operator. durability.cc checks that it does so only if it must.
+    // A lost home may wait for an operator. For the default keyspace, durability.cc checks that it
+    // does so only if it must. Another database has the default rule, so any standby takes over.
     void check_settled(const node::Running& leader) override {
         const directory::State& state = leader.directory.state();
-        const auto is_lost = [&](base::GroupId home) { return bed_.is_lost(*state.find(home)); };
-        if (after_healing_ == 0 &&
-            !std::ranges::all_of(state.branches_in(kDefaultKeyspace), is_lost)) {
+        const auto used =
+            state.keyspace_named(fmt::format("db{}", run_.database)).value_or(kDefaultKeyspace);
+        const auto is_lost = [&](base::GroupId group) { return bed_.is_lost(*state.find(group)); };
+        const auto waits = [&](base::GroupId home) {
+            return is_lost(home) &&
+                   (used == kDefaultKeyspace ||
+                    std::ranges::all_of(state.find(home)->standbys.confirmed, is_lost));
+        };
+        if (after_healing_ == 0 && !std::ranges::all_of(state.branches_in(used), waits)) {
             bed_.miss("no request was answered after the healing");
         }
     }
