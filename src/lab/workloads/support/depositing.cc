@@ -97,6 +97,10 @@ Task<void> Depositing::deposit(World& world) {
             outcome_of_deposit((co_await ask(client, std::move(requests))).back());
         for (const std::string& name : names) {
             keys_[name] = outcome;
+            // A wall may have jumped ahead while the request waited. The key may then last or not.
+            if (outcome != Outcome::kRefused && is_a_wall_ahead() && brief_.erase(name) > 0) {
+                keys_[name] = Outcome::kUnknown;
+            }
         }
     }
 }
