@@ -84,6 +84,8 @@ public:
 
     // Asks the nearest branch, and the home if that one lags, fails or lacks the changes.
     Task<Result<model::JournalPage>> read_journal(model::JournalQuery query);
+    // Returns the region that serves an active keyspace to this node's clients, or else 0.
+    [[nodiscard]] model::RegionId active_region(model::KeyspaceId keyspace) const;
 
     // The next four obey the level of the context, and ask partitions side by side.
     //

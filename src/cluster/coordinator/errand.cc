@@ -427,7 +427,8 @@ Task<void> Errand::try_again(time::Duration took) {
 // an attempt may have taken effect. Returns whether there is one to ask.
 bool Errand::avoids_copying() {
     if (last_.code != Errc::kNotFound || !where_.rules().has_peers || where_.is_closed ||
-        came_with_branch_ || (request_ != nullptr && request_->is_repeated)) {
+        came_with_branch_ || context_->only_region != model::RegionId{} ||
+        (request_ != nullptr && request_->is_repeated)) {
         return false;
     }
     copying_.insert(where_.group);

@@ -46,7 +46,9 @@ Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) co
                         std::holds_alternative<partition::FetchPast>(step->step);
     if (begins && (!home.rules().has_transactions ||
                    !owner_.parts_.directory().find(keyspace)->rules().has_transactions)) {
-        return consistency::needs_primary("a transaction over several partitions");
+        return consistency::needs_primary(
+            "a transaction over several partitions, as for keys or an idempotency key with "
+            "different {hash tags},");
     }
     if (begins && failures_ > 0 && !has_all_keys(TRY(owner_.slots_at(keyspace, slot_)), *step)) {
         return base::fail(Errc::kRetry, "the partition has split");

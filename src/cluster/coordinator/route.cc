@@ -76,6 +76,13 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
                    : std::unexpected(allowed.error());
     }
     GroupId group = context.branch;
+    if (context.only_region != model::RegionId{}) {
+        const auto there = directory.branch_of(context.keyspace, slot, context.only_region);
+        if (!there) {
+            return base::fail(Errc::kRetry, "the region has left the keyspace");
+        }
+        group = *there;
+    }
     // A step of a fill must run once, but a region learns of another's cursor only later. Two
     // regions would each grant all units of an escrow counter. So one branch takes all steps.
     if (group == GroupId{} && first.is_closed) {
@@ -92,6 +99,11 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
         return base::fail(Errc::kRetry, "the region has left the keyspace");
     }
     return Route{group, first.policy_version, 0, first.is_closed, first.mode, branch->region};
+}
+
+model::RegionId Coordinator::active_region(model::KeyspaceId keyspace) const {
+    const Result<Route> first = route_write({.keyspace = keyspace, .passes_closed = true}, {});
+    return first ? first->region : model::RegionId{};
 }
 
 model::RegionId Coordinator::region_of(const model::Context& context) const {

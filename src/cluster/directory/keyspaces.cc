@@ -49,8 +49,7 @@ Result<void> check_mode(const Policy& policy) {
              policy.level != model::Level::kCausal,
          "level but causal, session or eventual"},
         {rules.has_past, policy.history_ms > 0, "history"},
-        {rules.has_journal, policy.is_audited, "audit"},
-        {rules.has_journal, policy.journal_ms > 0, "journal"},
+        {rules.has_past, policy.is_audited, "audit"},
         {rules.has_home, policy.protection != Protection{.acknowledge = Acknowledge::kAsync},
          "standby, failover or orphans, and is always async"},
         {rules.has_one_order, policy.limit.eviction != model::Eviction::kNone, "eviction"},
@@ -117,6 +116,12 @@ Result<void> State::check_policy(const Policy& policy, const std::vector<RegionI
     TRY(check_growth(policy, partitions));
     TRY(check_mode(policy));
     TRY(check_journal_users(policy));
+    if (policy.rules().merges && policy.journal_ms > 0 &&
+        cluster().feature_level < model::kFeatureLevel2) {
+        return fail(Errc::kInvalid,
+                    "an active keyspace has no journal below feature level 2; finish the upgrade, "
+                    "or set journal=0s");
+    }
     TRY(check_pin(policy.pin, places));
     TRY(check_standby(policy.protection, places));
     TRY(check_homes(policy, places, partitions));

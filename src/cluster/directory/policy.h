@@ -92,6 +92,8 @@ struct Policy {
     // Only with kFixed: partitions split until there are this many equal ones. A power of two, or 0
     // if no operator has raised the number.
     std::uint64_t partitions_wanted = 0;
+    // Its users accept that each region of an active keyspace may run a request once.
+    bool has_regional_idempotency = false;
 
     [[nodiscard]] Mode mode() const { return static_cast<Mode>(mode_setting.index()); }
     [[nodiscard]] const model::ModeRules& rules() const { return rules_of(mode()); }
@@ -185,6 +187,7 @@ void fields(auto& f, base::Like<Policy> auto& policy) {
     f.since(model::kFeatureLevel2, policy.partitions_wanted, 0);
     f.since(model::kFeatureLevel2, policy.growth, Growth::kFixed,
             [](auto& f, auto& growth) { f.choice(growth, Growth::kFixed, Growth::kSharded); });
+    f.since(model::kFeatureLevel2, policy.has_regional_idempotency, false);
 }
 
 }  // namespace distkv::directory

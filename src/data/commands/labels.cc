@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "commands/collections/collection.h"
+#include "commands/copies/pieces.h"
 #include "commands/key_view.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
@@ -10,6 +12,7 @@
 #include "crdt/elements.h"
 #include "crdt/liveness.h"
 #include "crdt/types/hyperloglog.h"
+#include "crdt/types/sibling_values.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 
@@ -23,6 +26,9 @@ namespace {
 
 using EffectsByKey = std::map<ByteView, std::vector<const crdt::Effect*>>;
 using CellValues = std::map<ByteView, std::optional<ByteView>>;
+
+// A merge that reveals more elements of a key takes several entries.
+constexpr std::uint64_t kRevealedElementsMax = 512;
 
 EffectsByKey effects_by_key(const storage::ChangeSet& set) {
     EffectsByKey all;
@@ -42,6 +48,10 @@ CellValues cell_values(const std::vector<const crdt::Effect*>& effects, Type typ
             values[effect->field.element] = effect->cell.kind == crdt::Kind::kValue
                                                 ? std::optional<ByteView>(effect->cell.value)
                                                 : std::nullopt;
+        } else if (type == Type::kString && effect->field.tag == Tag::kSiblings) {
+            if (const auto all = crdt::decode_siblings(effect->cell); all && !all->empty()) {
+                values[{}] = all->back().value;
+            }
         }
     }
     return values;
@@ -63,47 +73,140 @@ bool is_of_a_value(const crdt::Effect* effect) {
     return effect->field.tag > Tag::kDebris && !crdt::has_element(effect->field.tag);
 }
 
-Result<Label> label_of(const OpenKey& key, const std::vector<const crdt::Effect*>& effects) {
-    const KeyView view = look_at(key.core, {});
-    Label label{.key = key.name.key, .type = view.type, .is_whole = true};
-    if (!view.exists()) {
-        return label;
-    }
-    label.expires_ms = view.header.expires_ms;
-    const CellValues of_cells = cell_values(effects, view.type);
-    std::uint64_t shown = 0;
-    const auto note = [&](ByteView element, MaybeBytes value) {
-        shown += value ? 1 : 0;
-        if (const auto found = of_cells.find(element);
-            found == of_cells.end() || found->second != value) {
-            label.values.emplace(element, std::move(value));
+// Makes the label of one key.
+class LabelMaker {
+public:
+    LabelMaker(Workspace& keys, OpenKey& key, const std::vector<const crdt::Effect*>& effects)
+        : keys_(keys), key_(key), effects_(effects) {}
+
+    // `piece` may be null.
+    Result<Label> make(Bytes event, const model::Change* piece) && {
+        label_.event = std::move(event);
+        if (!view_.exists()) {
+            return std::move(label_);
         }
-    };
-    const Tag tag = crdt::tag_of(view.type);
-    if (crdt::has_element(tag)) {
-        for (const auto& [field, part] : key.parts) {
-            if (part.changed && field.tag == tag) {
-                note(field.element, shown_value(part.cells, view.type, field.element, view.header));
-                if (const std::uint64_t ms = expiry_of_field(key, part)) {
-                    label.lifetimes.emplace(field.element, ms);
+        label_.expires_ms = view_.header.expires_ms;
+        if (crdt::has_element(crdt::tag_of(view_.type))) {
+            note_elements(piece);
+        } else if (key_.revealed != Revealed::kOnlyCells ||
+                   std::ranges::any_of(effects_, is_of_a_value)) {
+            TRY(note_value());
+        } else {
+            label_.is_whole = false;
+        }
+        return std::move(label_);
+    }
+
+private:
+    // A reader of release 1.0 takes no value from a cell of siblings.
+    void note(ByteView element, MaybeBytes value) {
+        if (const auto found = of_cells_.find(element); found == of_cells_.end() ||
+                                                        found->second != value ||
+                                                        (view_.has_siblings && !key_.is_active)) {
+            label_.values.emplace(element, std::move(value));
+        }
+    }
+
+    // A merge also stores cells that lose. The reader must not take those for the element's value.
+    void note_elements(const model::Change* piece) {
+        std::uint64_t shown = 0;
+        for (const auto& [field, part] : key_.parts) {
+            if (field.tag == crdt::tag_of(view_.type) &&
+                (part.changed || of_cells_.contains(field.element))) {
+                MaybeBytes value = shown_value(part.cells, view_.type, field.element, view_.header);
+                shown += value ? 1 : 0;
+                if (!MUTANT(journal_shows_losers) || !of_cells_.contains(field.element)) {
+                    note(field.element, std::move(value));
+                }
+                if (const std::uint64_t ms = expiry_of_field(key_, part)) {
+                    label_.lifetimes.emplace(field.element, ms);
                 }
             }
         }
-    } else if (std::ranges::any_of(effects, is_of_a_value)) {
-        note({}, view.type == Type::kHyperLogLog ? TRY(crdt::sketch_of(key.core, {})).encode()
-                                                 : view.text());
+        label_.is_whole = piece ? piece->is_whole : shown == key_.core.summary.of(view_.type);
+        for (const auto& element :
+             piece ? std::span(piece->elements) : std::span<const model::Change::Element>()) {
+            note(element.name, element.value);
+            if (element.expires_ms != 0) {
+                label_.lifetimes.emplace(element.name, element.expires_ms);
+            }
+        }
     }
-    label.is_whole = shown == (crdt::has_element(tag) ? key.core.summary.of(view.type) : 1);
-    return label;
-}
+
+    Result<void> note_value() {
+        if (!key_.is_active || (view_.type == Type::kString && !view_.has_siblings)) {
+            MaybeBytes text = view_.type == Type::kHyperLogLog
+                                  ? TRY(crdt::sketch_of(key_.core, {})).encode()
+                                  : view_.text();
+            label_.is_whole = text.has_value();
+            note({}, std::move(text));
+            return {};
+        }
+        Result<Piece> piece = piece_of(keys_, key_, {}, 1);
+        TRY(keys_.check_unspoiled());
+        if (!piece) {  // Its siblings are too large. The write must not fail for that.
+            label_.event = kOmittedEvent;
+            label_.type = Type::kSiblings;
+            label_.values.emplace("", std::move(piece).error().detail);
+            return {};
+        }
+        model::Change& whole = piece->change.value();
+        label_.type = static_cast<Type>(whole.type);
+        of_cells_ = cell_values(effects_, label_.type);
+        note({}, std::move(whole.value));
+        for (model::Change::Element& part : whole.elements) {
+            label_.parts.emplace_back(std::move(part.name), std::move(part.value));
+        }
+        return {};
+    }
+
+    Workspace& keys_;
+    OpenKey& key_;
+    const std::vector<const crdt::Effect*>& effects_;
+    const KeyView view_ = look_at(key_.core, {});
+    CellValues of_cells_ = cell_values(effects_, view_.type);
+    Label label_{.key = key_.name.key, .type = view_.type, .is_whole = true};
+};
 
 }  // namespace
 
 void Workspace::note_event(ByteView event, ByteView key) {
-    Bytes& all = events_.value()[Bytes(key)];
+    Bytes& all = labelling_.value().events[Bytes(key)];
     if (!is_among(event, all)) {
         all.append(all.empty() ? "" : " ").append(event);
     }
+}
+
+Result<std::vector<Bytes>> Workspace::label_merges(bool all) {
+    std::vector<Bytes> later;
+    for (auto& [name, key] : keys_) {
+        if (!labelling_ || !model::is_copied(name) || key.written < first_) {
+            continue;
+        }
+        if (key.revealed == Revealed::kOnlyCells && !all) {
+            note_event(kMergeEvent, name);
+        } else if (all || key.revealed == Revealed::kAfterSweep ||
+                   !TRY(label_piece(key, {}, kRevealedElementsMax)).empty()) {
+            labelling_->events.erase(name);
+            later.push_back(name);
+        }
+    }
+    return later;
+}
+
+Result<Bytes> Workspace::label_piece(OpenKey& key, ByteView from, std::uint64_t elements_max) {
+    CHECK(dot_.origin == model::kLocalOrigin && now_ == time::Hlc{}, "it is for merges");
+    if (!labelling_) {
+        return {};
+    }
+    note_event(kMergeEvent, key.name.key);
+    key.revealed = Revealed::kWholeKey;
+    if (key.is_gone() || !crdt::has_element(crdt::tag_of(crdt::type_at(key.core, {})))) {
+        return {};
+    }
+    Piece piece = TRY(piece_of(*this, key, from, elements_max));
+    labelling_->pieces[key.name.key] = std::move(piece.change).value();
+    return std::move(piece.next);
 }
 
 // A sweep changes rows, but has no event and is no client's write.
@@ -114,13 +217,21 @@ Result<std::vector<Label>> Workspace::labels() {
     }
     EffectsByKey effects = effects_by_key(*set);
     std::vector<Label> all;
-    for (const auto& [name, key] : keys_) {
-        Bytes& event = events_.value()[name];
-        if (key.changed && model::is_copied(name) && (!event.empty() || key.written >= first_)) {
-            all.push_back(TRY(label_of(key, effects[name])));
-            all.back().event = std::move(event);
+    const time::Hlc now = std::exchange(now_, {});  // A label has the deadline, passed or not.
+    for (auto& [name, key] : keys_) {
+        Bytes& event = labelling_.value().events[name];
+        const bool is_labelled = dot_.origin == model::kLocalOrigin
+                                     ? !event.empty()
+                                     : key.changed && (!event.empty() || key.written >= first_);
+        if (is_labelled && model::is_copied(name)) {
+            const auto piece = labelling_->pieces.find(name);
+            all.push_back(
+                TRY(LabelMaker(*this, key, effects[name])
+                        .make(std::move(event),
+                              piece == labelling_->pieces.end() ? nullptr : &piece->second)));
         }
     }
+    now_ = now;
     return all;
 }
 
@@ -135,6 +246,9 @@ void add_changes(const storage::ChangeSet& set, const std::vector<Label>& labels
         change.type = std::to_underlying(label.type);
         change.is_whole = label.is_whole;
         change.expires_ms = label.expires_ms;
+        for (const auto& [name, value] : label.parts) {
+            change.elements.push_back({name, value});
+        }
         CellValues values = cell_values(effects[label.key], label.type);
         for (const auto& [element, value] : label.values) {
             values[element] = value;

@@ -12,6 +12,21 @@
 
 namespace distkv::commands {
 
+// The event of a change that has come from another region. It cannot have that of the command,
+// because a DEL may leave survivors here, and a SET may lose.
+inline constexpr ByteView kMergeEvent = "merge";
+// The key could not be read. The value of the change says why.
+inline constexpr ByteView kOmittedEvent = "omitted";
+
+// What a reader of the journal needs to know of a key, once cells of another region are merged.
+enum class Revealed : std::uint8_t {
+    kOnlyCells,
+    // Elements may show or vanish that none of these cells names. The type has changed, a deletion
+    // has left survivors, or a longer deadline has brought back a key that a snapshot has skipped.
+    kWholeKey,
+    kAfterSweep,  // The same, but only a sweep will find out which elements those are.
+};
+
 struct Label {
     Bytes key;
     Bytes event;                          // As in model::Change.
@@ -22,6 +37,8 @@ struct Label {
     // The value of a string has the empty element.
     std::map<Bytes, std::optional<Bytes>> values = {};
     std::map<Bytes, std::uint64_t> lifetimes = {};  // Of the changed fields that have one.
+    // Only in an active keyspace: the siblings or the totals that copies/pieces.h describes.
+    std::vector<std::pair<Bytes, std::optional<Bytes>>> parts = {};
 
     bool operator==(const Label&) const = default;
 };

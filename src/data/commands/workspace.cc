@@ -469,7 +469,7 @@ Result<Written> Workspace::finish() {
     }
     written_.changes =
         change_count_ > 0 ? std::move(changes_).take() : Bytes(storage::kChangeSetHead);
-    if (events_) {
+    if (labelling_) {
         written_.labels = TRY(labels());
     }
     return std::move(written_);

@@ -81,6 +81,7 @@ struct OpenKey {
     time::Hlc written;         // When a client last changed it.
     std::uint64_t opened_expires_ms = UINT64_MAX;  // Of the value that the request builds on.
     bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).
+    Revealed revealed = Revealed::kOnlyCells;
 
     // Whether it holds no value, not even an expired one.
     [[nodiscard]] bool is_gone() const;
@@ -145,7 +146,12 @@ public:
         return previous_message_;
     }
     // For a keyspace with a journal. Call it before anything is written.
-    void make_labels() { events_.emplace(); }
+    void make_labels() { labelling_.emplace(); }
+    // Merges get their labels only by these two, which do nothing without make_labels(). The first
+    // returns the keys that do not fit this entry, or `all`. Each must get a label for each of its
+    // pieces, before it changes again. The second returns where the next piece begins, if any does.
+    Result<std::vector<Bytes>> label_merges(bool all = false);
+    Result<Bytes> label_piece(OpenKey& key, ByteView from, std::uint64_t elements_max);
 
     // A client's mistake is in the reply. An error means that the workspace is spoiled.
     Result<model::OpReply> run(const model::Op& op);
@@ -272,7 +278,11 @@ private:
     model::VersionVector seen_;
     ByteView notified_;
     std::optional<model::MessagePlace> previous_message_;
-    std::optional<std::map<Bytes, Bytes>> events_;  // Label::event, by key.
+    struct Labelling {
+        std::map<Bytes, Bytes> events;          // Label::event, by key.
+        std::map<Bytes, model::Change> pieces;  // Elements that labels have beside their cells.
+    };
+    std::optional<Labelling> labelling_;
     Written written_;
     Spare* spare_;
     Spare buffers_;

@@ -55,7 +55,7 @@ void notify_of(const model::Op& op, bool exists, Workspace& keys) {
 }  // namespace
 
 void Workspace::notify(char kind, ByteView event, ByteView key) {
-    if (events_) {
+    if (labelling_) {
         note_event(event, key);
     }
     if (notified_.empty() || model::is_hidden(key)) {
@@ -169,7 +169,9 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& asked) {
         key.opened_expires_ms = UINT64_MAX;
     }
     const auto* const increment = std::get_if<model::Increment>(&action);
-    if (key.is_active && !branch().merge.empty()) {
+    // Two records of one idempotency key are a conflict to log, and no siblings to choose from.
+    if (key.is_active && !branch().merge.empty() &&
+        model::hidden_kind(name) != model::Hidden::kIdempotency) {
         const std::size_t place = change_count_;
         OpReply reply = TRY(act_on_siblings(*this, key, action));
         if (increment != nullptr && change_count_ > place) {
@@ -206,7 +208,7 @@ Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
     }
     const std::uint64_t steps = steps_;
     Result<OpReply> reply = evaluate(op.key, op.action);
-    if (reply && steps_ != steps && (events_ || !notified_.empty())) {
+    if (reply && steps_ != steps && (labelling_ || !notified_.empty())) {
         notify_of(op, TRY(type_of(op.key)) != crdt::Type::kNone, *this);
     }
     return reply;

@@ -48,7 +48,7 @@ Result<model::KeyspaceId> keyspace_to_audit(const admin::Parts& parts, auto requ
     TRY(call.authorize(request.fields(), access::KeyUse::kRead));
     TRY(admin::check_ready(parts, call));
     const model::KeyspaceId id = TRY(admin::find_keyspace(parts.state(), request.keyspace));
-    if (!parts.state().find(id)->rules().has_journal) {
+    if (!parts.state().find(id)->rules().has_past) {
         TRY(Result<void>(consistency::needs_primary("the audit")));
     }
     return id;

@@ -70,13 +70,13 @@ public:
             co_return base::fail(Errc::kInvalid, "the keyspace has access=closed");
         }
         since_ = CO_TRY(time::parse_past(request_.since, parts_.world.wall_now()));
-        has_journal_ = rules_of(journal.mode).has_journal;
+        has_one_order_ = rules_of(journal.mode).has_one_order;
         world::Scope reading(parts_.world.scheduler());
-        if (!has_journal_) {
+        if (!has_one_order_) {
             notes_.insert(
-                "An active keyspace has no journal. These writes are still part of the key's "
-                "value, or in the conflict log. Their clients are not known, and a cause only if "
-                "it was replaced.");
+                "An active keyspace has no order of writes. These writes are still part of the "
+                "key's value, or in the conflict log. Their clients are not known, and a cause "
+                "only if it was replaced.");
             for (const RegionId region : keyspace.regions) {
                 reading.spawn("trace", attempt(name_of(region), read_region(region)));
             }
@@ -91,7 +91,7 @@ public:
         }
         const std::size_t begun = reading.size();
         co_await reading.join();
-        if (failures_.size() >= (has_journal_ ? 1 : begun)) {
+        if (failures_.size() >= (has_one_order_ ? 1 : begun)) {
             co_return base::fail(Errc::kRetry, failures_.front());
         }
         notes_.insert(failures_.begin(), failures_.end());
@@ -247,13 +247,13 @@ private:
         for (std::size_t k = all.size(); k-- > 0;) {
             const Origin& other = all[k].first;
             bool is_cause = k != i && other.at == origin.cause;
-            const bool has_seen = k < i && (has_journal_ || other.home == origin.home ||
+            const bool has_seen = k < i && (has_one_order_ || other.home == origin.home ||
                                             other.at <= effects.seen.of(other.home));
             for (const TracedChange& change : all[k].second.changes) {
                 if (has_seen &&
                     std::ranges::count(effects.changes, change.key, &TracedChange::key) > 0) {
                     is_cause |=
-                        found.emplace(change.key, has_journal_ ? RegionId{} : other.home).second;
+                        found.emplace(change.key, has_one_order_ ? RegionId{} : other.home).second;
                 }
             }
             if (is_cause) {
@@ -353,7 +353,7 @@ private:
     const TraceKeys request_;
     const time::Budget due_ = time::Budget::starting(parts_.world.mono_now(), kTraceReadsFor);
     Hlc since_;
-    bool has_journal_ = true;
+    bool has_one_order_ = true;
     std::map<Origin, Effects> writes_;
     std::set<std::string> notes_;
     std::vector<std::string> failures_;

@@ -109,6 +109,22 @@ protected:
     std::uint64_t runs_ = 0;
 };
 
+// Two partitions have merged a backlog each: from 12 to 15, and from 14 to 17.
+TEST_F(Backups, AMomentWithinABacklogGoesBackToItsBeginning) {
+    const auto backlog = [](int from, int until) {
+        return Change{.at = second(from),
+                      .slot = {0},
+                      .key = model::hidden_key(model::Hidden::kBacklog, ""),
+                      .cause = second(until)};
+    };
+    run(base_at(10), 20,
+        {scanned("a"), written("b", 11), backlog(12, 15), written("c", 13), backlog(14, 17),
+         written("d", 15), written("e", 17)});
+    EXPECT_EQ(restored(13), "ab");
+    EXPECT_EQ(restored(16), "ab");
+    EXPECT_EQ(restored(17), "abcde");
+}
+
 TEST_F(Backups, VerifyFindsEveryFlippedBitAndEveryCut) {
     for (const std::optional<Key>& key : {std::optional<Key>(), std::optional(Key{1})}) {
         files_.clear();

@@ -46,16 +46,32 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
 
 Result<void> Plan::examine(const Teller& teller) {
     flushed.assign(model::kSlots, 0);
+    counters.clear();
+    time::Hlc busy_from;  // Backlogs follow each other without a gap between these two.
+    time::Hlc busy_until;
     const std::string what = manifest.keyspace + ": files checked";
     Reader reader(folder, manifest, moment);
     for (std::uint64_t number = 1; const auto change = TRY(reader.next()); ++number) {
         for (std::uint64_t slot = change->slot.value; slot < change->flushed_until.value; ++slot) {
             flushed.at(slot) = number;
         }
-        has_counters = has_counters || model::hidden_kind(change->key) == model::Hidden::kCounter;
+        if (model::hidden_kind(change->key) == model::Hidden::kCounter) {
+            counters[change->key] = number;
+        } else if (change->begins_backlog()) {
+            busy_from = change->at > busy_until ? change->at : busy_from;
+            busy_until = std::max(busy_until, change->cause);
+        }
         teller.progress(what, reader.files_begun() - 1, manifest.files.size());
     }
-    return {};
+    if (moment >= busy_until) {
+        return {};
+    }
+    moment = {busy_from.word - 1};
+    teller.note(fmt::format(
+        "Keyspace {} was merging a large batch of writes at that moment, and served no client. It "
+        "is restored to {}, just before.",
+        manifest.keyspace, moment));
+    return examine(teller);
 }
 
 void Plan::take_later_pin(const Reference& child, const Plan& parent) {

@@ -24,13 +24,18 @@ struct Plan {
     time::Hlc moment;
     // For each slot, the number of its last flush. Changes are numbered from 1.
     std::vector<std::uint64_t> flushed = {};
-    bool has_counters = false;  // Escrow counters.
+    // For each escrow counter, the number of its last change. Units can be granted only once.
+    std::map<Bytes, std::uint64_t> counters = {};
 
-    // Reads all files that are needed, which shows that they are sound, and fills the last two.
+    // Reads all files that are needed, which shows that they are sound, and fills the last two. It
+    // takes an earlier moment if an active region was in the middle of a backlog at this one.
     Result<void> examine(const Teller& teller);
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.
     [[nodiscard]] bool applies(const model::Change& change, std::uint64_t number) const {
-        return !change.is_flush() && number > flushed.at(change.slot.value);
+        const auto counter = counters.find(change.key);
+        return !change.is_flush() && !change.begins_backlog() &&
+               number > flushed.at(change.slot.value) &&
+               (counter == counters.end() || counter->second == number);
     }
 
     [[nodiscard]] std::string mode() const { return admin::value_in(manifest.settings, "mode"); }

@@ -95,7 +95,7 @@ public:
         for (const std::string& what : Facts::of(plan_.manifest).omitted) {
             note("was saved without " + what + ".");
         }
-        if (plan_.has_counters) {
+        if (!plan_.counters.empty()) {
             note(
                 "has escrow counters. Restored ones forget all sales after the backup. Take those "
                 "off by BCOUNTER DECRBY, or their units are sold again. Existing ones are kept.");

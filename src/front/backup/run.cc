@@ -98,24 +98,19 @@ private:
     }
 
     Task<Result<void>> save(std::optional<Manifest> last) {
-        const std::string& name = options_.keyspace;
-        if (is_active_) {
-            note("is active, so its backup is a full copy, and of no single moment.");
-            static_cast<void>(CO_TRY(co_await make_base()));
-            co_return Result<void>();
-        }
         if (has_journal_) {
             co_return co_await go_on_from(std::move(last));
         }
-        note(
-            "has no journal, so its backup is a full copy. For incremental ones, and a "
-            "restore to any moment: distkv keyspace set " +
-            name + " journal=24h");
-        CO_TRY(co_await calls_.set(name, std::string(kLentJournal)));
+        note(fmt::format(
+            "has no journal, so its backup is a full copy{}. For incremental ones, and a restore "
+            "to any moment: distkv keyspace set {} journal=24h",
+            is_active_ ? ", and of no single moment" : "", options_.keyspace));
+        if (!is_active_) {  // To lend it a journal would need the other regions.
+            CO_TRY(co_await calls_.set(options_.keyspace, std::string(kLentJournal)));
+        }
         const Result<Manifest> made = co_await make_base();
         const Result<void> taken_back = co_await take_journal_back();
-        static_cast<void>(CO_TRY(made));
-        co_return taken_back;
+        co_return made ? taken_back : std::unexpected(made.error());
     }
 
     void note(const std::string& predicate) const {
@@ -177,6 +172,11 @@ private:
 
     // The old backup goes on until the new one begins, so that no moment lies between them.
     Task<Result<void>> go_on_from(std::optional<Manifest> last) {
+        // When a region is dropped, escrow rights freeze without a change in the journal.
+        if (is_active_ && last && !has_same("regions", last->settings, settings_)) {
+            note("needs a new base: it has other regions now.");
+            last.reset();
+        }
         CO_TRY(co_await extend(last));
         if (last && !options_.is_full) {
             if (last->journal_bytes + (last->files.size() * kCostOfAFile) >
@@ -201,7 +201,7 @@ private:
         co_return Result<void>();
     }
 
-    // Leaves nullopt if the backup cannot go on.
+    // Leaves nullopt if the backup cannot go on. An active one may follow a region that is down.
     Task<Result<void>> extend(std::optional<Manifest>& backup) {
         if (!backup || backup->cursor.empty()) {
             backup.reset();
@@ -211,8 +211,8 @@ private:
         if (longer) {
             backup = *std::move(longer);
         } else if (const Errc code = longer.error().code; code == Errc::kSessionLost) {
-            note("needs a new base: a failover may have lost changes that its backup has.");
-        } else if (code == Errc::kInvalid || code == Errc::kNotFound) {
+            note("needs a new base: its region may have lost changes that its backup has.");
+        } else if (code == Errc::kInvalid || code == Errc::kNotFound || is_active_) {
             note("needs a new base: " + longer.error().detail + ".");
         } else {
             co_return std::unexpected(longer.error());
@@ -222,8 +222,9 @@ private:
 
     Task<Result<Manifest>> make_base() {
         saved_.is_full = true;
+        const bool is_blurred = (is_active_ && !has_journal_) || is_ahead_;
         for (int attempt = 1;; ++attempt) {
-            Manifest empty{.keyspace = options_.keyspace, .is_blurred = is_active_ || is_ahead_};
+            Manifest empty{.keyspace = options_.keyspace, .is_blurred = is_blurred};
             Result<Manifest> made = co_await copy(std::move(empty));
             if (made || made.error().code != Errc::kSessionLost || attempt == kBaseAttemptsMax) {
                 co_return made;
@@ -322,8 +323,9 @@ private:
     }
 
     Result<void> take(const model::Change& change, Writer& writer) {
-        if (MUTANT(backup_omits_hidden_keys) && model::is_hidden(change.key)) {
-            return {};
+        if (!model::is_copied(change.key) ||
+            (MUTANT(backup_omits_hidden_keys) && model::is_hidden(change.key))) {
+            return change.begins_backlog() ? writer.add(change) : Result<void>();
         }
         if (change.event == service::kOmittedEvent) {
             omit("key", change.key, change.value.value_or(""));
@@ -358,7 +360,7 @@ private:
                     options_.keyspace));
         }
         for (const model::Change& change : page.changes) {
-            TRY(model::is_copied(change.key) ? take(change, writer) : Result<void>());
+            TRY(take(change, writer));
         }
         Manifest& manifest = writer.manifest();
         manifest.cursor = page.cursor;

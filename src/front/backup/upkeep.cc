@@ -53,7 +53,7 @@ struct Verifier {
             if (const auto archived = commands::archived_in(*change); archived.version > 0) {
                 need(archived, whose());
             }
-            if (is_deep && !change->is_flush()) {
+            if (is_deep && !change->is_flush() && !change->begins_backlog()) {
                 if (const Result<void> ran = commands::rehearse(*change, mode); !ran) {
                     return base::fail(Errc::kCorrupt, fmt::format("{} cannot be restored: {}",
                                                                   whose(), ran.error().detail));

@@ -85,6 +85,9 @@ struct Journal {
     Result<void> is_kept = {};                 // kInvalid, with the remedy, if there is no journal.
     // The name and the prefix of each child, wherever it is pinned. The journal lacks their keys.
     std::vector<std::pair<std::string, Bytes>> children = {};
+    // If all partitions are active: the regions, each of which has a journal of its own. The first
+    // is the one that serves this node's clients.
+    std::vector<model::RegionId> regions = {};
 };
 
 struct Region {

@@ -5,10 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/digits.h"
-#include "base/fields.h"
 #include "base/format.h"
-#include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/words.h"
 #include "model/slot.h"
@@ -78,43 +75,6 @@ Result<void> check_wants_no_child(const Journal& journal, const Feed::Options& o
 
 }  // namespace
 
-void fields(auto& f, base::Like<FeedCursor> auto& cursor) {
-    f.version(1);
-    f(cursor.cluster, cursor.keyspace, cursor.checked, cursor.next.at, cursor.next.slot,
-      cursor.next.number, cursor.scanned_until.word, cursor.has_journal);
-    f.maybe(cursor.scan, "scans", [](auto& f, auto& scan) {
-        f(scan.place.word);
-        f.bytes(scan.key, base::limits::kKeyBytesMax);
-        f.bytes(scan.piece, 2 * base::limits::kElementBytesMax);
-    });
-    f.check(cursor.next.at != Hlc{} || cursor.scan || !cursor.has_journal, "it stands nowhere");
-}
-
-std::string FeedCursor::text() const {
-    return base::hex(base::to_bytes(*this));
-}
-
-std::optional<Bytes> from_hex(ByteView text) {
-    Bytes bytes;
-    for (std::size_t i = 0; i < text.size(); i += 2) {
-        bytes += static_cast<char>(base::to_number<unsigned>(text.substr(i, 2), 16).value_or(0));
-    }
-    return base::hex(bytes) == text ? std::optional(bytes) : std::nullopt;
-}
-
-std::optional<FeedCursor> FeedCursor::parse(ByteView text) {
-    const Result<FeedCursor> cursor = base::from_bytes<FeedCursor>(from_hex(text).value_or(""));
-    return cursor ? std::optional(*cursor) : std::nullopt;
-}
-
-void FeedCursor::encode(base::Encoder& out) const {
-    base::write_fields(out, *this);
-}
-
-Result<FeedCursor> FeedCursor::decode(base::Decoder& in) {
-    return base::read_fields<FeedCursor>(in);
-}
-
 bool FeedCursor::is_lost(const model::Losses& losses, ByteView keyspace_name) const {
     const FeedLoss loss = loss_after(*this, losses, keyspace_name);
     return loss.spoils_scan || Place::after(loss.kept_until) < next;
@@ -153,14 +113,19 @@ Task<Result<void>> Feed::open(ByteView from) {
     CHECK(!sources_.empty());
     cursor_.checked = CO_TRY(unchecked_loss()).revision;  // It has seen nothing that is lost.
     cursor_.has_journal = true;
+    choose_region(journal);
     if (const auto given = FeedCursor::parse(from)) {
         cursor_ = *given;
+        if (cursor_.trail && cursor_.trail->slots != options_.slots) {
+            cursor_.trail.reset();
+        }
     } else if (from == "snapshot" || (from == "scan" && options_.is_copy)) {
         cursor_.has_journal = journal.is_kept && from == "snapshot";
+        choose_region(journal);
         begin_snapshot();
     } else if (from == "now") {
         CO_TRY(journal.is_kept);
-        cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
+        CO_TRY(co_await begin_now());
     } else if (const Result<Hlc> moment = time::parse_past(from, world_.wall_now())) {
         cursor_.next = FeedCursor::Place::after(*moment);
     } else {
@@ -216,7 +181,26 @@ Task<Result<Hlc>> Feed::find_now() {
     co_return base::fail(Errc::kRetry, "a partition lags, or waits for a transaction to end");
 }
 
+void Feed::choose_region(const Journal& journal) {
+    const model::RegionId own = options_.context.client.region;
+    cursor_.region = !cursor_.has_journal || journal.regions.empty() ? model::RegionId{}
+                     : std::ranges::contains(journal.regions, own)   ? own
+                                                                     : journal.regions.front();
+}
+
+// The first pages give the cursor its trail.
+Task<Result<void>> Feed::begin_now() {
+    cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
+    rewind();
+    if (Batch none{1, 0}; cursor_.region != model::RegionId{}) {
+        CO_TRY(co_await fill(none));
+    }
+    co_return Result<void>();
+}
+
 void Feed::begin_snapshot() {
+    has_lost_trail_ = false;
+    cursor_.trail.reset();
     cursor_.next = {};
     cursor_.scan = {model::ScanPlace::at(options_.slots.from)};
     cursor_.scanned_until = {};
@@ -247,18 +231,49 @@ Result<FeedLoss> Feed::unchecked_loss() {
     if (journal.revision < cursor_.checked) {
         return base::fail(Errc::kRetry, "this node has not heard of the last failover yet");
     }
-    return loss_after(cursor_, cluster_.losses(), journal.name);
+    FeedLoss loss = loss_after(cursor_, cluster_.losses(), journal.name);
+    if (!cursor_.has_journal) {
+        return loss;
+    }
+    if (journal.regions.empty() != (cursor_.region == model::RegionId{})) {
+        loss.ends_journal = "the keyspace has changed its mode";
+    } else if (!journal.regions.empty() &&
+               !std::ranges::contains(journal.regions, cursor_.region)) {
+        loss.ends_journal = "the region that the feed has followed has left the keyspace";
+    } else if (has_lost_trail_) {
+        loss.ends_journal = "the region that the feed follows has lost or replaced its data";
+    }
+    return loss;
+}
+
+// Returns nullopt until each partition has said which entries it has up to the cursor.
+std::optional<FeedCursor::Trail> Feed::trail() {
+    const Hlc reached = cursor_.next.number > 0 ? cursor_.next.at : cursor_.passed();
+    FeedCursor::Trail now{options_.slots};
+    for (Source& source : sources_) {
+        if (source.entries.empty() || source.until < reached) {
+            return std::nullopt;
+        }
+        while (source.entries.size() > 1 && source.entries[1] <= reached) {
+            source.entries.pop_front();
+        }
+        now.sum += source.entries.front().word;
+    }
+    return now;
 }
 
 Result<void> Feed::take(FeedLoss loss) {
     const FeedCursor::Place kept = FeedCursor::Place::after(loss.kept_until);
     const bool has_passed = kept < cursor_.next && !MUTANT(feed_hides_losses);
     cursor_.checked = loss.revision;
-    if (loss.spoils_scan) {
+    if (loss.spoils_scan || !loss.ends_journal.empty()) {
+        choose_region(TRY(cluster_.journal_of(options_.context.keyspace)));
         begin_snapshot();
-        return std::unexpected(model::lost_in_failover(
-            "a failover may have lost what the snapshot has shown; undo all, and go on from " +
-            cursor_.text()));
+        return std::unexpected(model::lost_in_failover(fmt::format(
+            "{}; undo all, and go on from {}",
+            loss.ends_journal.empty() ? "a failover may have lost what the snapshot has shown"
+                                      : loss.ends_journal,
+            cursor_.text())));
     }
     cursor_.next = has_passed ? kept : cursor_.next;
     rewind();
@@ -280,7 +295,7 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Durati
     Batch batch{count, options_.context.reply_bytes_max};
     for (bool is_new_round = true;;) {
         const Result<FeedLoss> loss = unchecked_loss();
-        if (!loss || loss->revision != cursor_.checked) {
+        if (!loss || loss->revision != cursor_.checked || !loss->ends_journal.empty()) {
             if (!batch.items.empty()) {
                 break;
             }
@@ -334,6 +349,7 @@ void Feed::merge(Batch& batch) {
     for (; !batch.is_full(); ++batch.work) {
         if (heads.empty()) {
             cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(least));
+            cursor_.trail = trail().or_else([this] { return cursor_.trail; });
             return;
         }
         const std::size_t first = heads.top().second;
@@ -343,6 +359,13 @@ void Feed::merge(Batch& batch) {
             return;
         }
         cursor_.next = {place.at, place.slot, place.number + 1};
+        cursor_.trail = trail();
+        if (change.begins_backlog()) {
+            cursor_.scanned_until = std::max(cursor_.scanned_until, change.cause);
+        }
+        if (change.value && !options_.is_copy) {
+            change.elements.clear();  // A feed shows what GET does, and no other siblings.
+        }
         if (change.is_flush() || shows(change.key)) {
             batch.add(std::move(change), cursor_);
         }
@@ -383,10 +406,19 @@ Task<Result<void>> Feed::fill(Batch& batch) {
     for (std::size_t i = 0; i < pages.size(); ++i) {
         take(*asked[i], std::move(pages[i]));
     }
+    if (const auto found = trail()) {
+        has_lost_trail_ = has_lost_trail_ || cursor_.trail.value_or(*found) != *found;
+        cursor_.trail = cursor_.trail.value_or(*found);
+    }
     co_return Result<void>();
 }
 
-void Feed::take(Source& source, JournalPage page) const {
+void Feed::take(Source& source, JournalPage page) {
+    if (!source.entries.empty() && !page.entries.empty()) {
+        has_lost_trail_ = has_lost_trail_ || source.entries.back() != page.entries.front();
+        source.entries.pop_back();
+    }
+    source.entries.append_range(page.entries);
     FeedCursor::Place place;
     for (model::Change& change : page.changes) {
         const bool is_beside = place.at == change.at && place.slot == change.slot;
@@ -406,7 +438,8 @@ JournalQuery Feed::query_for(const Source& source) const {
                         .seen = Hlc{1},
                         .client = options_.context.client,
                         .passes_closed = options_.context.passes_closed,
-                        .budget = options_.context.budget},
+                        .budget = options_.context.budget,
+                        .only_region = cursor_.region},
             .slot = source.slots.from,
             .after = source.until,
             .bytes_max = source.bytes_max};

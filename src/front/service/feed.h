@@ -1,6 +1,8 @@
 // A feed: the changes of a keyspace in one order, causes first (decision 43). It merges the
 // journals of the partitions by stamp, up to the least of their safe times. All that a consumer
 // needs to go on, at any node, is in its cursor.
+//
+// In an active keyspace each region has a journal of its own, and a feed follows one (decision 77).
 #pragma once
 
 #include <algorithm>
@@ -11,6 +13,7 @@
 #include <vector>
 
 #include "commands/copies/pieces.h"
+#include "commands/labels.h"
 #include "service/cluster.h"
 #include "world/world.h"
 
@@ -20,8 +23,7 @@ inline constexpr std::size_t kFeedCountUsual = 100;
 inline constexpr std::size_t kFeedCountMax = 5000;  // Each call asks all partitions anew.
 inline constexpr std::uint64_t kFeedWaitMsMax = 10'000;
 inline constexpr ByteView kSnapshotEvent = "snapshot";
-// The scan of a copy could not read this key. The value of the change says why.
-inline constexpr ByteView kOmittedEvent = "omitted";
+using commands::kOmittedEvent;
 // For one call to a partition. It is longer than a failover without loss.
 inline constexpr time::Duration kFeedStepTimeout = std::chrono::seconds(5);
 
@@ -48,14 +50,25 @@ struct FeedCursor {
         static Place after(time::Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
         auto operator<=>(const Place&) const = default;
     };
+    // An active region may go back to an old disk, or be dropped and added again. No failover
+    // records that, so the cursor itself must show whether the journal is still the one that it has
+    // read. It has the sum of the stamps of each partition's last entry before its place.
+    struct Trail {
+        model::SlotRange slots;  // Of the feed. Another one asks other partitions.
+        std::uint64_t sum = 0;
+
+        bool operator==(const Trail&) const = default;
+    };
     base::ClusterId cluster;
     model::KeyspaceId keyspace;
     std::uint64_t checked = 0;  // The revision of the last loss that it was checked against.
     // The consumer has all changes before this. 0: a snapshot has not begun, or has no journal.
     Place next = {};
     std::optional<FeedScan> scan = {};  // Set until a snapshot has read all keys.
-    time::Hlc scanned_until = {};       // The snapshot has shown no later write.
+    time::Hlc scanned_until = {};       // The snapshot, or a backlog, has shown no later write.
     bool has_journal = true;            // Only a copy can do without.
+    model::RegionId region = {};        // Not 0 if it follows that region of an active keyspace.
+    std::optional<Trail> trail = {};  // Only with a region, and once all partitions have answered.
 
     [[nodiscard]] time::Hlc passed() const {
         return {std::max<std::uint64_t>(next.at.word, 1) - 1};
@@ -79,6 +92,7 @@ struct FeedLoss {
     std::uint64_t revision = 0;
     time::Hlc kept_until = time::kHlcMax;
     bool spoils_scan = false;
+    std::string_view ends_journal = {};  // If not empty, why the cursor's journal is gone.
 };
 
 // Returns the piece that commands::read_piece() has read, and gets its value if it lacks that.
@@ -118,8 +132,9 @@ private:
         model::SlotRange slots;
         time::Hlc until = {};  // Its changes up to this are shown, or wait.
         std::deque<std::pair<FeedCursor::Place, model::Change>> waiting = {};
-        std::uint64_t bytes_max = 0;  // For its next page.
-        bool is_at_end = false;       // Its last page has reached the safe time.
+        std::uint64_t bytes_max = 0;         // For its next page.
+        bool is_at_end = false;              // Its last page has reached the safe time.
+        std::deque<time::Hlc> entries = {};  // As in its pages, from the last before the cursor on.
     };
     // What one call of next() gathers.
     struct Batch {
@@ -138,14 +153,17 @@ private:
     Task<Result<time::Hlc>> find_now();
     Result<FeedLoss> unchecked_loss();
     Result<void> take(FeedLoss loss);
+    void choose_region(const Journal& journal);
     void begin_snapshot();
+    Task<Result<void>> begin_now();
+    std::optional<FeedCursor::Trail> trail();
     void rewind();
     [[nodiscard]] bool list_sources();
     [[nodiscard]] bool shows(ByteView key) const;
     bool merge_round(Batch& batch, bool is_new_round);
     void merge(Batch& batch);
     Task<Result<void>> fill(Batch& batch);
-    void take(Source& source, model::JournalPage page) const;
+    void take(Source& source, model::JournalPage page);
     [[nodiscard]] model::JournalQuery query_for(const Source& source) const;
     Task<Result<std::vector<model::JournalPage>>> ask(std::vector<model::JournalQuery> queries);
 
@@ -160,6 +178,7 @@ private:
     FeedCursor cursor_;
     model::Mode mode_ = model::Mode::kPrimary;
     std::vector<Source> sources_;
+    bool has_lost_trail_ = false;
 };
 
 }  // namespace distkv::service

@@ -33,21 +33,22 @@ void freeze_dropped_rights(Cluster& cluster, model::KeyspaceId keyspace, model::
 
 }  // namespace
 
-// Only the home is certain to have all that the safe time has passed.
+// Only the home is certain to have all that the safe time has passed. In an active region it must
+// be the leader too: a follower may find a key expired that the leader then renews in time.
 model::Context Feed::context_of_scan() const {
     return {.keyspace = cursor_.keyspace,
-            .level = rules_of(mode_).strongest_level,
+            .level = cursor_.has_journal ? model::Level::kStrong : rules_of(mode_).strongest_level,
             .seen = time::Hlc{1},
             .client = options_.context.client,
             .passes_closed = options_.context.passes_closed,
-            .budget = time::Budget::starting(world_.mono_now(), kFeedStepTimeout)};
+            .budget = time::Budget::starting(world_.mono_now(), kFeedStepTimeout),
+            .only_region = cursor_.region};
 }
 
 // Takes the next keys, or the next piece of a large one.
 Task<Result<void>> Feed::scan_on(Batch& batch) {
     if (cursor_.has_journal && cursor_.next.at == time::Hlc{}) {
-        cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
-        rewind();
+        CO_TRY(co_await begin_now());
     }
     const time::MonoTime began = world_.mono_now();
     const time::Hlc scanned_before = cursor_.scanned_until;

@@ -178,6 +178,7 @@
     X(partition_outruns_its_promise, "a home acknowledges more than a branch may lack")            \
     X(journal_passes_the_safe_time, "a page of the journal ends at the closed time")               \
     X(journal_shows_the_finish, "a feed shows each part of a transaction at its finish")           \
+    X(journal_shows_losers, "the journal of an active region shows elements that have lost")       \
     X(feed_hides_losses, "a feed goes on beyond a failover with loss, and says nothing")           \
     X(feed_ignores_the_epoch, "a page comes from a home that the asking node has not heard of")    \
     X(listener_ignores_intents, "a cache passes for fresh while a transaction is unfinished")      \

@@ -79,6 +79,7 @@ struct Context {
     std::optional<Level> named_level = {};  // By the client. A write's `level` is always strong.
     base::GroupId branch = {};              // If not 0, an attempt may have taken effect there.
     bool was_active = false;                // An attempt was routed to an active branch.
+    RegionId only_region = {};              // If not 0, no other region may answer, as for a feed.
 
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&

@@ -65,9 +65,13 @@ void fields(auto& f, Like<JournalQuery> auto& query) {
 }
 
 void fields(auto& f, Like<JournalPage> auto& page) {
-    f.version(1);
+    const auto version = f.version(page.entries.empty() ? 1 : 2, 2);
     f(page.until, page.has_more, page.newest);
     f.list(page.changes, base::kUnbounded, "change");
+    if (version == 2) {
+        f.list(page.entries, base::kUnbounded, "entry");
+        f.check(!page.entries.empty(), "version 2 names entries");
+    }
 }
 
 Bytes encode(const JournalQuery& query) {

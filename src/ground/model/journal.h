@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/result.h"
 #include "model/context.h"
+#include "model/hidden.h"
 #include "model/key_name.h"
 #include "time/hlc.h"
 
@@ -40,10 +41,14 @@ struct Change {
     SlotId flushed_until = {};
     // Only changes from a journal have these three.
     RegionId client_region = {};  // 0 if not known.
-    RegionId home = {};           // The region that has stamped it.
+    RegionId home = {};           // The region that has stamped it. 0 for a merge.
     time::Hlc cause = {};         // The latest write that the client's session had made or seen.
 
     [[nodiscard]] bool is_flush() const { return flushed_until != SlotId{}; }
+    // An active region merges a backlog in many entries, and serves no client meanwhile. So the
+    // moments from `at` until before `cause` show a state that never was, such as half a MULTI.
+    // A change that says so comes first, and changes no key.
+    [[nodiscard]] bool begins_backlog() const { return hidden_kind(key) == Hidden::kBacklog; }
     [[nodiscard]] std::size_t bytes() const;  // About what it takes in memory.
 
     void encode(base::Encoder& out) const;
@@ -73,6 +78,9 @@ struct JournalPage {
     bool has_more = false;             // Else `until` is the safe time.
     time::Hlc newest = {};             // The last write of the replica.
     std::vector<Change> changes = {};  // By stamp, slot and key.
+    // Only from an active branch: the stamp of its last entry up to the query's stamp, or 0, and
+    // then those of the page's entries. They let a feed notice a journal that has been rewritten.
+    std::vector<time::Hlc> entries = {};
 
     bool operator==(const JournalPage&) const = default;
 };

@@ -35,17 +35,16 @@ struct ModeRules {
     Level strongest_level = Level::kStrong;
     bool has_one_order = false;     // Locks, sagas, eviction and cursors of streams need it.
     bool has_transactions = false;  // BEGIN, and requests over several partitions.
-    bool has_past = false;          // History, and reads as of a moment.
-    bool has_journal = false;       // Feeds, views and the audit.
+    bool has_past = false;          // History, reads as of a moment, and the audit.
 };
 
 // clang-format off
 inline constexpr ModeRules kModeRules[] = {  // In the order of Mode.
     //                 stand-               serves  strongest        one    trans-
-    //          home   bys    peers  merges cut off level            order  actions past   journal
-    {"primary", true,  true,  false, false, false,  Level::kStrong,  true,  true,   true,  true},
-    {"active",  false, false, true,  true,  true,   Level::kSession, false, false,  false, false},
-    {"global",  true,  false, false, false, false,  Level::kStrong,  true,  true,   true,  true}};
+    //          home   bys    peers  merges cut off level            order  actions past
+    {"primary", true,  true,  false, false, false,  Level::kStrong,  true,  true,   true},
+    {"active",  false, false, true,  true,  true,   Level::kSession, false, false,  false},
+    {"global",  true,  false, false, false, false,  Level::kStrong,  true,  true,   true}};
 // clang-format on
 
 constexpr const ModeRules& rules_of(Mode mode) {

@@ -23,13 +23,24 @@ Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
     }
     service::Journal journal{id, keyspace->name, copy_.state().revision(),
                              keyspace->strictest_mode()};
-    if (!rules_of(journal.mode).has_journal) {
-        journal.is_kept = consistency::needs_primary("a feed");
-    } else if (keyspace->journal_ms == 0) {
+    if (keyspace->journal_ms == 0) {
         journal.is_kept = base::fail(
             Errc::kInvalid, fmt::format("keyspace '{0}' has no journal; `distkv keyspace set {0} "
                                         "journal=24h` begins one",
                                         keyspace->name));
+    } else if (rules_of(journal.mode).merges) {
+        const auto homes = copy_.state().branches_in(id);
+        const auto active = std::ranges::count_if(
+            homes, [this](base::GroupId home) { return copy_.state().find(home)->rules().merges; });
+        if (active == std::ssize(homes)) {
+            journal.regions = keyspace->regions;
+            std::ranges::rotate(journal.regions,
+                                std::ranges::find(journal.regions, coordinator_.active_region(id)));
+        } else if (active > 0) {
+            journal.is_kept =
+                base::fail(Errc::kInvalid,
+                           "TRYAGAIN the keyspace is changing its mode; feeds go on after that");
+        }
     }
     for (const auto& [number, child] : keyspace->children) {
         const directory::Keyspace& its = *copy_.state().find(child);

@@ -20,9 +20,6 @@ namespace {
 Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     const service::Keyspace source = CO_TRY(node.served.find_keyspace(view.source));
     const service::Journal journal = CO_TRY(node.served.journal_of(source.id));
-    if (!rules_of(journal.mode).has_journal) {
-        co_return consistency::needs_primary(view.is_index() ? "an index" : "a view");
-    }
     if (view.start.keyspace != KeyspaceId{} && view.start.keyspace != journal.keyspace) {
         co_return base::fail(Errc::kInvalid,
                              "another keyspace has the name of its source; `distkv view rebuild` "

@@ -48,7 +48,6 @@ std::vector<model::Origin> origins_of_peers(const directory::State& state, Group
 void add_primary_settings(const directory::Keyspace& keyspace, const directory::Branch& branch,
                           partition::GroupState& state) {
     state.commit_wait = keyspace.commit_wait;
-    state.journal_ms = keyspace.journal_ms;
     state.follows = branch.follows;
     state.has_branches = keyspace.regions.size() > 1;
     state.is_global = keyspace.is_global() && keyspace.regions.empty();
@@ -267,6 +266,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         .after = branch->after,
         .home_since = now.home_since,
         .limit = keyspace.limit,
+        .journal_ms = keyspace.journal_ms,
         .access = keyspace.access,
         .prefixes = client_.state().prefixes_of(keyspace),
         .has_twins = has_twins};
@@ -279,6 +279,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         next.peers = peers;
         next.is_paused = is_paused;
         next.merge = keyspace.merge;
+        next.has_idempotency = keyspace.has_regional_idempotency;
         next.is_founder = now.rules().has_peers ? now.is_founder
                           : now.is_decided()    ? machine->now().seen.newest() == branch->inherits
                                                 : branch->is_home() && branch->epoch == 1;

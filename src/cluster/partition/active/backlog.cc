@@ -83,6 +83,7 @@ Bytes key_of_piece(Workspace& keys, std::uint64_t number) {
 struct DrainStep {
     const Leading& leading;
     std::size_t cells_max;
+    bool labels_later;                // The labels of even one cell have not fitted beside it.
     std::vector<Bytes> unswept = {};  // Must be swept before the next step.
 
     // Returns whether the piece is done. A deletion is done only when its sweep is.
@@ -114,12 +115,30 @@ struct DrainStep {
             }
             ++backlog.cells_done;
         }
-        return backlog.cells_done == piece.keys.size();
+        backlog.unlabelled = TRY(keys.label_merges(labels_later));
+        return backlog.cells_done == piece.keys.size() && backlog.unlabelled.empty();
+    }
+
+    // The survivors of a deletion are known only after its sweep.
+    Result<void> label_piece(Workspace& keys, Peering::Backlog& backlog) {
+        commands::OpenKey& key = *TRY(keys.open(backlog.unlabelled.back()));
+        if (crdt::has_debris(key.core)) {
+            unswept = {key.name.key};
+            return {};
+        }
+        backlog.next_piece = TRY(keys.label_piece(key, backlog.next_piece, cells_max));
+        if (backlog.next_piece.empty()) {
+            backlog.unlabelled.pop_back();
+        }
+        return {};
     }
 
     Result<void> operator()(Workspace& keys, Merged& merged) {
         Peering& peering = merged.peering.emplace(leading.active.proposed);
         Peering::Backlog& backlog = peering.backlog;
+        if (!backlog.unlabelled.empty()) {
+            return label_piece(keys, backlog);
+        }
         if (backlog.kept == backlog.first) {
             if (!TRY(merge_cells(keys, backlog))) {
                 return {};
@@ -199,6 +218,8 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
         next.backlog.brings = piece.is_last ? std::optional(piece.until) : std::nullopt;
         const auto make = [&](Workspace& keys, Merged& merged) -> Result<void> {
             commands::OpenKey& key = *TRY(keys.open(key_of_piece(keys, next.backlog.end++)));
+            const bool is_noted = piece.is_last && store_.find(id)->now().state.journal_ms > 0;
+            next.backlog.began = is_noted ? keys.writer().dot.hlc : time::Hlc{};
             merged.peering = next;
             return keys.merge(key, {crdt::set_value(key.core, crdt::Tag::kRegister, {},
                                                     keys.writer(), piece.cells)});
@@ -219,14 +240,16 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
 // A limit must never refuse a merge, so a step that fits neither entry nor cache is halved.
 Task<Result<void>> Merger::drain(GroupId id) {
     std::size_t cells_max = kCellsOfDrainStep;
+    bool labels_later = false;
     for (Attempts attempts(replicas_, id);;) {
-        DrainStep step{*CO_TRY(replicas_.lead_now(id)), cells_max};
+        DrainStep step{*CO_TRY(replicas_.lead_now(id)), cells_max, labels_later};
         if (!step.leading.active.proposed.needs_draining()) {
             co_return Result<void>();
         }
         Result<Attempt> tried = writes_.try_merged(id, {}, std::ref(step));
-        if (!tried && tried.error().code == Errc::kInvalid && cells_max > 1) {
-            cells_max /= 2;
+        if (!tried && tried.error().code == Errc::kInvalid && !labels_later) {
+            labels_later = cells_max == 1;
+            cells_max = (cells_max + 1) / 2;
             continue;
         }
         Attempt attempt = CO_TRY(std::move(tried));
@@ -237,6 +260,7 @@ Task<Result<void>> Merger::drain(GroupId id) {
             continue;
         }
         attempts.note_progress();
+        labels_later = false;
         cells_max = std::min(2 * cells_max, kCellsOfDrainStep);
         CO_TRY(co_await upkeep_.remove_keys(id, store_.find(id)->now().state,
                                             std::move(step.unswept)));

@@ -140,6 +140,7 @@ Result<Merger::Write> Merger::decode_write(ByteView bytes, const GroupState& sta
     Outcome& outcome =
         merged != nullptr ? merged->outcome : std::get<Changes>(entry.what).outcomes.front();
     write.messages = std::move(outcome.messages);
+    write.client = state.journal_ms > 0 ? std::move(outcome.client) : model::Client();
     for (storage::KeyChange& change : outcome.set.keys) {
         std::erase_if(change.effects, [&](const crdt::Effect& each) {
             return each.cell.dot.origin != write.dot.origin;
@@ -202,7 +203,11 @@ Result<Attempt> Merger::try_merge(GroupId id, const Write& write, std::vector<By
                 }
             }
         }
+        if (!TRY(keys.label_merges()).empty()) {
+            return base::fail(Errc::kInvalid, "the journal needs all of a large collection");
+        }
         merged.write = write.dot;
+        merged.outcome.client = write.client;
         merged.outcome.messages = write.messages;
         return {};
     };

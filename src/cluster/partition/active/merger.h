@@ -70,6 +70,7 @@ private:
         model::RegionStamps causes;
         storage::ChangeSet cells = {};
         std::vector<model::Event> messages = {};
+        model::Client client = {};
     };
     static Result<Write> decode_write(ByteView bytes, const GroupState& state);
 

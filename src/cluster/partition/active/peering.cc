@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/fields.h"
+#include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/active/merge.h"
 #include "consistency/need.h"
@@ -36,7 +37,16 @@ void fields(auto& f, base::Like<Peering> auto& peering) {
     f.maybe(backlog.brings, "is busy");
     f(peering.collected);
     bool has_renewals = peering.renewals > 0;
-    f.bits(peering.has_copy, peering.is_outdated, has_renewals);
+    bool has_journal = backlog.began != time::Hlc{} || !backlog.unlabelled.empty();
+    f.bits(peering.has_copy, peering.is_outdated, has_renewals, has_journal);
+    if (has_journal) {
+        f(backlog.began.word);
+        f.list(backlog.unlabelled, base::kUnbounded, "key",
+               base::BytesUpTo{base::limits::kKeyBytesMax});
+        f.bytes(backlog.next_piece, 2 * base::limits::kElementBytesMax);
+        f.check(backlog.began != time::Hlc{} || !backlog.unlabelled.empty(),
+                "a backlog announces what the journal needs, and has none of it");
+    }
     if (has_renewals) {
         f(peering.renewals);
         f.check(peering.renewals > 0, "renewals are announced, and none follow");

@@ -36,6 +36,11 @@ struct Peering {
         // Set once all pieces are here. The branch then serves nothing until it has merged them,
         // and adds this to its `seen`.
         std::optional<model::VersionVector> brings;
+        // The rest is only for the journal, and empty without one (decision 77).
+        time::Hlc began = {};  // The stamp of the entry that has made the branch busy.
+        // Keys that the journal must be given whole before the next cell, the last one first.
+        std::vector<Bytes> unlabelled = {};
+        Bytes next_piece = {};  // Where that one goes on, as in commands::Piece.
 
         bool operator==(const Backlog&) const = default;
     };

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
+#include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
 
 namespace distkv::partition {
@@ -100,6 +101,10 @@ void StoreMachine::stage_new_mode(const GroupState& before, Staged& staged) cons
     staged.reigns = Reigns();
     staged.starts.emplace_back();  // No tenure is left.
     staged.peering = Peering();
+    // Each active region has stamps of its own, so no cursor may go on from the other mode.
+    if (next.journal_ms > 0 && !staged.seen.empty()) {
+        fence_journal(rows_id(next), staged.seen.newest(), staged.batch);
+    }
     if (next.rules().has_peers) {
         staged.peering->collected = shared_part(staged.seen);
         staged.peering->is_outdated = !next.is_founder;

@@ -21,8 +21,12 @@ Bytes journal_row(Hlc previous, ByteView entry) {
     return std::move(out).take();
 }
 
-// Returns 0 unless the entry finishes a transaction.
-Hlc decision_of(const Entry& entry) {
+// Returns the stamp under which the entry stands a second time, or 0.
+Hlc second_stamp_of(const Entry& entry) {
+    if (const auto* const merged = std::get_if<Merged>(&entry.what)) {
+        return merged->peering && !merged->adds_to_seen.empty() ? merged->peering->backlog.began
+                                                                : Hlc{};
+    }
     const auto* const changes = std::get_if<Changes>(&entry.what);
     return changes == nullptr || changes->outcomes.empty() || MUTANT(journal_shows_the_finish)
                ? Hlc{}
@@ -44,15 +48,15 @@ void add_to_journal(storage::GroupId group, Hlc previous, const Entry& entry, By
     if (at == Hlc{}) {
         return;
     }
-    if (const Hlc decided_at = decision_of(entry); decided_at != Hlc{}) {
-        batch.put(storage::journal_key(group, {decided_at, at}), journal_row({}, bytes));
+    if (const Hlc second = second_stamp_of(entry); second != Hlc{}) {
+        batch.put(storage::journal_key(group, {second, at}), journal_row({}, bytes));
     }
     batch.put(storage::journal_key(group, {at}), journal_row(previous, bytes));
 }
 
 void remove_from_journal(storage::GroupId group, const Entry& entry, storage::Batch& batch) {
-    if (const Hlc decided_at = decision_of(entry); decided_at != Hlc{}) {
-        batch.remove(storage::journal_key(group, {decided_at, entry.header.hlc}));
+    if (const Hlc second = second_stamp_of(entry); second != Hlc{}) {
+        batch.remove(storage::journal_key(group, {second, entry.header.hlc}));
     }
     batch.remove(storage::journal_key(group, {entry.header.hlc}));
 }
@@ -70,7 +74,7 @@ JournalWalk::JournalWalk(const model::JournalQuery& query, model::SlotRange slot
       page_(std::move(page)),
       linked_(query.after),
       complete_(query.after) {
-    CHECK(query.after < page_.until);
+    CHECK(query.after <= page_.until);
 }
 
 // A page ends only before a row of the chain, which proves that nothing is missing up to there.
@@ -84,6 +88,9 @@ Result<bool> JournalWalk::take(ByteView name, ByteView value) {
             lacks_until_ = previous;
             return journal_lacks(previous);
         }
+        if (page_.entries.empty()) {
+            page_.entries = {previous};
+        }
         if (place.at > page_.until) {
             return false;
         }
@@ -92,7 +99,7 @@ Result<bool> JournalWalk::take(ByteView name, ByteView value) {
             static_cast<void>(cut_short());
             return false;
         }
-        linked_ = place.at;
+        linked_ = page_.entries.emplace_back(place.at);
     }
     if (place.at <= page_.until) {
         bytes_ += value.size();
@@ -103,6 +110,9 @@ Result<bool> JournalWalk::take(ByteView name, ByteView value) {
 
 Result<void> JournalWalk::take_end() {
     lacks_until_ = page_.newest;
+    if (page_.entries.empty()) {
+        page_.entries = {page_.newest};
+    }
     return page_.newest > linked_ ? journal_lacks(page_.newest) : Result<void>();
 }
 
@@ -115,28 +125,43 @@ Result<void> JournalWalk::add(const storage::JournalPlace& place, ByteView bytes
                                  .flushed_until = slots_.until,
                                  .home = entry.header.origin.region});
     }
+    const bool is_second = place.finished_at != Hlc{};
+    if (const auto* const merged = std::get_if<Merged>(&entry.what)) {
+        if (!is_second) {
+            return add(place.at, {}, merged->outcome);
+        }
+        page_.changes.push_back({.at = place.at,
+                                 .slot = slots_.from,
+                                 .key = model::hidden_key(model::Hidden::kBacklog, ""),
+                                 .cause = place.finished_at});
+    }
     const auto* const changes = std::get_if<Changes>(&entry.what);
-    if (changes == nullptr || (place.finished_at == Hlc{} && decision_of(entry) != Hlc{})) {
+    if (changes == nullptr || (!is_second && second_stamp_of(entry) != Hlc{})) {
         return {};
     }
     for (const Outcome& outcome : changes->outcomes) {
-        if (outcome.labels) {
-            commands::add_changes(outcome.set, *outcome.labels,
-                                  {.at = place.at,
-                                   .client = outcome.client.name,
-                                   .client_region = outcome.client.region,
-                                   .home = entry.header.origin.region,
-                                   .cause = outcome.cause},
-                                  page_.changes);
-        } else if (!outcome.set.keys.empty()) {
-            return journal_lacks(place.at);  // Its leader had no journal.
-        }
+        TRY(add(place.at, entry.header.origin.region, outcome));
     }
+    return {};
+}
+
+Result<void> JournalWalk::add(Hlc at, model::RegionId home, const Outcome& outcome) {
+    if (!outcome.labels) {  // Its leader had no journal.
+        return outcome.set.keys.empty() ? Result<void>() : journal_lacks(at);
+    }
+    commands::add_changes(outcome.set, *outcome.labels,
+                          {.at = at,
+                           .client = outcome.client.name,
+                           .client_region = outcome.client.region,
+                           .home = home,
+                           .cause = outcome.cause},
+                          page_.changes);
     return {};
 }
 
 bool JournalWalk::cut_short() {
     std::erase_if(page_.changes, [this](const model::Change& one) { return one.at > complete_; });
+    std::erase_if(page_.entries, [this](Hlc at) { return at > complete_; });
     page_.until = complete_;
     page_.has_more = true;
     return complete_ > query_.after;

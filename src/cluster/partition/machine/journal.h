@@ -3,10 +3,12 @@
 //     name of a row   storage::journal_key()
 //     value           8 bytes stamp of the entry before; the entry, byte for byte
 //
-// So the rows are a chain, and a reader notices any that is missing. Two kinds are special:
+// So the rows are a chain, and a reader notices any that is missing. Three kinds are special:
 //
 //  - The finish of a transaction stands a second time under the stamp of its decision, outside the
 //    chain. A feed shows it there.
+//  - In the same way, the last entry of a backlog stands under the stamp at which that began. So a
+//    feed learns where the backlog ends when it enters it (Change::begins_backlog()).
 //  - Trimming leaves a *fence*: a row without an entry, which names itself as the one before.
 #pragma once
 
@@ -44,6 +46,7 @@ public:
 
 private:
     Result<void> add(const storage::JournalPlace& place, ByteView bytes);
+    Result<void> add(time::Hlc at, model::RegionId home, const Outcome& outcome);
 
     const model::JournalQuery& query_;
     model::SlotRange slots_;

@@ -75,13 +75,15 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
     }
     Basis basis{consistency::need_of(query.context), way};
     TRY(admit(id, replica, MUTANT(feed_ignores_the_epoch) ? 0 : query.epoch, basis));
+    TRY(admit_as_peer(record, basis, query.context));  // So each backlog in the journal has ended.
     page.newest = record.seen.newest();
     page.until = std::max(basis.fresh.safe,
                           MUTANT(journal_passes_the_safe_time) ? basis.fresh.closed : time::Hlc{});
-    if (page.until <= query.after) {
-        if (way != Way::kLease && basis.fresh.safe_age > kFeedLagMax) {
-            return base::fail(Errc::kRedirect, "this replica lags");
-        }
+    if (page.until <= query.after && way != Way::kLease && basis.fresh.safe_age > kFeedLagMax) {
+        return base::fail(Errc::kRedirect, "this replica lags");
+    }
+    const bool names_entries = record.state.rules().merges;
+    if (page.until < query.after || (page.until == query.after && !names_entries)) {
         return Attempt{Scanned{}};
     }
     JournalWalk walk(query, record.state.slots, page);
@@ -93,6 +95,7 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
         return Attempt{NeedsRows{{*std::move(rows)}}};
     }
     page = std::move(walk).page();
+    page.entries.resize(names_entries ? page.entries.size() : 0);
     return Attempt{Scanned{}};
 }
 

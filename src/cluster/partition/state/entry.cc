@@ -102,7 +102,8 @@ void label_fields(auto& f, Like<commands::Label> auto& label) {
     f.bytes(label.event, kFrameBytesMax);
     f.choice(label.type, crdt::Type::kStream, "type");
     bool has_lifetimes = !label.lifetimes.empty();
-    f.bits(label.is_whole, has_lifetimes);
+    bool has_parts = !label.parts.empty();
+    f.bits(label.is_whole, has_lifetimes, has_parts);
     f.maybe(label.expires_ms, "expires");
     constexpr base::BytesUpTo kAnyBytes{kFrameBytesMax};
     f.table(
@@ -111,6 +112,13 @@ void label_fields(auto& f, Like<commands::Label> auto& label) {
     if (has_lifetimes) {
         f.table(label.lifetimes, kUnbounded, "lifetime", base::ByType{}, kAnyBytes);
         f.check(!label.lifetimes.empty(), "it lacks the lifetimes that it announces");
+    }
+    if (has_parts) {
+        f.list(label.parts, kUnbounded, "part", [&](auto& f, auto& part) {
+            kAnyBytes(f, part.first);
+            f.maybe(part.second, "has a value", kAnyBytes);
+        });
+        f.check(!label.parts.empty(), "it lacks the parts that it announces");
     }
 }
 

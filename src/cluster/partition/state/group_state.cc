@@ -84,7 +84,7 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
         f.check(!state.peers.empty(), "peers are announced, and none follow");
     }
     if (state.rules().has_peers) {
-        f(state.is_paused);
+        f.bits(state.is_paused, state.has_idempotency);
         f.bytes(state.merge, base::limits::kMergeCodeBytesMax);
     }
     if (version >= 2) {

@@ -13,7 +13,7 @@
 //     varint  memory limit in bytes; byte its policy; varint versions behind, if the flags have 16
 //     varint  number of peers, each origin, if the flags have 32; a founder has 64, and one
 //             that has been active 128
-//     byte    only if it is active: 1 paused, else 0; then bytes merge
+//     byte    only if it is active: 1 paused + 2 takes idempotency keys; then bytes merge
 //     varint  from version 2: the reach of the journal in milliseconds; byte the access
 //     byte    from version 4: 1 global, else 0; bytes own prefix; a count, and each ceded prefix
 //     byte    in version 5: 1 has twins, else 0; byte 1 is uncounted, and its
@@ -76,9 +76,10 @@ struct GroupState {
     std::uint64_t versions_behind = 0;  // If not 0, the bound of consistency/backlog.h.
     // In an active keyspace each branch is a home. It merges only what these send it; ascending.
     std::vector<model::Origin> peers = {};
-    bool is_founder = false;  // It began with all writes, so it needs no copy from its peers.
-    bool is_paused = false;   // It serves no clients, but goes on exchanging writes.
-    Bytes merge = {};         // As in directory::Policy.
+    bool is_founder = false;       // It began with all writes, so it needs no copy from its peers.
+    bool is_paused = false;        // It serves no clients, but goes on exchanging writes.
+    Bytes merge = {};              // As in directory::Policy.
+    bool has_idempotency = false;  // It takes idempotency keys, although it is active.
     bool was_active = false;  // It is primary, but may have cells of other origins, and conflicts.
     std::uint64_t journal_ms = 0;  // Invariant: if 0, the replica has no rows of a journal.
     model::Access access = model::Access::kReadWrite;

@@ -23,7 +23,8 @@ public:
           writes_to_(writes_to),
           keys_(*this, &store.spare_buffers()) {
         if (state.rules().merges) {
-            keys_.set_active({state.slots, state.origin, state.peers, state.merge});
+            keys_.set_active(
+                {state.slots, state.origin, state.peers, state.merge, state.has_idempotency});
         }
         if (state.journal_ms > 0 && writes_to) {
             keys_.make_labels();

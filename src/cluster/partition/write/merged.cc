@@ -56,6 +56,7 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
     }
     evaluation.workspace().branch().marks_lives =
         replicas_.options().feature_level() >= model::kFeatureLevel2;
+    evaluation.workspace().branch().expired_until = leading.promises.expired_until();
     evaluation.workspace().begin(now, {first, leading.active.writer}, leading.writes.seen_);
 }
 
@@ -80,6 +81,7 @@ Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const Make
     Evaluation evaluation(store_, state, id);
     commands::Workspace& keys = evaluation.workspace();
     keys.begin({}, {first, model::kLocalOrigin});
+    keys.branch().expired_until = leading.promises.expired_until();
     Entry entry{.header = {.origin = model::kLocalOrigin,
                            .epoch = state.epoch,
                            .dependencies = dependencies,
@@ -96,7 +98,9 @@ Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const Make
         CHECK(added > 0 || std::cmp_less_equal(-added, merged.peering->renewals));
         merged.peering->renewals += added;
     }
-    merged.outcome.encoded_set = TRY(keys.finish()).changes;
+    commands::Written written = TRY(keys.finish());
+    merged.outcome.encoded_set = std::move(written.changes);
+    merged.outcome.labels = std::move(written.labels);
     merged.outcome.adds = evaluation.adds();
     entry.header.hlc = keys.writer().dot.hlc;
     const std::uint64_t index = TRY(append(id, leading, entry, {}));

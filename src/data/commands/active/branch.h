@@ -28,6 +28,9 @@ struct ActiveBranch {
     model::Origin origin = {};
     std::span<const model::Origin> peers = {};
     ByteView merge = {};           // As in directory::Policy.
+    bool has_idempotency = false;  // As in partition::GroupState.
+    // Readers may have found keys missing whose deadline is not after this. It is set for writes.
+    time::Hlc expired_until = {};
     Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
     // Whether that origin may have been dropped while it was active, and so may still be selling.
     std::function<bool(const model::Origin&)> may_be_dropped = [](const model::Origin&) {

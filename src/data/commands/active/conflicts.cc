@@ -34,7 +34,7 @@ void fields(auto& f, base::Like<Conflict> auto& conflict) {
     f.bytes(conflict.key, base::limits::kKeyBytesMax);
     f.bytes(conflict.element, base::limits::kElementBytesMax);
     f(conflict.loser, conflict.winner, conflict.logged);
-    f.choice(conflict.rule, Conflict::Rule::kExpired, "rule");
+    f.choice(conflict.rule, Conflict::Rule::kRanTwice, "rule");
 }
 
 void fields(auto& f, base::Like<ConflictPage> auto& page) {
@@ -98,7 +98,7 @@ Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc n
 Result<void> put_conflict(Workspace& keys, const Conflict& conflict) {
     OpenKey& key = *TRY(open_conflict_log(keys, conflict.is_late_merge()));
     Collection log(keys, key, Type::kStream);
-    if ((conflict.is_late_merge() || conflict.rule == Conflict::Rule::kExpired) &&
+    if ((conflict.is_late_merge() || conflict.rule >= Conflict::Rule::kExpired) &&
         TRY(log.get(conflict.id()))) {
         return {};
     }
@@ -193,6 +193,9 @@ Result<void> restore_loser(Invocation& call) {
     if (!row || row->key != call.words[2]) {
         return refuse("NOTFOUND this region has no such conflict of that key; see CONFLICTS LIST");
     }
+    if (row->rule == Conflict::Rule::kRanTwice) {
+        return refuse("ERR the request has run twice, and lost no value; undo one run by a write");
+    }
     if (TRY(is_event_stream(keys, row->key))) {
         return std::unexpected(keeps_its_events());
     }
@@ -267,8 +270,9 @@ std::string Conflict::id() const {
 }
 
 std::string_view Conflict::rule_name() const {
-    constexpr std::string_view kNames[] = {"last-writer", "greater-type", "remove-wins", "differs",
-                                           "sum",         "union",        "siblings",    "expired"};
+    constexpr std::string_view kNames[] = {"last-writer", "greater-type", "remove-wins",
+                                           "differs",     "sum",          "union",
+                                           "siblings",    "expired",      "ran-twice"};
     return kNames[std::to_underlying(rule)];
 }
 
@@ -312,7 +316,7 @@ Result<void> log_conflicts(Workspace& keys, std::vector<Conflict> conflicts) {
 bool may_lack_conflict(const model::VersionVector& seen, ByteView row) {
     const auto conflict = base::from_bytes<Conflict>(row);
     return conflict && conflict->has_lost_value() &&
-           (conflict->rule == Conflict::Rule::kExpired || !seen.covers(conflict->loser.dot) ||
+           (conflict->rule >= Conflict::Rule::kExpired || !seen.covers(conflict->loser.dot) ||
             !seen.covers(conflict->winner.dot));
 }
 

@@ -30,6 +30,9 @@ struct Conflict {
         // A region has deleted the key by expiry, though another had renewed it (renewals.h). The
         // loser has the dot of the renewal, and the winner that of the deletion.
         kExpired,
+        // Two regions have each run the request of one idempotency key, which is `key`. The winner
+        // is the earlier run, but both have taken effect. Their values name the commands.
+        kRanTwice,
     };
     struct Side {
         crdt::Type type = crdt::Type::kNone;

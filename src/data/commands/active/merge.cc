@@ -4,6 +4,7 @@
 #include "commands/active/conflicts.h"
 #include "commands/active/renewals.h"
 #include "commands/collections/collection.h"
+#include "commands/coordination/guard.h"
 #include "commands/evaluate.h"
 #include "crdt/counted.h"
 #include "crdt/liveness.h"
@@ -43,6 +44,9 @@ Result<void> judge_values(Workspace& keys, const OpenKey& key, const Effect& cam
         loser.dot.origin == winner.dot.origin || winner.clears.covers(loser.dot) ||
         key.header.cleared.covers(loser.dot) || loser.value == winner.value) {
         return {};
+    }
+    if (model::hidden_kind(key.name.key) == model::Hidden::kIdempotency) {
+        return log_second_run(keys, model::name_in(key.name.key), loser.value, winner.value);
     }
     const Type type = crdt::type_of(came.field.tag);
     return log_conflict(keys, {.key = key.name.key,
@@ -213,6 +217,8 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
     const Type type = crdt::type_of(field.tag);
     const bool is_other_type = shown.type != Type::kNone && type != shown.type &&
                                (type == Type::kString || !has_type(key, type));
+    const bool had_expired = key.header.expired(keys.branch().expired_until);
+    const bool deletes = field.tag == Tag::kHeader && !key.header.cleared.covers(cell.clears);
     bool is_counted = true;
     if (part != nullptr) {
         TRY(merge_element(keys, key, *part, effect, change));
@@ -227,6 +233,12 @@ Result<bool> merge_cell(Workspace& keys, OpenKey& key, const Effect& effect) {
         key.core.summary.merged = key.written;
     }
     TRY(keys.store(key, change));
+    const bool is_retyped =
+        shown.type != Type::kNone && shown.type != crdt::type_at(key.core, key.header, {});
+    const bool is_back = had_expired && !key.header.expired(keys.branch().expired_until);
+    if (deletes || is_retyped || is_back) {
+        key.revealed = is_counted ? Revealed::kWholeKey : Revealed::kAfterSweep;
+    }
     return is_counted;
 }
 

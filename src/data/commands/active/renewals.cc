@@ -266,7 +266,9 @@ Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& w
     if (!note) {
         return {};
     }
-    if (keys.now() < key.core.find(Tag::kRenewal, {}, {})->dot.hlc) {
+    // A key that readers have found expired must not return by a write, whose label lacks its rest.
+    if (keys.now() < key.core.find(Tag::kRenewal, {}, {})->dot.hlc ||
+        (key.header.expired(keys.branch().expired_until) && !key.header.expired(keys.now()))) {
         return base::fail(Errc::kRetry, "another region may have changed the key");
     }
     if (static_cast<Tag>(what.stray_tag) == crdt::tag_of(note->type)) {

@@ -27,7 +27,7 @@ constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
 // A late entry of a stream lands before those that were read, so a cursor would skip it. A new
 // lifetime rewrites its field, so it would undo a concurrent HSET or HDEL.
 bool needs_one_order(ByteView name, ByteView group) {
-    return group == "coordination" ||
+    return (group == "coordination" && name != kGuardedRow && !name.starts_with("idempoten")) ||
            (group == "hash" &&
             is_among(name, "hexpire hexpireat hgetex hpersist hpexpire hpexpireat")) ||
            (group == "stream" && !is_among(name, "xadd xdel xlen xrange xrevrange xtrim"));
@@ -40,9 +40,7 @@ Result<void> check_mode(const Command& command, const model::ModeRules& rules) {
     if (!lacks_order && (rules.merges || (command.flags & flag::kActiveOnly) == 0)) {
         return {};
     }
-    const Bytes name = command.name == kGuardedRow
-                           ? "IDEMPOTENT or FENCE"
-                           : upper_case(command.name.substr(0, command.name.find('|')));
+    const Bytes name = upper_case(command.name.substr(0, command.name.find('|')));
     return lacks_order ? consistency::needs_primary(name)
                        : refuse("ERR " + name + " needs a keyspace with mode=active");
 }

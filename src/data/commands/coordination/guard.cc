@@ -14,12 +14,14 @@
 #include "base/format.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/active/conflicts.h"
 #include "commands/coordination/locks.h"
 #include "commands/coordination/records.h"
 #include "commands/families.h"
 #include "commands/say_values.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
+#include "consistency/need.h"
 #include "model/hidden.h"
 #include "wire/digest.h"
 
@@ -47,15 +49,20 @@ struct FirstUse {
     std::int64_t repeats = 0;
     std::int64_t refused = 0;
     Bytes answers;
+    model::RegionId region = {};  // Only in an active keyspace. With `at` it names the run.
 };
 
 constexpr auto kFirstUseFields = [](auto& f, auto& use) {
-    f.version(1);
+    const auto version = f.version(use.region == model::RegionId{} ? 1 : 2, 2);
     f.bytes(use.digest, kBodyDigestBytes);
     f.bytes(use.rights, kBodyDigestBytes);
     f.bytes(use.command, kNameBytesMax);
     f(use.at, use.repeats, use.refused);
     f.bytes(use.answers, kKeptAnswersBytesMax);
+    if (version == 2) {
+        f(use.region);
+        f.check(use.region != model::RegionId{}, "version 2 names a region");
+    }
 };
 
 constexpr auto kGuardFields = [](auto& f, auto& guard) {
@@ -158,6 +165,15 @@ Result<Bytes> run_within(Workspace& keys, std::span<const Op> ops) {
 Result<void> run_guarded(Invocation& call) {
     const auto guard = TRY(base::from_bytes<Guard>(call.words.last(2)[0], {}, kGuardFields));
     const std::vector<Op> ops = TRY(model::decode_request(call.words.back())).ops;
+    const bool is_active = !call.keys.rules().has_one_order;
+    if (is_active && !guard.fences.empty()) {
+        return consistency::needs_primary("FENCE");
+    }
+    if (is_active && !call.keys.branch().has_idempotency) {
+        return refuse(
+            "ERR while every region writes, each may run a request once; set idempotency=regional "
+            "to accept that, or use a primary keyspace");
+    }
     Bytes rights;
     if (guard.key) {
         rights = rights_of_scripts(ops);
@@ -183,11 +199,13 @@ Result<void> run_guarded(Invocation& call) {
                          kKeptAnswersBytesMax)});
     }
     if (guard.key) {
-        const FirstUse use{.digest = guard.digest,
-                           .rights = std::move(rights),
-                           .command = guard.command,
-                           .at = call.keys.now(),
-                           .answers = answers};
+        const FirstUse use{
+            .digest = guard.digest,
+            .rights = std::move(rights),
+            .command = guard.command,
+            .at = is_active ? call.keys.writer().dot.hlc : call.keys.now(),
+            .answers = answers,
+            .region = is_active ? call.keys.branch().origin.region : model::RegionId{}};
         TRY(keep_use(call.keys, *guard.key, use, kRecordLifetime));
     }
     return give_verdict(call, Verdict::kRan, answers);
@@ -315,6 +333,24 @@ Result<bool> has_used_key(Workspace& keys, std::span<const Op> ops) {
     }
     const auto guard = TRY(base::from_bytes<Guard>(words.last(2)[0], {}, kGuardFields));
     return guard.key && TRY(first_use_of(keys, *guard.key)).has_value();
+}
+
+// The row names the runs and not the cells, so it is the same whichever of their repeats meet.
+Result<void> log_second_run(Workspace& keys, ByteView key, ByteView record, ByteView other) {
+    const auto side_of = [](ByteView bytes) {
+        const auto use =
+            base::from_bytes<FirstUse>(bytes, {}, kFirstUseFields).value_or(FirstUse());
+        return Conflict::Side{
+            .type = crdt::Type::kString, .dot = {use.at, {use.region, 1}}, .value = use.command};
+    };
+    const auto [first, second] =
+        std::ranges::minmax({side_of(record), side_of(other)}, {}, &Conflict::Side::dot);
+    if (first.dot == second.dot) {
+        return {};
+    }
+    return log_conflict(
+        keys,
+        {.key = Bytes(key), .loser = second, .winner = first, .rule = Conflict::Rule::kRanTwice});
 }
 
 Verdict verdict_of(const OpReply& reply) {

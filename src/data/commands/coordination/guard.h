@@ -56,6 +56,10 @@ std::vector<model::Op> ops_within(const model::Op& op);
 // will run then.
 Result<bool> has_used_key(Workspace& keys, std::span<const model::Op> ops);
 
+// For two concurrent records of one idempotency key in an active keyspace. It logs a conflict,
+// unless they only count the repeats of one run.
+Result<void> log_second_run(Workspace& keys, ByteView key, ByteView record, ByteView other);
+
 enum class Verdict : std::uint8_t {
     kRan = 0,
     kRepeated = 1,

@@ -57,14 +57,15 @@ bool has_more_than_a_value(const Change& change) {
 }
 
 // A piece goes on at a sort key. A rank would skip elements when earlier ones are removed.
-Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, Piece& piece) {
+Result<void> read_elements(Workspace& keys, OpenKey& key, ByteView from, std::uint64_t most,
+                           Piece& piece) {
     const auto type = static_cast<Type>(piece.change->type);
     Collection collection(keys, key, type);
     const std::uint64_t usual = (key.core.summary.bytes / collection.size()) + kBesideElementBytes;
     const std::uint64_t first = from.empty() ? 0 : TRY(collection.rank(from));
     std::uint64_t bytes = 0;
     std::vector<Change::Element>& elements = piece.change->elements;
-    for (Item& item : TRY(collection.items(first, 1 + (kPieceBytes / usual)))) {
+    for (Item& item : TRY(collection.items(first, std::min(most, 1 + (kPieceBytes / usual))))) {
         bytes += item.element.size() + item.value.size();
         if (bytes > kPieceBytes && !elements.empty()) {
             break;
@@ -85,9 +86,7 @@ Result<void> read_value(Workspace& keys, OpenKey& key, Piece& piece) {
     if (type == Type::kBoundedCounter) {
         return copy_counter(keys, key, *piece.change);
     }
-    Bytes value = type == Type::kFlag ? "1" : TRY(whole_value_of(keys, key.name.key)).bytes;
-    piece.lacks_value = value.size() > kPieceStringBytesMax;
-    piece.change->value = piece.lacks_value ? Bytes() : std::move(value);
+    piece.change->value = type == Type::kFlag ? "1" : TRY(whole_value_of(keys, key.name.key)).bytes;
     return {};
 }
 
@@ -118,16 +117,10 @@ Result<void> read_with_siblings(Workspace& keys, OpenKey& key, Piece& piece) {
 
 Result<void> run_read_piece(Invocation& call) {
     OpenKey& key = *TRY(call.keys.open(call.words[1]));
-    const ByteView from = call.words[2];
-    const KeyView view = look_at(key.core, call.keys.now());
-    Piece piece;
-    if (view.exists()) {
-        piece.change = {.type = std::to_underlying(view.type),
-                        .is_whole = from.empty() || !has_elements(view.type),
-                        .expires_ms = view.header.expires_ms};
-        TRY(has_elements(view.type) ? read_elements(call.keys, key, from, piece)
-            : view.has_siblings     ? read_with_siblings(call.keys, key, piece)
-                                    : read_value(call.keys, key, piece));
+    Piece piece = TRY(piece_of(call.keys, key, call.words[2], UINT64_MAX));
+    if (piece.change && piece.change->value && piece.change->value->size() > kPieceStringBytesMax) {
+        piece.lacks_value = true;
+        piece.change->value = Bytes();
     }
     call.out.encoded(base::to_bytes(piece));
     return {};
@@ -286,6 +279,20 @@ constexpr Command kCopyCommands[] = {
 // clang-format on
 
 }  // namespace
+
+Result<Piece> piece_of(Workspace& keys, OpenKey& key, ByteView from, std::uint64_t elements_max) {
+    const KeyView view = look_at(key.core, keys.now());
+    Piece piece;
+    if (view.exists()) {
+        piece.change = {.type = std::to_underlying(view.type),
+                        .is_whole = from.empty() || !has_elements(view.type),
+                        .expires_ms = view.header.expires_ms};
+        TRY(has_elements(view.type) ? read_elements(keys, key, from, elements_max, piece)
+            : view.has_siblings     ? read_with_siblings(keys, key, piece)
+                                    : read_value(keys, key, piece));
+    }
+    return piece;
+}
 
 model::Op read_piece(ByteView key, ByteView from) {
     return {Bytes(model::is_hidden(key) ? model::name_in(key) : key),

@@ -20,6 +20,9 @@
 
 namespace distkv::commands {
 
+class Workspace;
+struct OpenKey;
+
 inline constexpr ByteView kFrozenUnits = "frozen";
 // The event of a step that writes such elements. The journal does not have them.
 inline constexpr ByteView kRestoreStateEvent = "restore-state";
@@ -31,6 +34,9 @@ struct Piece {
     Bytes next = {};                      // Where the next piece begins. Empty: there is none.
     bool lacks_value = false;             // The string is too long to share a reply; GET it.
 };
+
+// Reads a piece in a workspace. It has the value, however long that is.
+Result<Piece> piece_of(Workspace& keys, OpenKey& key, ByteView from, std::uint64_t elements_max);
 
 // `key` may be hidden. `from` is empty, or Piece::next.
 model::Op read_piece(ByteView key, ByteView from);

@@ -31,6 +31,7 @@ constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
 constexpr std::string_view kOrphanRules[] = {"review",  "newest", "first-write", "sum",
                                              "minimum", "union",  "saga"};
 constexpr std::string_view kAtomicIn[] = {"partition", "keyspace"};
+constexpr std::string_view kIdempotentIn[] = {"keyspace", "regional"};
 constexpr std::string_view kOffOrOn[] = {"off", "on"};
 constexpr std::string_view kFlagValues[] = {"false", "true"};
 
@@ -169,6 +170,16 @@ constexpr Setting kKeyspaceSettings[] = {
      .show = [](const Policy& policy, const State&) {
          const std::string rule = policy.merge.substr(0, policy.merge.find(':'));
          return Json(rule.empty() ? "last-writer" : rule);
+     }},
+    {.name = "idempotency", .example = "regional", .by_default = "`keyspace`",
+     .help = "Where an idempotency key stops a second run: keyspace, or regional, which an active "
+             "keyspace needs.",
+     .is_new = true,
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kIdempotentIn, draft.policy.has_regional_idempotency);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(kIdempotentIn[policy.has_regional_idempotency ? 1 : 0]);
      }},
     {.name = "partitions", .type = kCount, .example = "64",
      .by_default = "`auto`; `64` with mode=active, audit=on or tags, which cannot split",
