@@ -84,7 +84,8 @@ bool heals(const ClusterRun& run) {
     X(backups, run.is_mixed)                                                     \
     X(renames, run.is_mixed&& base::Rng(run.seed).fork("renames").below(4) == 0) \
     X(splits, run.splits)                                                        \
-    X(views, run.feeds&& run.event_streams)
+    X(views, run.feeds&& run.event_streams)                                      \
+    X(merged_feeds, run.active&& run.seed % 5 != 0)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)

@@ -46,6 +46,11 @@ TEST(PlantedBugs, AnExpiryThatBeatsARenewalIsNoticed) {
                   write_everywhere);
 }
 
+TEST(PlantedBugs, AFeedThatShowsALoserIsNoticed) {
+    expect_caught("journal_shows_losers", "differs from its region", kActiveSeedsMax,
+                  write_everywhere);
+}
+
 TEST(PlantedBugs, AnOversoldCounterIsNoticed) {
     expect_caught("active_sells_anothers_rights", "sold more", kActiveSeedsMax, write_everywhere);
 }

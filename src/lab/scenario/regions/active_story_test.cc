@@ -1,7 +1,11 @@
 #include "scenario/regions/active_story_test.h"
 
+#include <filesystem>
+
 #include <gtest/gtest.h>
 
+#include "backup/restore.h"
+#include "backup/run.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 #include "scenario/regions/visitor_test.h"
@@ -14,6 +18,7 @@ namespace {
 class ActiveStory {
 public:
     explicit ActiveStory(Visitor& visitor) : visitor_(visitor) {}
+    ~ActiveStory() { std::filesystem::remove_all(folder_); }
 
     Task<void> tell(std::string_view story) {
         co_await administer("POST", "/v1/keyspaces",
@@ -21,9 +26,12 @@ public:
         for (const std::string& line : split(story, '\n')) {
             const TxnWords words = split(line);
             if (!words.empty()) {
+                const bool is_of_backups =
+                    words[0] == "save" || words[0] == "moment" || words[0] == "revive";
                 auto step = words[0].ends_with(':')
                                 ? ask(words[0][0], line.substr(line.find(':') + 1))
-                                : act(words);
+                            : is_of_backups ? use_backups(words)
+                                            : act(words);
                 co_await std::move(step);
             }
         }
@@ -60,6 +68,7 @@ private:
                 EXPECT_FALSE(said.starts_with("failed")) << line << ": " << said;
                 kept_ = line.contains("CONFLICTS")
                             ? said.substr(said.find_first_of("0123456789", said.find("id")), 28)
+                        : line.contains("FEED") ? said.substr(9, said.find(',', 9) - 9)
                         : line.contains("SIBLINGS")
                             ? said.substr(said.rfind(' ') + 1, said.size() - said.rfind(' ') - 2)
                             : said;
@@ -147,6 +156,33 @@ private:
             co_await expect_no_rows();
         } else {
             co_await disturb(words);
+        }
+    }
+
+    Task<void> use_backups(TxnWords words) {
+        world::World& world = visitor_.node.world;
+        admin::Calls calls(world,
+                           [&](admin::HttpQuestion one) -> Task<Result<admin::HttpCallResult>> {
+                               co_return co_await ask_http(world, 1, std::move(one), 30s);
+                           });
+        if (folder_.empty()) {
+            folder_ = testing::TempDir() + "backupXXXXXX";
+            ::mkdtemp(folder_.data());
+        }
+        const backup::Archive archive{backup::directory_place(folder_)};
+        const backup::Teller teller;
+        if (words[0] == "moment") {
+            co_await world.sleep_for(1s);
+            moment_ = time::Hlc::at(world.wall_now());
+            co_await world.sleep_for(1s);
+        } else if (words[0] == "save") {
+            const auto outcome = (co_await backup::run(calls, archive, {"carts"}, teller)).value();
+            EXPECT_EQ(outcome.lacks, "");
+            EXPECT_EQ(outcome.saved.at(0).is_full, words[1] == "base");
+        } else {
+            const backup::RestoreOptions what{"carts", words[1], std::exchange(moment_, {})};
+            const auto restored = co_await backup::restore(calls, archive, what, teller);
+            EXPECT_TRUE(restored) << restored.error().detail;
         }
     }
 
@@ -290,6 +326,8 @@ private:
     Visitor& visitor_;
     ThreeNodes& planet_ = visitor_.planet;
     std::string kept_;
+    std::string folder_;  // For backups.
+    std::optional<time::Hlc> moment_;
     sim::DiskImage::Backup backup_;
 };
 

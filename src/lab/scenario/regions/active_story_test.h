@@ -20,6 +20,8 @@
 //     release 2 eu-west 50 200 text   node 2 is asked to release 50 `seats`, or with ? to list
 //     until sealed, changed    node 1 has heard that of all partitions; that all have the new mode
 //     remains 3 1, losses 0    so many replicas of dropped branches; losses that sessions hear of
+//     save base, save more     a backup through node 1, which must make a new base, or must not
+//     moment, revive copy      notes the time; restores that moment, or the last, under that name
 #pragma once
 
 #include <string_view>
