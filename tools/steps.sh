@@ -320,6 +320,10 @@ step_wan_active() {
     can_mount || { skip "root, and namespaces" && return; }
     timeout 1200 tests/system/wan_active.py --seed 1
 }
+step_active_journal() {
+    can_mount || { skip "root, and namespaces" && return; }
+    timeout 300 tests/system/active_journal.py --seed 1
+}
 step_active_judge() {
     can_mount || { skip "root, and namespaces" && return; }
     TMPDIR=$(mktemp -d) && export TMPDIR

@@ -337,7 +337,7 @@ def whole_cluster(stack, folder):
     backup = f"backup run {place} --user saver --password-file {secret}"
     expect("the users need a right of their own", "+acl|list" in tried(backup, nodes[0])["error"])
     ask_all(connect(nodes[0], "default"), ["ACL SETUSER saver +acl|list".split()])
-    expect("an active keyspace is copied", "carts is active" in done(backup, nodes[0])["notes"])
+    expect("an active keyspace is copied", "of no single moment" in done(backup, nodes[0])["notes"])
     done(f"backup verify {place} --deep")
 
     ask_all(connect(small, "default"), ["ACL SETUSER ops on >pw ~* +@all".split(),

@@ -27,15 +27,17 @@ from real_nodes import ROOT, Redis, distkv, must, settle, start_regions, wait
 
 # A kind is the keyspace that clients select, the prefix of their keys, and the verbs that make it.
 Kind = collections.namedtuple("Kind", "keyspace prefix verbs")
-WITH_PAST = "partitions=4 journal=1h history=1h"
+WITH_JOURNAL = "partitions=4 journal=1h"
+WITH_PAST = f"{WITH_JOURNAL} history=1h"
 KINDS = {
     "plain": Kind("plain", "", [f"create plain {WITH_PAST} audit=on"]),
     "db0": Kind("default", "", ["set default partitions=4 --wait"]),  # It has split.
     "db1": Kind("db1", "", []),
     "global": Kind("global", "", [f"create global {WITH_PAST} mode=global database=17"]),
-    "active": Kind("active", "", ["create active partitions=4 mode=active"]),
-    "active-siblings": Kind("siblings", "", ["create siblings partitions=4 mode=active merge=siblings"]),
-    "active-changed": Kind("became", "", ["create became partitions=4", "set became mode=active --yes"]),
+    "active": Kind("active", "", [f"create active {WITH_JOURNAL} mode=active idempotency=regional"]),
+    "active-siblings": Kind("siblings", "", [f"create siblings {WITH_JOURNAL} mode=active merge=siblings"]),
+    "active-changed": Kind("became", "", [f"create became {WITH_JOURNAL} idempotency=regional",
+                                          "set became mode=active --yes"]),
     "changed": Kind("was", "", ["create was partitions=4 mode=active", "set was mode=primary --yes"]),
     "parent": Kind("parent", "", [f"create parent {WITH_PAST}"]),
     "child": Kind("child", "c:", [f"create child {WITH_PAST} parent=parent prefix=c:"]),
@@ -322,7 +324,7 @@ def main(only):
             distkv(f"127.0.0.1:{node.http}", f"keyspace {verb}")
         owner = "ACL SETUSER owner on nopass keyspace=pinned allkeyspaces ~* &* +@all"
         must((said := Redis(node.resp).ask(owner.split())) == "+OK", said)
-        indexed = {kind.keyspace for kind in KINDS.values() if WITH_PAST in "".join(kind.verbs)}
+        indexed = {kind.keyspace for kind in KINDS.values() if WITH_JOURNAL in "".join(kind.verbs)}
         for name in indexed:
             index = {"name": f"{name}-index", "from": name, "partitions": 1, "match": "indexed:*"}
             must(not refusal_in(said := ask_http(node, "POST", "/v1/views", index)), said)
