@@ -98,6 +98,8 @@ GLOBAL = re.compile(
 SHARED = re.compile(r"\bshared_ptr<(?!const\b)|\bmake_shared<(?!const\b)")
 # `module/file.cc: function` in ARCHITECTURE.md, also where a line ends after the colon.
 SIGNPOST = re.compile(r"`([\w/]+\.(?:cc|h)):\s+([^`]+)`")
+# In docs/mission.md: the last cell of a row with an id, or a numbered item.
+PROMISE = re.compile(r"^\| ([A-Z]\d+) \|.*\|(.*)\|$|^(\d+)\. (.*(?:\n +.*)*)", re.MULTILINE)
 FUNCTION_NAME = re.compile(r"([\w:~]+)\s*\(")
 
 
@@ -342,6 +344,27 @@ def check_architecture(root, files):
                    "file as the code has them")
 
 
+def check_mission(root, folders, files):
+    """Every promise of docs/mission.md names a command, whose steps, modules and scenarios exist."""
+    page = root / "docs/mission.md"
+    if not page.exists():
+        return
+    text = page.read_text()
+    stories = "".join(file.text for file in files if file.name == "scenarios.cc")
+    known = {"test --only": re.findall(r"^(\w+) *\|", (root / "tools/steps.txt").read_text(), re.MULTILINE),
+             "test --fast": folders,
+             "scenario run": re.findall(r'\{"([\w-]+)",\s+"[^"]*",\s+play_', stories)}
+    for hit in PROMISE.finditer(text):
+        number = text.count("\n", 0, hit.start()) + 1
+        where, shown_by = f"{page}:{number}: {hit[1] or hit[3]}", hit[2] or hit[4] or ""
+        if not re.search(r"`(?:distkv|\./dev) [^`]+`", shown_by):
+            yield f"{where} has no command: name one of `distkv` or `./dev` that shows it"
+        for verb, names in re.findall(rf"({'|'.join(known)})((?: \w[\w-]*)+)", shown_by):
+            for name in names.split():
+                if name not in known[verb]:
+                    yield f"{where}: `{verb}` knows no {name}: name what shows this promise now"
+
+
 def read_ratchet(path):
     lines = path.read_text().splitlines() if path.exists() else []
     pairs = [line.rsplit(" ", 1) for line in lines if line and not line.startswith("#")]
@@ -373,6 +396,7 @@ def check_tree(root):
                      "owns it?" for hit in SHARED.finditer(file.code) if "os" not in file.roles]
     errors += check_mutants(root, folders, files)
     errors += check_architecture(root, files)
+    errors += check_mission(root, folders, files)
     errors += check_private_words(root, files)
     return errors, warnings
 
