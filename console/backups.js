@@ -10,9 +10,10 @@ const lateS = 2 * 3600; // As docs/operate/backup.md advises for an alert.
 const ageOf = ({backup_age_s: age}) => (age === null ? badge('never', 'warn')
   : badge(age < 1 ? 'just now' : `${span(age * 1000)} ago`, age > lateS ? 'warn' : 'good'));
 
-const waysOf = ({mode, journal}) => (mode === 'active' ? ['a full copy of one region', 'that copy']
-  : journal === '0s' ? ['a full copy', 'the moment of each run']
-  : ['the changes since the last', 'any moment since the first run']);
+const waysOf = ({mode, journal}) => (journal !== '0s'
+  ? ['the changes since the last', 'any moment since the first run']
+  : mode === 'active' ? ['a full copy of one region', 'that copy']
+  : ['a full copy', 'the moment of each run']);
 
 export const backupsView = () => [
   card('backups', 'Last backups', withKeyspaces((keyspaces) => table([

@@ -47,8 +47,9 @@ const losers = (keyspace, conflicts) => (conflicts.length === 0
     ['Lost', ({loser}) => side(loser)],
     ['Won', ({winner}) => side(winner)],
     ['Rule', ({rule}) => badge(rule)],
-    ['', ({id}) => (restored.has(id) ? badge('restored', 'good')
-      : button('Restore the loser', () => restore(keyspace, id))), 'actions'],
+    // A request that ran twice has lost no value.
+    ['', ({id, rule}) => (restored.has(id) ? badge('restored', 'good')
+      : rule !== 'ran-twice' && button('Restore the loser', () => restore(keyspace, id))), 'actions'],
   ], conflicts.toReversed(), ({id}) => ({key: id})));
 
 const merged = (keyspace, keys) => (keys.length === 0

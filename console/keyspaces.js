@@ -11,7 +11,7 @@ import {count, number, size, span} from './words.js';
 
 const settings = ['acknowledge', 'standby', 'failover', 'failback', 'orphans', 'merge',
   'replication', 'on_partition', 'atomic', 'commit_wait', 'history', 'journal', 'audit', 'access',
-  'allow', 'tags', 'sun', 'maxmemory', 'maxmemory-policy'];
+  'allow', 'tags', 'sun', 'maxmemory', 'maxmemory-policy', 'idempotency'];
 
 function protectionOf({mode, protection, standbys}) {
   return !protection ? mode === 'active' && badge('each region by itself')

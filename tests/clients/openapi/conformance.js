@@ -132,7 +132,7 @@ async function keys() {
 
 async function feeds() {
   const keyspace = 'fed';
-  await call('readFeed', {keyspace: 'shared'}, 400);  // It is active.
+  await call('readFeed', {keyspace: 'shared'}, 400);  // It has no journal.
   await call('createKeyspace', {body: {name: keyspace, partitions: 1, journal: '1h', audit: 'on'}});
   await call('runCommands', {keyspace, body: {command: ['HSET', 'h', 'f', '1']}});
   await call('putKey', {keyspace, key: 'k', ttl: 100, body: Buffer.from([255])}, 201);
@@ -262,7 +262,7 @@ async function views() {
   await call('runCommands', {keyspace, body: {command: ['MSET', 'a', '1', 'b', '2']}});
   await call('createView', {body: {name: 'sums', from: keyspace, function: 'sum', partitions: 1}});
   await call('createView', {body: {name: 'terms', from: keyspace, partitions: 1}});
-  await call('createView', {body: {name: 'other', from: 'shared'}}, 400);  // It is active.
+  await call('createView', {body: {name: 'other', from: 'shared'}}, 400);  // It has no journal.
   for (const name of ['sums', 'terms']) {
     await until('it is built', async () =>
       (await call('getView', {name})).body.state === 'following');
