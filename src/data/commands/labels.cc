@@ -88,7 +88,7 @@ public:
         label_.expires_ms = view_.header.expires_ms;
         if (crdt::has_element(crdt::tag_of(view_.type))) {
             note_elements(piece);
-        } else if (key_.revealed != Revealed::kOnlyCells ||
+        } else if (key_.revealed != Revealed::kOnlyCells || has_several_values() ||
                    std::ranges::any_of(effects_, is_of_a_value)) {
             TRY(note_value());
         } else {
@@ -98,6 +98,15 @@ public:
     }
 
 private:
+    // Such a key is a string only if its values merge, so even a new deadline must ask for them.
+    [[nodiscard]] bool has_several_values() const {
+        if (!key_.is_active || !view_.has_siblings) {
+            return false;
+        }
+        const auto all = crdt::living_siblings(key_.core.group(Tag::kSiblings), view_.header);
+        return all && all->size() > 1;
+    }
+
     // A reader of release 1.0 takes no value from a cell of siblings.
     void note(ByteView element, MaybeBytes value) {
         if (const auto found = of_cells_.find(element); found == of_cells_.end() ||
