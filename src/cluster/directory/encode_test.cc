@@ -222,7 +222,7 @@ TEST(DirectoryBytes, OfModes) {
 
 TEST(DirectoryBytes, ADatabaseNumberNeedsLevel2) {
     const SetPolicy numbered{KeyspaceId{2}, 3, {.database = 16}};
-    EXPECT_EQ(base::hex(encode(numbered)), "020c02030001100000");
+    EXPECT_EQ(base::hex(encode(numbered)), "020c0203000110000000");
     EXPECT_EQ(decode_command(encode(numbered)).value(), Command(numbered));
 }
 
