@@ -255,23 +255,23 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
 }
 
 // Deletes keys one by one. So an active partition loses only what this region has seen. A primary
-// one loses its hidden keys too, except its escrow counters.
+// one loses its hidden keys too, except its escrow counters. An active one loses its idempotency keys.
 Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRange slots,
                                            time::Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;
     const bool is_primary = CO_TRY(route(context.keyspace, slots.from)).rules().has_home;
     consistency::make_strong(context);
     for (std::optional next = ScanPlace::at(slots.from); next;) {
-        model::Scan scan{.context = context,
-                         .from = *next,
-                         .keys_min = kRemovedAtOnce,
-                         .is_for_copy = is_primary};
+        model::Scan scan{
+            .context = context, .from = *next, .keys_min = kRemovedAtOnce, .is_for_copy = true};
         ScanPage page = CO_TRY(co_await scan_until(std::move(scan), slots.until));
         model::Request request{.context = context};
         for (model::ScannedKey& each : page.keys) {
-            if (!is_primary) {
+            const auto hidden = model::hidden_kind(each.key);
+            if (!is_primary && !hidden) {
                 request.ops.push_back({std::move(each.key), model::Remove{}});
-            } else if (model::hidden_kind(each.key) != model::Hidden::kCounter) {
+            } else if (is_primary ? hidden != model::Hidden::kCounter
+                                  : hidden == model::Hidden::kIdempotency) {
                 request.ops.push_back(commands::remove_whole(each.key));
             }
         }
