@@ -265,6 +265,8 @@ def exports(scene):
     has("Redis takes an export", export("", port)[1](), "errors: 0")
     scene.is_equal("it is equal", redis, "file")
     has("--follow needs a journal", scene.distkv("export --keyspace file --follow"), "journal=1h")
+    scene.distkv("keyspace create likes mode=active partitions=1 journal=1h")
+    has("it refuses an active keyspace", scene.distkv("export --keyspace likes --follow"), "mode=primary")
     scene.distkv("keyspace set file journal=1h")
     here = connect(scene.node.resp, "file")
     for flushes in (False, True):

@@ -73,6 +73,13 @@ Task<Result<void>> Exporter::step(time::Duration patience) {
                                  fmt::format("keyspace '{}' {}", name(),
                                              settings ? "has access=closed" : "does not exist"));
         }
+        if (job_.follows && !rules_of(settings->mode).has_one_order) {
+            co_return base::fail(
+                Errc::kInvalid,
+                fmt::format("--follow cannot tell when it has the last write of every region; run "
+                            "`distkv keyspace set {} mode=primary --wait` first",
+                            name()));
+        }
     }
     Result<CopyPage> read = co_await from_.copies().read(cursor_, patience);
     if (!read && read.error().code == Errc::kSessionLost) {
@@ -128,10 +135,14 @@ void Exporter::add(const model::Change& change) {
 
 // The elements of a list have no names in Redis, and XADD only appends. Redis may have expired a
 // key whose lifetime was changed just in time. A field's new lifetime comes with its value.
+// The journal has siblings, where Redis is to get what their merge function makes of them.
 bool Exporter::needs_reading(const model::Change& change) const {
     const auto type = static_cast<Type>(change.type);
     const auto ahead = ahead_.find(change.key);
     const Bytes events = " " + change.event;
+    if (type == Type::kSiblings) {
+        return true;
+    }
     return !change.is_whole &&
            (!mark_ ||
             (type != Type::kMap && type != Type::kAddWinsSet && type != Type::kSortedSet) ||
