@@ -6,6 +6,7 @@
 #include "commands/collections/collection.h"
 #include "commands/copies/pieces.h"
 #include "commands/key_view.h"
+#include "commands/keys/whole_value.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/counted.h"
@@ -86,9 +87,15 @@ public:
             return std::move(label_);
         }
         label_.expires_ms = view_.header.expires_ms;
+        crdt::SiblingValues siblings;
+        if (key_.is_active && view_.has_siblings) {
+            siblings = TRY(crdt::living_siblings(key_.core.group(Tag::kSiblings), view_.header));
+        }
         if (crdt::has_element(crdt::tag_of(view_.type))) {
             note_elements(piece);
-        } else if (key_.revealed != Revealed::kOnlyCells || has_several_values() ||
+        } else if (siblings.size() > 1) {
+            note_siblings(std::move(siblings));
+        } else if (key_.revealed != Revealed::kOnlyCells ||
                    std::ranges::any_of(effects_, is_of_a_value)) {
             TRY(note_value());
         } else {
@@ -98,13 +105,21 @@ public:
     }
 
 private:
-    // Such a key is a string only if its values merge, so even a new deadline must ask for them.
-    [[nodiscard]] bool has_several_values() const {
-        if (!key_.is_active || !view_.has_siblings) {
-            return false;
+    // The label has the siblings, and not what a merge function makes of them. That may change
+    // without a write, and may take so long that a run for each merge would stop the node.
+    void note_siblings(crdt::SiblingValues all) {
+        label_.type = Type::kSiblings;
+        of_cells_ = cell_values(effects_, label_.type);
+        std::size_t bytes = 0;
+        for (crdt::SiblingValue& sibling : all) {
+            bytes += sibling.value.size();
+            label_.parts.emplace_back(Bytes(), std::move(sibling.value));
         }
-        const auto all = crdt::living_siblings(key_.core.group(Tag::kSiblings), view_.header);
-        return all && all->size() > 1;
+        if (bytes > kPieceStringBytesMax) {  // The write must not fail for that.
+            label_.event = kOmittedEvent;
+            label_.parts.clear();
+        }
+        note({}, label_.parts.empty() ? MaybeBytes(too_large_siblings()) : std::nullopt);
     }
 
     // A reader of release 1.0 takes no value from a cell of siblings.
@@ -151,15 +166,7 @@ private:
             note({}, std::move(text));
             return {};
         }
-        Result<Piece> piece = piece_of(keys_, key_, {}, 1);
-        TRY(keys_.check_unspoiled());
-        if (!piece) {  // Its siblings are too large. The write must not fail for that.
-            label_.event = kOmittedEvent;
-            label_.type = Type::kSiblings;
-            label_.values.emplace("", std::move(piece).error().detail);
-            return {};
-        }
-        model::Change& whole = piece->change.value();
+        model::Change whole = TRY(piece_of(keys_, key_, {}, 1)).change.value();
         label_.type = static_cast<Type>(whole.type);
         of_cells_ = cell_values(effects_, label_.type);
         note({}, std::move(whole.value));

@@ -43,7 +43,6 @@ constexpr ByteView kReadPieceRow = "readpiece";
 constexpr ByteView kWritePieceRow = "writepiece";
 constexpr std::uint64_t kPieceBytes = std::uint64_t{256} << 10;  // Unless one element is larger.
 constexpr std::uint64_t kBesideElementBytes = 64;
-constexpr std::size_t kPieceStringBytesMax = base::limits::kValueBytesMax / 2;
 // Only one piece keeps the order of a small hash's fields.
 static_assert(kSmallBytesMax + (kSmallElementsMax * kBesideElementBytes) < kPieceBytes);
 
@@ -103,9 +102,7 @@ Result<void> read_with_siblings(Workspace& keys, OpenKey& key, Piece& piece) {
     }
     const bool fit = bytes <= kPieceStringBytesMax;
     if (!shown && !fit) {
-        return refuse(fmt::format(
-            "SIBLINGS its values have more than {} bytes together; replace them by SIBLINGS SET",
-            kPieceStringBytesMax));
+        return refuse(too_large_siblings());
     }
     piece.change->type = std::to_underlying(shown ? Type::kString : Type::kSiblings);
     for (const crdt::SiblingValue& sibling : all) {
@@ -307,6 +304,12 @@ Result<Piece> piece_in(const model::OpReply& reply, ByteView key) {
         piece.change->slot = model::slot_of(key);
     }
     return piece;
+}
+
+std::string too_large_siblings() {
+    return fmt::format(
+        "SIBLINGS its values have more than {} bytes together; replace them by SIBLINGS SET",
+        kPieceStringBytesMax);
 }
 
 bool lacks_siblings(const Change& change) {

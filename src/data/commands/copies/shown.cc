@@ -28,7 +28,8 @@ std::vector<ShownElement> shown_elements(const model::Change& change) {
             }
         } else if (value && type == Type::kSortedSet) {
             shown.values = {fmt::format("{}", crdt::decode_score(*value))};
-        } else if (value && (type == Type::kMap || type == Type::kList)) {
+        } else if (value &&
+                   (type == Type::kMap || type == Type::kList || type == Type::kSiblings)) {
             shown.values = {*value};
         }
         all.push_back(std::move(shown));

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "crdt/types/sketch.h"
 
@@ -22,6 +23,10 @@ bool is_collection(crdt::Type type);
 Result<WholeValue> whole_value_of(Workspace& keys, ByteView key);
 // Returns nullopt if the key is missing, and kInvalid (WRONGTYPE) if it is no string.
 Result<model::MaybeBytes> string_of(Workspace& keys, ByteView key);
+
+// A change carries no longer string, and no siblings that are longer together.
+inline constexpr std::size_t kPieceStringBytesMax = base::limits::kValueBytesMax / 2;
+std::string too_large_siblings();  // Says the latter.
 
 // The key has no expiry afterwards.
 Result<void> replace_value(Workspace& keys, ByteView key, const WholeValue& value);

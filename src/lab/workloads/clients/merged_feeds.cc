@@ -36,6 +36,11 @@ struct FedKey {
             one.value ? void(elements[name] = {*one.value, one.expires_ms})
                       : void(elements.erase(name));
         }
+        // The snapshot of a copy also has the one value that GET would make of the siblings.
+        if (type == std::to_underlying(crdt::Type::kString) && !elements.empty()) {
+            type = std::to_underlying(crdt::Type::kSiblings);
+            value.reset();
+        }
     }
     [[nodiscard]] std::string text() const {
         return fmt::format("type {}, value '{:.40}', {} elements, deadline {}", type,
