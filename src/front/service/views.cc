@@ -108,16 +108,44 @@ Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, ByteView 
     return std::pair(id, TRY(View::decode(cluster.view_of(id))));
 }
 
+namespace {
+
+// The view follows one region of an active source, which stamps the session's writes of other
+// regions anew when it merges them. A session's count there waits for that, and tells the stamp.
+Task<Result<Hlc>> stamp_in_source(Cluster& cluster, model::Context context, FeedCursor start,
+                                  Hlc stamp) {
+    if (start.region == model::RegionId{} || stamp == Hlc{} || context.session == nullptr ||
+        context.session->regions.without(start.region).empty()) {
+        co_return stamp;
+    }
+    model::SessionToken session = *context.session;  // It has not seen what the count sees.
+    const model::Context there{.keyspace = start.keyspace,
+                               .level = model::Level::kSession,
+                               .client = context.client,
+                               .on_lag = model::OnLag::kWait,
+                               .budget = context.budget,
+                               .session = &session,
+                               .cleared = context.cleared,
+                               .only_region = start.region};
+    const model::KeyCount count = CO_TRY(co_await cluster.count_keys(there));
+    co_return std::max(stamp, count.at);
+}
+
+}  // namespace
+
 Task<Result<ViewState>> await_view(
     world::World& world, Cluster& cluster, model::Context context, Bytes name, Hlc stamp,
     std::function<Result<commands::EntryRange>(const View&)> range_in) {
     constexpr time::Duration kLookEvery = std::chrono::milliseconds(15);
     constexpr time::Duration kLastLookBeforeEnd = std::chrono::milliseconds(200);
-    for (;; co_await world.sleep_for(kLookEvery)) {
+    for (model::RegionId followed;; co_await world.sleep_for(kLookEvery)) {
         const auto found = CO_TRY(find_view(cluster, name));
         const View& view = found.second;
         context.keyspace = found.first;
         commands::EntryRange range = CO_TRY(range_in(view));
+        if (std::exchange(followed, view.start.region) != view.start.region) {
+            stamp = CO_TRY(co_await stamp_in_source(cluster, context, view.start, stamp));
+        }
         ViewState state = CO_TRY(co_await read_view(cluster, context, view, std::move(range)));
         const bool is_whole = state.mark() && !state.is_lost(cluster.losses(), view);
         if (is_whole && (state.mark() >= stamp || MUTANT(view_waits_for_no_session))) {

@@ -229,6 +229,9 @@ Task<Result<model::KeyCount>> Families::count_keys(model::Context context) {
         sum.usage.expiring += count.usage.expiring;
         sum.usage.bytes += count.usage.bytes;
         sum.usage.evicted += count.usage.evicted;
+        if (context.only_region != model::RegionId{}) {
+            break;  // It is asked for a feed, which has no children. They need not be there.
+        }
     }
     co_return sum;
 }
