@@ -172,11 +172,6 @@ private:
 
     // The old backup goes on until the new one begins, so that no moment lies between them.
     Task<Result<void>> go_on_from(std::optional<Manifest> last) {
-        // When a region is dropped, escrow rights freeze without a change in the journal.
-        if (is_active_ && last && !has_same("regions", last->settings, settings_)) {
-            note("needs a new base: it has other regions now.");
-            last.reset();
-        }
         CO_TRY(co_await extend(last));
         if (last && !options_.is_full) {
             if (last->journal_bytes + (last->files.size() * kCostOfAFile) >
@@ -211,7 +206,9 @@ private:
         if (longer) {
             backup = *std::move(longer);
         } else if (const Errc code = longer.error().code; code == Errc::kSessionLost) {
-            note("needs a new base: its region may have lost changes that its backup has.");
+            note(is_active_ ? "needs a new base: a region has left it, or has lost data."
+                            : "needs a new base: its region may have lost changes that its backup "
+                              "has.");
         } else if (code == Errc::kInvalid || code == Errc::kNotFound || is_active_) {
             note("needs a new base: " + longer.error().detail + ".");
         } else {

@@ -32,11 +32,6 @@ inline void replace_setting(admin::Settings& settings, const std::string& name,
     settings.push_back(name + '=' + value);
 }
 
-inline bool has_same(const std::string& name, const admin::Settings& one,
-                     const admin::Settings& other) {
-    return admin::value_in(one, name) == admin::value_in(other, name);
-}
-
 // Whether a setting of names and commas has that name.
 inline bool lists(std::string_view names, std::string_view name) {
     return fmt::format(",{},", names).contains(fmt::format(",{},", name));

@@ -21,7 +21,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kFeedLooksEvery = 50ms;
 // A page costs as much as twenty changes, so the first should rather be too large.
 constexpr std::size_t kUsualEntryBytes = 256;
 constexpr std::size_t kFeedPageBytesMin = 1024;
@@ -35,11 +34,14 @@ constexpr time::Duration kScanAnswersAfter = 1s;
 FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteView keyspace) {
     FeedLoss all{.revision = cursor.checked};
     for (const model::Losses::Loss& one : losses.all) {
-        if (one.revision <= cursor.checked || one.keyspace != keyspace ||
-            one.region != model::RegionId{}) {
+        if (one.revision <= cursor.checked || one.keyspace != keyspace) {
             continue;
         }
         all.revision = std::max(all.revision, one.revision);
+        if (one.region != model::RegionId{}) {
+            all.drops_region = true;
+            continue;
+        }
         all.spoils_scan = all.spoils_scan || one.kept_until < cursor.scanned_until;
         if (!one.only_quorum) {  // The safe time passes no write that the standbys lack.
             all.kept_until = std::min(all.kept_until, one.kept_until);
@@ -201,6 +203,7 @@ Task<Result<void>> Feed::begin_now() {
 void Feed::begin_snapshot() {
     has_lost_trail_ = false;
     cursor_.trail.reset();
+    cursor_.ahead.reset();
     cursor_.next = {};
     cursor_.scan = {model::ScanPlace::at(options_.slots.from)};
     cursor_.scanned_until = {};
@@ -242,13 +245,16 @@ Result<FeedLoss> Feed::unchecked_loss() {
         loss.ends_journal = "the region that the feed has followed has left the keyspace";
     } else if (has_lost_trail_) {
         loss.ends_journal = "the region that the feed follows has lost or replaced its data";
+    } else if (loss.drops_region && options_.is_copy && !journal.regions.empty()) {
+        // That region's escrow rights are frozen from then on, and no change says so.
+        loss.ends_journal = "another region has left the keyspace";
     }
     return loss;
 }
 
 // Returns nullopt until each partition has said which entries it has up to the cursor.
 std::optional<FeedCursor::Trail> Feed::trail() {
-    const Hlc reached = cursor_.next.number > 0 ? cursor_.next.at : cursor_.passed();
+    const Hlc reached = cursor_.reached();
     FeedCursor::Trail now{options_.slots};
     for (Source& source : sources_) {
         if (source.entries.empty() || source.until < reached) {
@@ -287,9 +293,28 @@ Result<void> Feed::take(FeedLoss loss) {
 
 // ---- Merging
 
-// The cursor has passed the items of a batch, so an error must not replace them. It comes again.
+// Nothing is handed out that a later loss of the region's data could take back unnoticed.
 Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Duration patience) {
     CHECK(count > 0);
+    const FeedCursor before = cursor_;
+    std::vector<Item> items = CO_TRY(co_await gather(count, patience));
+    if (const Result<void> checked = co_await check_ahead(); !checked) {
+        cursor_ = before;
+        rewind();
+        if (has_lost_trail_) {
+            CO_TRY(take(CO_TRY(unchecked_loss())));
+        }
+        co_return std::unexpected(checked.error());
+    }
+    for (Item& item : items) {
+        item.after.keep_ahead(cursor_.ahead);
+    }
+    cursor_.keep_ahead(cursor_.ahead);
+    co_return items;
+}
+
+// The cursor has passed the items of a batch, so an error must not replace them. It comes again.
+Task<Result<std::vector<Feed::Item>>> Feed::gather(std::size_t count, time::Duration patience) {
     const time::MonoTime due = world_.mono_now() + patience;
     const time::MonoTime scan_due = world_.mono_now() + kScanAnswersAfter;
     Batch batch{count, options_.context.reply_bytes_max};
@@ -363,9 +388,7 @@ void Feed::merge(Batch& batch) {
         if (change.begins_backlog()) {
             cursor_.scanned_until = std::max(cursor_.scanned_until, change.cause);
         }
-        if (change.value && !options_.is_copy) {
-            change.elements.clear();  // A feed shows what GET does, and no other siblings.
-        }
+        show_siblings(change);
         if (change.is_flush() || shows(change.key)) {
             batch.add(std::move(change), cursor_);
         }

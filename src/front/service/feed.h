@@ -26,6 +26,7 @@ inline constexpr ByteView kSnapshotEvent = "snapshot";
 using commands::kOmittedEvent;
 // For one call to a partition. It is longer than a failover without loss.
 inline constexpr time::Duration kFeedStepTimeout = std::chrono::seconds(5);
+inline constexpr time::Duration kFeedLooksEvery = std::chrono::milliseconds(50);
 
 // Where the scan of a snapshot goes on.
 struct FeedScan {
@@ -59,6 +60,14 @@ struct FeedCursor {
 
         bool operator==(const Trail&) const = default;
     };
+    // A snapshot shows writes that lie after the cursor's place, so the trail would not notice
+    // their loss. This is the same sum for the last of them, over all partitions of the keyspace.
+    struct Ahead {
+        time::Hlc until;
+        std::uint64_t sum = 0;
+
+        auto operator<=>(const Ahead&) const = default;
+    };
     base::ClusterId cluster;
     model::KeyspaceId keyspace;
     std::uint64_t checked = 0;  // The revision of the last loss that it was checked against.
@@ -69,14 +78,21 @@ struct FeedCursor {
     bool has_journal = true;            // Only a copy can do without.
     model::RegionId region = {};        // Not 0 if it follows that region of an active keyspace.
     std::optional<Trail> trail = {};  // Only with a region, and once all partitions have answered.
+    std::optional<Ahead> ahead = {};  // Only with a region, and until the place has passed it.
 
     [[nodiscard]] time::Hlc passed() const {
         return {std::max<std::uint64_t>(next.at.word, 1) - 1};
     }
+    // The stamp that the trail is for. The consumer may have only some of its changes.
+    [[nodiscard]] time::Hlc reached() const { return next.number > 0 ? next.at : passed(); }
     // No change at or below the mark will follow, and no key is ahead of the changes.
     [[nodiscard]] std::optional<time::Hlc> mark() const {
         return scan || !has_journal || passed() < scanned_until ? std::nullopt
                                                                 : std::optional(passed());
+    }
+    // The first trail takes over once the place has passed the second.
+    void keep_ahead(std::optional<Ahead> checked) {
+        ahead = checked && trail && checked->until <= passed() ? std::nullopt : checked;
     }
     // Whether a feed that goes on from here would say LOST.
     [[nodiscard]] bool is_lost(const model::Losses& losses, ByteView keyspace_name) const;
@@ -92,6 +108,7 @@ struct FeedLoss {
     std::uint64_t revision = 0;
     time::Hlc kept_until = time::kHlcMax;
     bool spoils_scan = false;
+    bool drops_region = false;
     std::string_view ends_journal = {};  // If not empty, why the cursor's journal is gone.
 };
 
@@ -150,6 +167,7 @@ private:
         bool ends_before(std::size_t change_bytes);
     };
 
+    Task<Result<std::vector<Item>>> gather(std::size_t count, time::Duration patience);
     Task<Result<time::Hlc>> find_now();
     Result<FeedLoss> unchecked_loss();
     Result<void> take(FeedLoss loss);
@@ -160,6 +178,7 @@ private:
     void rewind();
     [[nodiscard]] bool list_sources();
     [[nodiscard]] bool shows(ByteView key) const;
+    void show_siblings(model::Change& change) const;
     bool merge_round(Batch& batch, bool is_new_round);
     void merge(Batch& batch);
     Task<Result<void>> fill(Batch& batch);
@@ -171,6 +190,8 @@ private:
     [[nodiscard]] model::Context context_of_scan() const;
     Task<Result<void>> scan_on(Batch& batch);
     Task<Result<void>> take_piece(Bytes key, const Result<model::Done>& read, Batch& batch);
+    Task<Result<FeedCursor::Ahead>> trail_at(time::Hlc until);
+    Task<Result<void>> check_ahead();
 
     world::World& world_;
     Cluster& cluster_;

@@ -23,6 +23,7 @@ void fields(auto& f, base::Like<FeedCursor> auto& cursor) {
         f.check(cursor.region != model::RegionId{}, "version 2 names a region");
         f.maybe(cursor.trail, "has a trail",
                 [](auto& f, auto& trail) { f(trail.slots.from, trail.slots.until, trail.sum); });
+        f.maybe(cursor.ahead, "is ahead", [](auto& f, auto& ahead) { f(ahead.until, ahead.sum); });
     }
     f.check(cursor.next.at != Hlc{} || cursor.scan || !cursor.has_journal, "it stands nowhere");
 }

@@ -5,6 +5,7 @@
 
 #include "base/fields.h"
 #include "base/mutant.h"
+#include "crdt/field.h"
 #include "model/slot.h"
 #include "service/feed.h"
 
@@ -96,6 +97,46 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     co_return Result<void>();
 }
 
+// Returns the trail at that stamp, once no partition can add an entry below it. Its own stamp is
+// that of the last entry which it has found.
+Task<Result<FeedCursor::Ahead>> Feed::trail_at(time::Hlc until) {
+    for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
+         co_await world_.sleep_for(kFeedLooksEvery)) {
+        std::vector<model::JournalQuery> queries;
+        for (const model::SlotRange slots : cluster_.partitions(cursor_.keyspace)) {
+            queries.push_back(query_for({slots, until}));
+        }
+        const auto pages = CO_TRY(co_await ask(std::move(queries)));
+        if (std::ranges::none_of(pages, [](const auto& page) { return page.entries.empty(); })) {
+            FeedCursor::Ahead found;
+            for (const model::JournalPage& page : pages) {
+                found = {std::max(found.until, page.entries.front()),
+                         found.sum + page.entries.front().word};
+            }
+            co_return found;
+        }
+    }
+    co_return base::fail(Errc::kRetry, "a partition lags");
+}
+
+// Extends the cursor's second trail over all that has been shown. The order matters: the old trail
+// is checked last, so no loss can come between the two. The last write that was shown must itself
+// be there, because it may have been lost before the new trail was taken.
+Task<Result<void>> Feed::check_ahead() {
+    const std::optional<FeedCursor::Ahead> old = cursor_.ahead;
+    if (cursor_.region != model::RegionId{} &&
+        cursor_.scanned_until > (old ? old->until : cursor_.passed())) {
+        cursor_.ahead = CO_TRY(co_await trail_at(cursor_.scanned_until));
+        has_lost_trail_ = has_lost_trail_ || cursor_.ahead->until != cursor_.scanned_until;
+    }
+    if (old) {
+        const FeedCursor::Ahead found = CO_TRY(co_await trail_at(old->until));
+        has_lost_trail_ = has_lost_trail_ || found.sum != old->sum;
+    }
+    co_return has_lost_trail_&& cursor_.ahead ? base::fail(Errc::kRetry, "the journal has changed")
+                                              : Result<void>();
+}
+
 Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Bytes key,
                                   const Result<model::Done>& read, time::Hlc& newest) {
     if (!read) {
@@ -121,6 +162,25 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Byte
     co_return piece;
 }
 
+// In a primary keyspace a feed shows what GET does, which is the last of the siblings. In an active
+// one it shows them all, as the journal has them. A consumer must not take the reason for an
+// omission for a value.
+void Feed::show_siblings(model::Change& change) const {
+    if (options_.is_copy || !change.value) {
+        return;
+    }
+    if (change.event == kOmittedEvent ||
+        (cursor_.region != model::RegionId{} && !change.elements.empty())) {
+        change.event = commands::lacks_siblings(change) ? Bytes(kOmittedEvent) : change.event;
+        change.type = std::to_underlying(crdt::Type::kSiblings);
+        change.is_whole = true;
+        change.value.reset();
+    }
+    if (change.value || change.event == kOmittedEvent) {
+        change.elements.clear();
+    }
+}
+
 Task<Result<void>> Feed::take_piece(Bytes key, const Result<model::Done>& read, Batch& batch) {
     time::Hlc at;
     Piece piece;
@@ -128,16 +188,13 @@ Task<Result<void>> Feed::take_piece(Bytes key, const Result<model::Done>& read, 
         piece.change = {.key = key, .event = Bytes(kOmittedEvent), .value = std::move(reason)};
     };
     const auto* const refusal = read ? std::get_if<base::Error>(&read->reply.answer) : nullptr;
-    if (refusal != nullptr && options_.is_copy) {
+    if (refusal != nullptr && (options_.is_copy || refusal->detail.starts_with("SIBLINGS"))) {
         omit(refusal->detail);
     } else {
         piece = CO_TRY(co_await piece_of_read(cluster_, context_of_scan(), key, read, at));
     }
     if (!piece.change && model::hidden_kind(key) == model::Hidden::kCounter) {
         omit("release 1.0 reads no escrow counter of a primary keyspace; upgrade all nodes");
-    }
-    if (piece.change && piece.change->value && !options_.is_copy) {
-        piece.change->elements.clear();  // A feed shows what GET does, and no other siblings.
     }
     cursor_.scanned_until = std::max(cursor_.scanned_until, at);
     cursor_.scan = {ScanPlace::at(model::slot_of(key), model::scan_hash(key)),
@@ -147,6 +204,7 @@ Task<Result<void>> Feed::take_piece(Bytes key, const Result<model::Done>& read, 
         if (piece.change->event.empty()) {
             piece.change->event = kSnapshotEvent;
         }
+        show_siblings(*piece.change);
         batch.add(*std::move(piece.change), cursor_);
     }
     co_return Result<void>();

@@ -44,17 +44,24 @@ auto progress_of(const FeedCursor& cursor) {
                        : std::pair(model::SlotId{model::kSlots}, cursor.next);
 }
 
-// Returns a cursor that no partition is behind.
+// Returns a cursor that no partition is behind. It has the trail of the one that is furthest, so
+// that the feed notices if an active source has lost what only that partition has taken.
 FeedCursor least_cursor(const ViewState& state) {
     FeedCursor least = state.partitions.front().cursor.feed;
+    std::optional<FeedCursor::Ahead> furthest;
     for (const ViewPartition& each : state.partitions) {
         const FeedCursor& cursor = each.cursor.feed;
+        furthest = std::max(furthest, cursor.ahead);
+        if (cursor.trail) {
+            furthest = std::max(furthest, {{cursor.reached(), cursor.trail->sum}});
+        }
         if (progress_of(cursor) < progress_of(least)) {
             least = cursor;
         } else if (progress_of(cursor) == progress_of(least) && cursor.scan != least.scan) {
             least.scan = {model::ScanPlace::at(cursor.scan->place.slot())};
         }
     }
+    least.ahead = furthest;
     return least;
 }
 

@@ -90,6 +90,39 @@ TEST(ActiveJournal, ACursorIsLostWhenItsRegionStartsAloneOnAnOldDisk) {
         2: FEED FROM $ ~> LOST the region that the feed follows has lost or replaced its data)");
 }
 
+TEST(ActiveJournal, ASnapshotIsLostWithTheWritesThatItHasShownAheadOfItsPlace) {
+    tell_active(R"(
+        set journal 1h
+        cut
+        2: SET {a}1 old, SET {a}2 old, SET {a}3 old, SET {a}4 old
+        2: FEED FROM snapshot COUNT 1
+        wait 5
+        backup 2
+        2: MSET {a}1 lost {a}2 lost {a}3 lost {a}4 lost => OK
+        2: FEED FROM $ COUNT 1
+        restart 2
+        wait 20
+        2: FEED FROM $ COUNT 1 ~> value, lost
+        restore 2
+        wait 20
+        2: FEED FROM $ COUNT 1 ~> LOST the region that the feed follows has lost)");
+}
+
+TEST(ActiveJournal, AnIndexWaitsForTheSessionsWritesInOtherRegions) {
+    tell_active(R"(
+        set journal 1h
+        POST /v1/views {"name":"ages","from":"carts","field":"age"}
+        wait 20
+        *: HSET ada age 1, HINCRBY bob age 1, INDEX ages - + ~> key, ada, term, 1
+        cut 1 3
+        cut 2 3
+        3: HSET eve age 9, SESSION
+        1: SESSION $, INDEX ages 9 9 ~> TRYAGAIN
+        1: INDEX ages 9 9 ~> keys, []
+        heal
+        1: SESSION $, INDEX ages 9 9 ~> key, eve)");
+}
+
 TEST(ActiveJournal, NoCursorOutlastsAChangeOfMode) {
     tell_active(R"(
         set journal 1h
@@ -130,7 +163,26 @@ TEST(ActiveJournal, AnIncrementalBackupHasSiblingsAndTheTotalsOfCounters) {
         1: SELECT now, FLAG GET sold => 1
         1: SELECT now, RWSET MEMBERS guests => [ada]
         regions us-east,eu-west
-        save base)");
+        regions us-east,eu-west,asia-pac
+        save base
+        save more)");
+}
+
+TEST(ActiveJournal, AFeedShowsSiblingsAndNotWhatAFunctionMakesOfThem) {
+    tell_active(R"(
+        set journal 1h
+        set merge lua:function merge(key, values) return 'merged' end
+        cut
+        1: SET bid 70
+        wait 1
+        3: SET bid 50
+        1: FEED FROM now
+        heal
+        1: GET bid => merged
+        1: FEED FROM $ ~> whole, 1, value, (nil), elements, [[, [70]], [, [50]]]
+        1: FEED FROM snapshot ~> whole, 1, value, (nil), elements, [[, [70]], [, [50]]]
+        1: SET bid 80 => OK
+        1: FEED FROM $ ~> whole, 1, value, 80, elements, [])");
 }
 
 TEST(ActiveJournalLong, SiblingsThatFitNoLabelHoldUpNoMerge) {
@@ -144,7 +196,8 @@ TEST(ActiveJournalLong, SiblingsThatFitNoLabelHoldUpNoMerge) {
         heal
         wait 30
         1: FEED FROM $ COUNT 1
-        1: FEED FROM $ ~> event, omitted, key, large
+        1: FEED FROM $ ~> omitted, key, large, type, string, whole, 1, value, (nil)
+        1: FEED FROM snapshot ~> omitted, key, large, type, string, whole, 1, value, (nil)
         3: SET after 1
         wait 2
         1: GET after => 1)");
@@ -169,7 +222,8 @@ TEST(ActiveIdempotency, ASecondRunInAnotherRegionIsLoggedEvenIfItsReplyIsEqual) 
         *: GET n => 2
         *: CONFLICTS LIST ~> key, {n}2, element, , rule, ran-twice, loser, incr
         2: CONFLICTS LIST
-        2: CONFLICTS RESTORE {n}2 $ ~> has run twice)");
+        2: CONFLICTS RESTORE {n}2 $ ~> has run twice
+        1: FLUSHDB, IDEMPOTENT {n}2 INCR n, GET n => 1)");
 }
 
 }  // namespace
