@@ -255,7 +255,7 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
 }
 
 // Deletes keys one by one. So an active partition loses only what this region has seen. A primary
-// one loses its hidden keys too, except its escrow counters. An active one loses its idempotency keys.
+// one loses its hidden keys too, except its escrow counters; an active one only idempotency keys.
 Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRange slots,
                                            time::Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;

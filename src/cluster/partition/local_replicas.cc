@@ -340,7 +340,7 @@ Task<LocalReplicas::Driven> LocalReplicas::drive(GroupId id, const model::Reques
                                                  Drive how) {
     if (!store_.find(id)->now().state.rules().has_transactions) {
         co_return consistency::needs_primary(
-            "BEGIN, or one request on keys without a common {hash tag},");
+            "BEGIN, or one request on keys (or an idempotency key) without a common {hash tag},");
     }
     if (!driver_) {
         co_return base::fail(Errc::kRedirect, "this node drives no transactions");

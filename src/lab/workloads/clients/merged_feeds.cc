@@ -128,6 +128,9 @@ private:
         if (!items && (model::is_lost_in_failover(items.error()) ||
                        (changes_modes(run_) && items.error().detail.contains("journal lacks")))) {
             count("feeds of an active keyspace begun again");
+            if (items.error().detail.contains("replaced its data")) {
+                count("feeds of an active keyspace that have lost their trail");
+            }
             consumer = {.marked_at = consumer.marked_at};
         }
         if (!items) {
