@@ -235,6 +235,28 @@ def claims_only_what_is_equal(scene):
     has("it finishes", scene.distkv("import finish --into twice"), "equals its source")
 
 
+def meets_changes_of_its_keyspace(scene):
+    port, redis = scene.redis()
+    redis.ask("MSET a 1 old:b 2".split())
+    importer = scene.follow(port, "family")
+    has("a child cannot hide imported keys",
+        scene.distkv("keyspace create hider parent=family prefix=old: partitions=1"), "has keys")
+    scene.distkv("keyspace create kid parent=family prefix=kid: partitions=1 --wait")
+    must(connect(scene.node.resp, "kid").ask("SET kid:1 x".split()) == "+OK", "the child takes no write")
+    has("it does not finish while a child has keys", scene.distkv("import finish --into family"),
+        "the child 'kid' has keys")
+    scene.distkv("keyspace drop kid --yes")
+    has("it finishes without that child", scene.distkv("import finish --into family"), "equals its source")
+    expect("the importer ends", importer.wait(PATIENCE) == 0)
+    scene.is_equal("it is equal", redis, "family")
+
+    scene.distkv("keyspace create kin partitions=1")
+    scene.distkv("keyspace create heir parent=kin prefix=heir: partitions=1 --wait")
+    connect(scene.node.resp, "heir").ask("SET heir:1 x".split())
+    has("it does not begin while a child has keys",
+        scene.distkv(f"import redis://127.0.0.1:{port} --into kin --follow"), "the child 'heir' has keys")
+
+
 def uses_tls(scene):
     [tls_port] = free_ports(1)
     key, certificate = scene.folder / "key.pem", scene.folder / "certificate.pem"
@@ -357,5 +379,6 @@ if __name__ == "__main__":
             small, large = peak_of_import(staged, 200), peak_of_import(staged, 2000)
             expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
         else:
-            for part in (copies_once, follows, starts_over, claims_only_what_is_equal, uses_tls, exports):
+            for part in (copies_once, follows, starts_over, claims_only_what_is_equal,
+                         meets_changes_of_its_keyspace, uses_tls, exports):
                 part(staged)

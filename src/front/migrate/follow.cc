@@ -62,6 +62,22 @@ Task<void> acknowledge(world::World& world, Replication& replica) {
     }
 }
 
+// Clients see a child's keys in its parent, but no comparison does. A child may be created and
+// written at any time, since only the parent is closed.
+Task<Result<void>> check_children_are_empty(const Keyspace& into) {
+    const std::vector<Keyspace::Child> children = CO_TRY(co_await into.children());
+    for (const Keyspace::Child& each : children) {
+        const Keyspace child = into.other(each.name);
+        if (!CO_TRY(co_await child.copies().is_empty())) {
+            co_return fail(Errc::kInvalid,
+                           fmt::format("the child '{}' has keys, so '{}' would not equal its "
+                                       "source; drop that child, and create it after the import",
+                                       each.name, into.name()));
+        }
+    }
+    co_return Result<void>();
+}
+
 class Follower {
 public:
     Follower(const Import& import, Server server)
@@ -112,6 +128,7 @@ private:
 
 Task<Result<Imported>> Follower::run() {
     CO_TRY(co_await load_.inspect());
+    CO_TRY(co_await check_children_are_empty(import_.into));
     world::Scope beats(world_.scheduler());
     beats.spawn("beat", beat());
     Result<void> outcome = co_await connect_and_follow();
@@ -423,6 +440,9 @@ Task<Result<bool>> Follower::try_to_finish(Connections& to) {
                      "if that is all right, send it REPLICAOF NO ONE");
     }
     CO_TRY(co_await load_.check_whole());
+    if (ready) {
+        ready = co_await check_children_are_empty(import_.into);
+    }
     if (ready && world_.mono_now() > requested_at_ + kFinishIsGoneAfter) {
         ready = fail(Errc::kInvalid, "`distkv import finish` gave no sign of life; run it again");
     }
