@@ -257,6 +257,21 @@ def meets_changes_of_its_keyspace(scene):
         scene.distkv(f"import redis://127.0.0.1:{port} --into kin --follow"), "the child 'heir' has keys")
 
 
+def ignores_a_cached_count(scene):
+    port, redis = scene.redis()
+    for words in ("PFADD early a b", "PFCOUNT early"):
+        redis.ask(words.split())
+    scene.follow(port, "counted")
+    for words in ("PFADD late a b", "PFCOUNT late", "PFADD late c", "APPEND early x", "APPEND late x"):
+        redis.ask(words.split())
+    has("APPEND to a counted HyperLogLog does not stop it", scene.distkv("import finish --into counted"),
+        "equals its source")
+    here = connect(scene.node.resp, "counted")
+    expect("all but the count is equal", all(
+        here.ask(["GETRANGE", key, "16", "-1"]) == redis.ask(["GETRANGE", key, "16", "-1"])
+        for key in ("early", "late")))
+
+
 def uses_tls(scene):
     [tls_port] = free_ports(1)
     key, certificate = scene.folder / "key.pem", scene.folder / "certificate.pem"
@@ -380,5 +395,5 @@ if __name__ == "__main__":
             expect(f"2 GB take {large:.0f} MiB, and 200 MB {small:.0f}", large < 1.25 * small)
         else:
             for part in (copies_once, follows, starts_over, claims_only_what_is_equal,
-                         meets_changes_of_its_keyspace, uses_tls, exports):
+                         meets_changes_of_its_keyspace, ignores_a_cached_count, uses_tls, exports):
                 part(staged)

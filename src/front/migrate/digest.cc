@@ -19,6 +19,16 @@ std::uint64_t hash_of(ByteView name, ByteView value) {
     return hash(fmt::format("{} {}", hash(name), hash(value)));
 }
 
+// Redis caches a count in the header of a HyperLogLog, and DistKV always marks it as stale. That
+// difference stays in the string if a command such as APPEND makes it no HyperLogLog any more.
+std::uint64_t hash_of_value(ByteView value) {
+    constexpr std::size_t kCountAt = 8;
+    constexpr std::size_t kCountEnd = 16;
+    return value.starts_with("HYLL") && value.size() >= kCountEnd
+               ? hash_of(value.substr(0, kCountAt), value.substr(kCountEnd))
+               : hash_of("", value);
+}
+
 // A stream without a head equals one whose head says nothing.
 std::uint64_t hash_of_part(const model::Change::Element& element, const parts::Part& part,
                            parts::Id& last_id) {
@@ -43,14 +53,14 @@ std::uint64_t hash_of_part(const model::Change::Element& element, const parts::P
 
 Result<void> Digest::add(const model::Change& piece) {
     if (piece.is_whole) {
-        *this = {piece.type, piece.expires_ms, hash_of("", piece.value.value_or(""))};
+        *this = {piece.type, piece.expires_ms, hash_of_value(piece.value.value_or(""))};
     }
     // One side may hold a HyperLogLog as a plain string, and only its registers must be equal.
     if (piece.is_whole && piece.value &&
         static_cast<crdt::Type>(piece.type) == crdt::Type::kString) {
         if (const auto sketch = crdt::Sketch::from_redis_string(*piece.value)) {
             *this = {std::to_underlying(crdt::Type::kHyperLogLog), piece.expires_ms,
-                     hash_of("", sketch->encode())};
+                     hash_of_value(sketch->encode())};
         }
     }
     for (const model::Change::Element& element : piece.elements) {
