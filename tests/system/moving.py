@@ -239,6 +239,8 @@ def meets_changes_of_its_keyspace(scene):
     port, redis = scene.redis()
     redis.ask("MSET a 1 old:b 2".split())
     importer = scene.follow(port, "family")
+    has("a split is said to wait for it", scene.distkv("keyspace set family partitions=2"),
+        "held up: it needs access=readwrite, which an import")
     has("a child cannot hide imported keys",
         scene.distkv("keyspace create hider parent=family prefix=old: partitions=1"), "has keys")
     scene.distkv("keyspace create kid parent=family prefix=kid: partitions=1 --wait")

@@ -239,6 +239,17 @@ std::vector<std::string> in_working_order(std::vector<std::string> words) {
     return words;
 }
 
+// Only the node knows what holds a split up. The setting has been made even if it does not say.
+Task<void> print_splitting(const AdminClient& client, std::string name, const Output& output) {
+    const auto list = co_await client.ask(admin::kListKeyspaces, {.rpo = false});
+    for (const admin::KeyspaceInfo& each : list.value_or(admin::KeyspaceList()).keyspaces) {
+        if (each.name == name && each.splitting) {
+            output.out << "Its partitions are due to split, " << *each.splitting
+                       << ".\n`distkv keyspace describe` shows how far they are.\n";
+        }
+    }
+}
+
 Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions& options,
                                 const Output& output) {
     bool has_new_outlook = false;
@@ -272,11 +283,8 @@ Task<Result<void>> keyspace_set(const AdminClient& client, const KeyspaceOptions
             fmt::format("Keyspace {} {} {} {} {}.", options.name, done.changed ? "has" : "had",
                         request.setting, value, done.changed ? "now" : "already"),
             output));
-        const bool splits = request.setting == "partitions" && done.changed &&
-                            word != "partitions=1" && word != "partitions=auto";
-        if (splits && !options.wait.is_wanted && !output.json) {
-            output.out
-                << "Its partitions split in the background; keyspace describe shows how far.\n";
+        if (request.setting == "partitions" && !options.wait.is_wanted && !output.json) {
+            co_await print_splitting(client, options.name, output);
         }
         has_new_outlook =
             has_new_outlook ||

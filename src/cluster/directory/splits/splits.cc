@@ -39,7 +39,8 @@ Result<void> check_can_go_on(const State& state, GroupId group) {
         {keyspace.state != KeyspaceState::kActive, "the keyspace is being dropped"},
         {cause_of_split(state, home) == SplitCause::kNone, "the partition has no cause to split"},
         // A restore or an import keeps a cursor in each partition, and a new half would have none.
-        {keyspace.access != model::Access::kReadWrite, "it needs access=readwrite"},
+        {keyspace.access != model::Access::kReadWrite,
+         "it needs access=readwrite, which an import or a restore sets at its end"},
         {keyspace.has_goal() || (keyspace.is_global() && !keyspace.regions.empty()) ||
              has_outliers(state, home),
          "its mode is changing"},
