@@ -29,14 +29,32 @@ constexpr ByteView kOnlyForNodes[] = {
     "fence", "flushall", "flushdb", "function", "hello", "id", "idempotency|list", "idempotent",
     "index", "lastsave", "latency", "locks|list", "memory|stats", "monitor", "multi", "psubscribe",
     "pubsub", "punsubscribe", "quit", "readonly", "readwrite", "region", "reservation|list",
-    "reset", "role", "rollback", "saga", "save", "script", "select", "sequence", "sequences|list",
+    "reset", "role", "rollback", "saga", "save", "script", "sequence", "sequences|list",
     "session", "shutdown", "slowlog", "ssubscribe", "subscribe", "sunsubscribe", "trace",
-    "unsubscribe", "unwatch", "view", "wait", "waitaof", "watch", "with",
+    "unsubscribe", "unwatch", "view", "waitaof", "watch", "with",
 };
 // clang-format on
 static_assert(std::ranges::is_sorted(kOnlyForNodes));
 
 constexpr ByteView kNotForScripts = "ERR This Redis command is not allowed from script";
+
+// Redis lets scripts call these, so their authors need to hear why they fail here.
+constexpr std::pair<ByteView, ByteView> kWhyNotForScripts[] = {
+    {"flushall flushdb",
+     "empties partitions one by one, so it cannot be atomic with the script; send it by itself, or "
+     "DEL the keys that SCAN finds"},
+    {"cluster command lastsave pubsub slowlog waitaof",
+     "needs what only the client's node knows, and a script runs where its keys are; send it by "
+     "itself, and pass the answer as an argument"}};
+
+std::unexpected<base::Error> not_for_scripts(ByteView name) {
+    for (const auto& [names, why] : kWhyNotForScripts) {
+        if (is_among(name.substr(0, name.find('|')), names)) {
+            return refuse(fmt::format("{}: {} {}", kNotForScripts, in_quotes(name), why));
+        }
+    }
+    return refuse(kNotForScripts);
+}
 
 }  // namespace
 
@@ -59,8 +77,8 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
                                       : "not implemented yet"));
     }
     if (is_script(caller)) {
-        return refuse(is_only_for_nodes(name) ? kNotForScripts
-                                              : "ERR Unknown Redis command called from script");
+        return is_only_for_nodes(name) ? not_for_scripts(name)
+                                       : refuse("ERR Unknown Redis command called from script");
     }
     if (is_subcommand) {
         return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", in_quotes(words[1]),

@@ -135,6 +135,30 @@ Result<void> script_ping(Invocation& call) {
     return {};
 }
 
+// A script cannot leave its keyspace. Only the node knows what the client calls that (see
+// resp/handlers/scripts.cc), and it says so in a last audience that has no clients.
+Result<void> script_select(Invocation& call) {
+    if (call.audiences.empty() || call.audiences.back().clients != 0 ||
+        call.audiences.back().name != Bytes(kSelectedDatabase).append(call.words[1])) {
+        return refuse(
+            "ERR SELECT of another database is not allowed from script, because a script is atomic "
+            "only within one; select the database before you run the script");
+    }
+    call.out.simple("OK");
+    return {};
+}
+
+// As in Redis, it does not block. No replica has a script's writes before the script has ended.
+Result<void> script_wait(Invocation& call) {
+    static_cast<void>(TRY(integer_in(call.words[1])));
+    if (const auto timeout = integer_in(call.words[2]); !timeout || *timeout < 0) {
+        return refuse(timeout ? "ERR timeout is negative"
+                              : "ERR timeout is not an integer or out of range");
+    }
+    call.out.integer(0);
+    return {};
+}
+
 Result<void> script_time(Invocation& call) {
     const std::uint64_t micros = call.keys.now().micros();
     say_array(call.out, std::to_string(micros / 1'000'000), std::to_string(micros % 1'000'000));
@@ -160,8 +184,12 @@ constexpr Command kScriptCommands[] = {
      "Calls a read-only function.", run_script<true, false>},
     {"ping", -1, kFast, kNoKeys, "connection", "1.0.0",
      "Returns PONG, or its argument.", script_ping},
+    {"select", 2, kFast, kNoKeys, "connection", "1.0.0",
+     "Confirms the database that the script runs in.", script_select},
     {"time", 1, kFast, kNoKeys, "server", "2.6.0",
      "Returns the current time.", script_time},
+    {"wait", 3, 0, kNoKeys, "generic", "3.0.0",
+     "Returns 0, without waiting.", script_wait},
 };
 // clang-format on
 

@@ -41,7 +41,8 @@ Result<model::Op> plan_of_step(const Turn& outer, wire::RespArguments words) {
     }
     auto& call = std::get<model::Call>(plan.ops.front().action);
     call.speaks_resp3 = false;
-    call.audiences.clear();  // It may run much later.
+    // It may run much later, when the subscribers are others.
+    std::erase_if(call.audiences, [](const model::Audience& each) { return each.clients > 0; });
     return std::move(plan.ops.front());
 }
 

@@ -52,6 +52,9 @@ Result<void> plan_script(const Turn& turn, const lua::Script& script,
     plan.ops.push_back(commands::call_of(script, flags, turn.client.version));
     auto& call = std::get<model::Call>(plan.ops.back().action);
     call.audiences = audiences_for(turn, script);
+    // This tells the script's SELECT where it is. An audience without clients changes no count, so
+    // release 1.0 takes it too, as it would not take a new field.
+    call.audiences.push_back({.name = Bytes(commands::kSelectedDatabase) + turn.client.database});
     call.rights = turn.client.permit.for_scripts();
     plan.say = commands::say::encoded;
     return {};

@@ -27,6 +27,36 @@ TEST(Scripts, ThatPassABoundChangeNothing) {
                      {"GET a", "\"1\""}});
 }
 
+TEST(Scripts, SelectOnlyTheDatabaseThatTheyAreIn) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        const std::string select = "EVAL \"return redis.call('select', ARGV[1])\" 0 ";
+        co_await speak(client, {{select + "0", "OK"}, {"SELECT 1", "OK"}, {select + "1", "OK"}});
+        for (const char* other : {"0", "11", "''"}) {
+            const std::string said = co_await client.ask(select + other);
+            EXPECT_TRUE(said.contains("SELECT of another database")) << said;
+        }
+    });
+}
+
+TEST(Scripts, HearWhyTheyCannotCallWhatRedisAllows) {
+    talk([](Stage&, Client& client) -> Task<void> {
+        const std::string call = "EVAL \"return redis.call(unpack(ARGV))\" 0 ";
+        const std::pair<const char*, const char*> kCases[] = {
+            {"FLUSHDB", "'flushdb' empties partitions"},
+            {"FLUSHALL ASYNC", "'flushall' empties partitions"},
+            {"LASTSAVE", "'lastsave' needs what only"},
+            {"COMMAND COUNT", "'command' needs what only"},
+            {"SLOWLOG LEN", "'slowlog' needs what only"},
+            {"PUBSUB NUMPAT", "'pubsub|numpat' needs what only"},
+            {"CLUSTER INFO", "'cluster|info' needs what only"}};
+        for (const auto& [words, why] : kCases) {
+            const std::string said = co_await client.ask(call + words);
+            EXPECT_TRUE(said.contains(why)) << said;
+        }
+        co_await speak(client, {{call + "WAIT 1 0", "0"}});
+    });
+}
+
 TEST(Scripts, AreKnownToTheRestOfTheirPipeline) {
     talk([](Stage&, Client& client) -> Task<void> {
         co_await speak(client, {{"SELECT 1", "OK"}});
