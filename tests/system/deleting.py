@@ -80,6 +80,8 @@ def question_and_audit(home):
     expect("no deletes nothing, and is not audited", keys_of(client, "asked:") == keys and not audited())
     must(answer_at_terminal(home, "asked:", b"yes") == 0, "the deletion has failed")
     expect("yes deletes the keys", not keys_of(client, "asked:"))
+    expect("the metric counts them",
+           "\ndistkv_delmatch_deleted_keys_total 3\n" in http(home.http, "/metrics")[1])
     expect("the audit log names the keyspace and the pattern", audited() == ["in shop: asked:*"])
 
 

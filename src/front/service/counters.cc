@@ -57,6 +57,8 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
          "Reservations that were answered with SOLDOUT.", &Counters::sold_out},
         {"distkv_sequence_blocks_leased_total", Kind::kCounter,
          "Blocks of numbers that this node has leased for SEQUENCE.", &Counters::blocks_leased},
+        {"distkv_delmatch_deleted_keys_total", Kind::kCounter,
+         "Keys that DELMATCH is known to have deleted.", &Counters::keys_deleted},
         {"distkv_event_wrong_versions_total", Kind::kCounter,
          "Appends of events that were answered with WRONGVERSION.", &Counters::wrong_versions},
         {"distkv_events_folded_total", Kind::kCounter,

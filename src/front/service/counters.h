@@ -27,6 +27,7 @@ struct Counters {
     std::uint64_t errors = 0;            // Answers that are an error.
     std::uint64_t sold_out = 0;          // Answers that are the error SOLDOUT.
     std::uint64_t blocks_leased = 0;     // For SEQUENCE.
+    std::uint64_t keys_deleted = 0;      // By DELMATCH.
     std::uint64_t repeats = 0;           // These three are verdicts of guards.
     std::uint64_t mismatches = 0;
     std::uint64_t fenced = 0;

@@ -91,7 +91,9 @@ Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
             failed = *error;
         }
     }
-    if (failed && sum > 0 && !context.passes_closed) {  // begin_deletion() deletes nothing.
+    const std::size_t deleted = context.passes_closed ? 0 : sum;  // begin_deletion() deletes none.
+    turn.service.counters().keys_deleted += deleted;
+    if (failed && deleted > 0) {
         co_return base::fail(Errc::kUnknown, "some keys were deleted; " + failed->detail);
     }
     co_return failed ? std::unexpected(*failed) : Result<std::size_t>(sum);
