@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import subprocess
 import tempfile
 import time
@@ -82,7 +83,14 @@ def question_and_audit(home):
     expect("yes deletes the keys", not keys_of(client, "asked:"))
     expect("the metric counts them",
            "\ndistkv_delmatch_deleted_keys_total 3\n" in http(home.http, "/metrics")[1])
-    expect("the audit log names the keyspace and the pattern", audited() == ["in shop: asked:*"])
+    expect("one entry of the audit log names the keyspace and the pattern",
+           re.fullmatch(r"in shop up to \d+: asked:\*", "\n".join(audited())))
+
+    write(client, "asked:", range(3))
+    start = delete_page(client, "other:", "0").split("@")[1]
+    delete_rest(client, "asked:", f"0@{start}")
+    expect("a cursor that was made by hand is audited too",
+           not keys_of(client, "asked:") and f"in shop up to {start}: asked:*" in audited())
 
 
 def pace_and_backup(home, folder):

@@ -48,8 +48,9 @@ void AuditLog::add(AuditEntry entry) {
     entry.first = entry.last = world_.wall_now();
     std::deque<AuditEntry>& latest = latest_.at(entry.kind);
     const auto same = std::ranges::find_if(latest, [&entry](const AuditEntry& each) {
-        return entry.kind != AuditEntry::kAct && entry.last - each.first < kRepeatsWithin &&
-               each.user == entry.user && each.what == entry.what && each.object == entry.object &&
+        return (entry.kind != AuditEntry::kAct || entry.is_step) &&
+               entry.last - each.first < kRepeatsWithin && each.user == entry.user &&
+               each.what == entry.what && each.object == entry.object &&
                host_of_peer(each.peer) == host_of_peer(entry.peer);
     });
     if (same == latest.end()) {

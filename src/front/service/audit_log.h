@@ -25,11 +25,12 @@ struct AuditEntry {
     std::string peer;  // "10.0.0.7:51234"
     // A login: how. A refusal: the reason, as ACL LOG has it. An act: the command or the route.
     std::string what;
-    std::string object;  // What was refused, or the arguments of the act. Never a secret.
+    std::string object;    // What was refused, or the arguments of the act. Never a secret.
+    bool is_step = false;  // The act takes many requests, and each of them notes it.
 
     // The log fills in the rest.
     std::uint64_t id = 0;
-    std::uint64_t count = 1;  // Logins and refusals that repeat within a minute share an entry.
+    std::uint64_t count = 1;  // Logins, refusals and steps that repeat in a minute share an entry.
     time::WallTime first = {};
     time::WallTime last = {};
 

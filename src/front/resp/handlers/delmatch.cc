@@ -3,6 +3,7 @@
 // stamp at which the deletion began. No node keeps any state, so a page can be repeated anywhere.
 #include <algorithm>
 
+#include "base/format.h"
 #include "commands/scan.h"
 #include "consistency/need.h"
 #include "model/prefixes.h"
@@ -126,6 +127,17 @@ Task<Result<time::Hlc>> begin_deletion(Turn& turn, model::Context context) {
     co_return start;
 }
 
+// Anybody can make up a cursor, so each page is noted. The start tells one deletion from the next.
+void note_page_in_audit(Turn& turn, time::Hlc start) {
+    turn.service.audit().note(
+        {.user = turn.client.login.user().name,
+         .peer = turn.client.peer,
+         .what = "delmatch",
+         .object = fmt::format("in {} up to {}: {}", turn.client.keyspace_name(), start.word,
+                               turn.words[1].substr(0, 128)),
+         .is_step = true});
+}
+
 // A scan goes on into the children, and its cursor says so.
 Result<bool> is_in_a_child(std::uint64_t cursor) {
     return (TRY(model::place_of_cursor(cursor)).word >> model::kChildShift & model::kChildrenMax) !=
@@ -153,14 +165,13 @@ Task<Result<void>> delmatch(Turn& turn) {
     service::ScanPage page{};
     const bool begins = asked.deletes && !asked.start;
     if (begins) {  // It deletes nothing, so a client never loses the start of what it has deleted.
-        turn.service.audit().note({service::AuditEntry::kAct, turn.client.login.user().name,
-                                   turn.client.peer, "delmatch",
-                                   "in " + Bytes(turn.client.keyspace_name()) + ": " +
-                                       Bytes(turn.words[1].substr(0, 128))});
         asked.start = CO_TRY(co_await begin_deletion(turn, context));
     } else {
         page = CO_TRY(co_await cluster.scan(context, asked.from));
         turn.client.seen = std::max(turn.client.seen, page.at);
+    }
+    if (asked.deletes) {
+        note_page_in_audit(turn, *asked.start);
     }
     std::erase_if(page.keys, [&](const service::ScannedKey& each) {
         const ByteView del[] = {"del", each.key};
