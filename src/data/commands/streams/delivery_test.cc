@@ -44,6 +44,14 @@ TEST(Streams, EntriesAreIdleSinceTheirLastDelivery) {
     EXPECT_EQ(idle_seconds_of_first(client), 0);
 }
 
+// Otherwise each poll would be a replicated write.
+TEST(Streams, APollThatFindsNothingLeavesItsConsumerIdle) {
+    Client client = with_pending(1);
+    client.wait(10s);
+    client.ask("XREADGROUP GROUP g ann STREAMS s >");
+    EXPECT_EQ(client.value("XINFO CONSUMERS s g").items.at(0).items.at(5).integer / 1000, 10);
+}
+
 TEST(Streams, AConsumerIsInactiveSinceItLastTookAnEntry) {
     for (const std::uint64_t level : {1, 2}) {
         Client client = with_pending(1);
