@@ -12,8 +12,11 @@ Result<std::string> read_config_file(const std::string& path) {
     using base::limits::kConfigBytesMax;
     // A pipe or a device may never end, or never begin.
     struct stat about{};
-    if (::stat(path.c_str(), &about) != 0 || !S_ISREG(about.st_mode)) {
+    if (::stat(path.c_str(), &about) != 0) {
         return base::fail(Errc::kNotFound, "cannot read " + path + "; there is no such file");
+    }
+    if (!S_ISREG(about.st_mode)) {
+        return base::fail(Errc::kNotFound, path + " is a folder, a pipe or a device; name a file");
     }
     std::ifstream file(path, std::ios::binary);
     std::string text(kConfigBytesMax + 1, '\0');

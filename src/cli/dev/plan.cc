@@ -142,6 +142,11 @@ std::string trouble_with_ports(const Dev& options) {
 }
 
 Result<void> take_layout(Dev& asked) {
+    if (std::error_code missing; std::filesystem::is_directory(asked.file, missing)) {
+        return base::fail(Errc::kInvalid, asked.file +
+                                              " is a folder, not a scenario's file; to keep the "
+                                              "data there, use --data");
+    }
     asked.layout = TRY(layout_in(asked.file));
     if (asked.nodes > 0 || asked.layout.regions.size() < 2) {
         return base::fail(Errc::kInvalid,
