@@ -14,6 +14,7 @@ constexpr std::pair<ByteView, ByteView> kMergeRules[] = {
     {"lpush lpushx rpush rpushx linsert xadd siblings|set", "all stay"},
     {"sadd flag|enable", "beats a removal"},
     {"rwset|add rwset|rem", "removal wins"},
+    {"idempotent", "once per region"},
     {"bcounter|incrby bcounter|decrby", "escrow"},
     {"del delex delifeq delmatch unlink getdel flushdb flushall hdel srem zrem zremrangebylex "
      "zremrangebyrank zremrangebyscore lrem ltrim xdel xtrim flag|disable",
