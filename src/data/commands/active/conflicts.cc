@@ -260,9 +260,11 @@ std::string first_conflict_id(time::Hlc since) {
 std::string Conflict::id() const {
     constexpr std::uint64_t kAboutAMinute =
         (std::uint64_t{1} << (26 + time::Hlc::kCounterBits)) - 1;
+    // The last of three runs may meet both others, which then never meet. So it needs two rows.
     const Bytes place =
-        fmt::format("{} {} {}{}{}", to_string(loser.dot.origin), key.size(), key,
-                    rule >= Rule::kDiffers ? rule_name() : "", has_lost_value() ? element : "");
+        fmt::format("{} {} {}{}{}{}", to_string(loser.dot.origin), key.size(), key,
+                    rule >= Rule::kDiffers ? rule_name() : "", has_lost_value() ? element : "",
+                    rule == Rule::kRanTwice ? to_string(winner.dot) : "");
     return fmt::format(
         "{}{:012x}",
         first_conflict_id({loser.dot.hlc.word | (is_late_merge() ? kAboutAMinute : 0)}),

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/seeds_test.h"
+#include "commands/active/conflicts.h"
 #include "commands/active/merging_region_test.h"
 #include "crdt/liveness.h"
 #include "crdt/types/sketch.h"
@@ -187,6 +188,18 @@ TEST(Merges, AnIndexThatIsNotSweptYetIsNoKey) {
     region.run("DEL k");
     ASSERT_TRUE(crdt::has_debris(region.keys["k"]));
     EXPECT_EQ(storage::checksum_of(name, region.keys["k"]).keys, 0U);
+}
+
+// If these shared a row, the log would name only two of the three runs.
+TEST(Merges, TheLastOfThreeRunsHasARowWithEachOfTheOthers) {
+    const auto id_with = [](std::uint64_t earlier) {
+        const Conflict row{.key = "k",
+                           .loser = {.dot = {{3}, {{3}, 1}}},
+                           .winner = {.dot = {{earlier}, {{earlier}, 1}}},
+                           .rule = Conflict::Rule::kRanTwice};
+        return row.id();
+    };
+    EXPECT_NE(id_with(1), id_with(2));
 }
 
 }  // namespace
