@@ -57,6 +57,11 @@ Task<void> AntiEntropy::run(time::Duration every) {
             due.insert(last = next == ours.end() ? ours.front() : *next);
         }
         for (const GroupId group : due) {
+            // An operator's comparison waits for the same moment, and must not lose each time.
+            if (const auto busy = busy_until_.find(group);
+                busy != busy_until_.end() && busy->second > parts_.world.mono_now()) {
+                co_await parts_.world.sleep_for(kRoundForgottenAfter);
+            }
             if (const Result<BranchSums> done = co_await compare(group); !done) {
                 parts_.world.log().debug("regions_not_compared",
                                          {{"group", group}, {"why", done.error()}});
