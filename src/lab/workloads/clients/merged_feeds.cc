@@ -8,6 +8,7 @@
 #include "commands/workspace.h"
 #include "service/feed.h"
 #include "workloads/support/merged_keyspace.h"
+#include "workloads/support/operating.h"
 
 namespace distkv::workloads {
 
@@ -206,9 +207,7 @@ private:
 
     void check_at_end(bool all_healed) override {
         for (const auto& [node, error] : last_errors_) {
-            const directory::Member* const member = bed_.newest_directory()->find(node);
-            if (all_healed && bed_.up.contains(node) && !bed_.dead().contains(node) &&
-                member != nullptr && !member->is_removed() &&
+            if (all_healed && std::ranges::contains(serving_nodes(bed_), node) &&
                 consumers_[node].marked_at < run_.length - 20s) {
                 violate(fmt::format("the active feed of node {} stands still: {}", node, error));
             }

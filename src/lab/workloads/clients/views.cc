@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <map>
 
+#include "workloads/support/operating.h"
 #include "workloads/support/replayed.h"
 #include "workloads/support/transactions.h"
 
@@ -133,11 +134,9 @@ private:
     template <class Request>
     Task<bool> call(World& world, admin::Operation<Request, admin::Changed> operation,
                     Request request) {
-        const std::string at = http_endpoint_of({1 + world.rng().below(run_.nodes)});
-        const auto said =
-            co_await admin::http_call(world, admin::question_for(operation, request, at),
-                                      time::Budget::starting(world.mono_now(), kTimeout));
-        co_return said && (said->status == 200 || said->body.contains("already exists"));
+        const base::NodeId node{1 + world.rng().below(run_.nodes)};
+        const auto said = co_await call_node(world, node, operation, request);
+        co_return said || said.error().detail.contains("already exists");
     }
 
     // Disasters may delay the creation so long that a whole pause would leave no time to compare.

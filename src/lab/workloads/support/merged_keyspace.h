@@ -7,10 +7,15 @@ namespace distkv::workloads {
 
 inline constexpr const char* kMergedKeyspace = "merged";
 inline constexpr std::uint64_t kMergedDatabase = 17;
+inline constexpr std::uint64_t kMergedPartitions = 2;
 inline constexpr const char* kMergedUser = "shopper";  // The keyspace is its own.
 
 inline bool changes_modes(const ClusterRun& run) {
     return run.active && run.seed % 3 == 2;
+}
+
+inline bool has_merged_journal(const ClusterRun& run) {
+    return run.active && run.seed % 5 != 0;
 }
 
 // Nothing is written after this time, so that all that is dead can be collected.
