@@ -146,6 +146,7 @@
     X(commands_forget_idempotency, "a repeat of an idempotency key runs the command again")        \
     X(commands_fence_takes_old_token,                                                              \
       "a write passes its fence with the token of an earlier holder")                              \
+    X(commands_delmatch_takes_newer, "DELMATCH deletes a key that was written after its start")    \
     X(commands_oversell, "a reservation that has expired can still be committed")                  \
     X(ids_reuse_a_block, "a node hands out numbers of a block that it has not leased")             \
     X(saga_repeats_a_step, "a step of a saga commits without its position")                        \

@@ -85,7 +85,8 @@ bool heals(const ClusterRun& run) {
     X(renames, run.is_mixed&& base::Rng(run.seed).fork("renames").below(4) == 0) \
     X(splits, run.splits)                                                        \
     X(views, run.feeds&& run.event_streams)                                      \
-    X(merged_feeds, run.active&& run.seed % 5 != 0)
+    X(merged_feeds, has_merged_journal(run))                                     \
+    X(deletions, run.is_mixed)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)

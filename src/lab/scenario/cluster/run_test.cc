@@ -342,6 +342,14 @@ TEST(PlantedBugs, ABackupWithoutAnEscrowCounterIsNoticed) {
     });
 }
 
+TEST(PlantedBugs, ADeletionThatTakesNewerKeysIsNoticed) {
+    expect_caught("commands_delmatch_takes_newer", "has not spared", 2, [](std::uint64_t seed) {
+        ClusterRun run = run_of(seed, true);
+        run.is_mixed = true;
+        return run_cluster(run);
+    });
+}
+
 TEST(PlantedBugs, RepliesThatBelongToOtherCommandsAreNoticed) {
     const base::PlantedBug bug("resp_replies_out_of_order");
     EXPECT_NE(lines(run_cluster(run_of(3, true)).violations), "");
