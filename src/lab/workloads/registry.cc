@@ -86,7 +86,8 @@ bool heals(const ClusterRun& run) {
     X(splits, run.splits)                                                        \
     X(views, run.feeds&& run.event_streams)                                      \
     X(merged_feeds, has_merged_journal(run))                                     \
-    X(deletions, run.is_mixed)
+    X(deletions, run.is_mixed)                                                   \
+    X(comparisons, run.is_mixed&& run.branches)
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)
