@@ -87,7 +87,9 @@ bool heals(const ClusterRun& run) {
     X(views, run.feeds&& run.event_streams)                                      \
     X(merged_feeds, has_merged_journal(run))                                     \
     X(deletions, run.is_mixed)                                                   \
-    X(comparisons, run.is_mixed&& run.branches)
+    X(comparisons, run.is_mixed&& run.branches)                                  \
+    X(repeats, run.is_mixed&& run.active)                                        \
+    X(merged_index, run.is_mixed&& has_merged_journal(run))
 
 #define X(name, takes_part) std::unique_ptr<Workload> make_##name(Testbed& bed);
 DISTKV_WORKLOAD_LIST(X)

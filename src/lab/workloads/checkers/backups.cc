@@ -4,6 +4,9 @@
 // The original is the only model, so no failover excuses a difference. Its keys may still expire,
 // so it is read before and after, and the answers that have not changed are compared.
 //
+// An active keyspace with a journal is also saved amid the faults, through any server. Its last
+// backup goes on from those, so its restore replays merges and backlogs.
+//
 // Status is judged too. If a node says that the cluster is healthy, its client can write to the
 // keyspace. If it can, the backup and the restore succeed, even while a region is dead. Only stamps
 // that are ahead of the time may keep a backup from succeeding, and status must then warn.
@@ -13,7 +16,8 @@
 #include "admin/status/cluster_status.h"
 #include "backup/restore.h"
 #include "backup/run.h"
-#include "workloads/support/application.h"
+#include "workloads/support/merged_keyspace.h"
+#include "workloads/support/operating.h"
 
 namespace distkv::workloads {
 
@@ -123,6 +127,12 @@ public:
         options.http.endpoint = http_endpoint_of(node);
     }
 
+    void start_on_client(world::Scope& tasks, World& world) override {
+        if (has_merged_journal(run_) && world.node().value == bed_.layout.servers + 1) {
+            tasks.spawn("backup", save_at_times(world));
+        }
+    }
+
     void start_afterwards(world::Scope& tasks, World& world) override {
         const directory::State& state = *bed_.newest_directory();
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
@@ -131,13 +141,9 @@ public:
                 keyspace.access != model::Access::kReadWrite) {
                 continue;
             }
-            std::vector<NodeId> nodes;
-            for (const auto& [node, member] : state.contents().members) {
-                if (bed_.up.contains(node) && !member.is_removed() && !bed_.dead().contains(node) &&
-                    keyspace.pin.allows(member.region)) {
-                    nodes.push_back(node);
-                }
-            }
+            std::vector<NodeId> nodes = serving_nodes(bed_);
+            std::erase_if(
+                nodes, [&](NodeId node) { return !keyspace.pin.allows(state.find(node)->region); });
             if (!nodes.empty()) {
                 tasks.spawn("backup",
                             judge(world, nodes[world.rng().below(nodes.size())], keyspace.name));
@@ -147,6 +153,30 @@ public:
 
 private:
     using Answers = std::map<Words, std::string>;
+
+    static admin::Calls calls_to(World& world, NodeId node) {
+        return {world, [&world, node](admin::HttpQuestion question) {
+                    question.endpoint = http_endpoint_of(node);
+                    return admin::http_call(
+                        world, std::move(question),
+                        time::Budget::starting(world.mono_now(), kOperatorPatience));
+                }};
+    }
+
+    // A crash of the client kills a run, and the files stay.
+    Task<void> save_at_times(World& world) {
+        const backup::Teller teller;
+        const backup::RunOptions what{.keyspace = kMergedKeyspace};
+        for (; bed_.now() < merges_end_at(run_); co_await pause(world, 15s)) {
+            const directory::State* const state = bed_.newest_directory();
+            const auto id = state == nullptr ? std::nullopt : state->keyspace_named(what.keyspace);
+            if (id && state->find(*id)->journal_ms > 0) {
+                admin::Calls calls = calls_to(world, any_server(bed_, world.rng()));
+                const auto saved = co_await backup::run(calls, merged_archive_, what, teller);
+                bed_.counter("backups amid faults") += saved ? 1 : 0;
+            }
+        }
+    }
 
     Task<void> judge(World& world, NodeId node, std::string keyspace) {
         const node::Running& running = *bed_.up.at(node);
@@ -185,13 +215,10 @@ private:
 
     Task<Result<void>> copy_and_compare(World& world, RespClient& client, NodeId node,
                                         std::string keyspace, Answers before) {
-        admin::Calls calls(world, [&world, node](admin::HttpQuestion question) {
-            question.endpoint = http_endpoint_of(node);
-            return admin::http_call(world, std::move(question),
-                                    time::Budget::starting(world.mono_now(), kOperatorPatience));
-        });
-        const backup::Archive archive{.place = std::make_unique<MemoryPlace>(),
-                                      .region = bed_.layout.regions.at(node)};
+        admin::Calls calls = calls_to(world, node);
+        const backup::Archive empty{.place = std::make_unique<MemoryPlace>(),
+                                    .region = bed_.layout.regions.at(node)};
+        const backup::Archive& archive = keyspace == kMergedKeyspace ? merged_archive_ : empty;
         const backup::Teller teller;
         const std::string copy = keyspace + "-again";
         const backup::RunOptions what{.keyspace = keyspace};
@@ -202,6 +229,7 @@ private:
         }
         const backup::RestoreOptions where{.keyspace = keyspace, .as = copy};
         CO_TRY(co_await backup::restore(calls, archive, where, teller));
+        bed_.counter("incremental backups restored") += saved.saved.at(0).is_full ? 0 : 1;
         Answers restored = CO_TRY(co_await read_everything(client, copy));
         co_await world.sleep_for(kExpiriesDifferBy);
         Answers after = CO_TRY(co_await read_everything(client, keyspace));
@@ -259,6 +287,8 @@ private:
         }
         co_return answers;
     }
+
+    const backup::Archive merged_archive_{.place = std::make_unique<MemoryPlace>()};
 };
 
 }  // namespace

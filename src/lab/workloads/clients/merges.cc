@@ -137,12 +137,14 @@ private:
         for (; !running.directory.state().keyspace_named(kMergedKeyspace) &&
                bed_.now() < run_.length / 2;
              co_await running.world.sleep_for(1s)) {
-            auto command = admin::planned(
-                {.name = kMergedKeyspace, .partitions = 2, .replication = bed_.layout.replicas},
-                running.clock, running.directory.state(), running.probes);
+            auto command = admin::planned({.name = kMergedKeyspace,
+                                           .partitions = kMergedPartitions,
+                                           .replication = bed_.layout.replicas},
+                                          running.clock, running.directory.state(), running.probes);
             if (command && running.directory.leads_in_term() != 0) {
                 command->policy.set_mode(directory::Active{});
                 command->policy.merge = keeps_siblings_ ? "siblings" : "";
+                command->policy.has_regional_idempotency = run_.is_mixed;
                 command->policy.database = kMergedDatabase;
                 static_cast<void>(co_await submit(running, *std::move(command), 2s));
             }
