@@ -56,6 +56,7 @@ Task<void> Depositing::tend(node::Running& running) {
             // earlier one, and makes no second keyspace even if the first has been renamed.
             created_ = created_.value_or(command->created);
             command->created = *created_;
+            shape(command->policy);
             co_await submit(running, *std::move(command), 3s);
         }
     }

@@ -18,6 +18,8 @@ public:
 protected:
     // Called now and then at the leader of the directory, once the keyspace exists.
     virtual Task<void> operate(node::Running& running, model::KeyspaceId id) = 0;
+    // May change the policy with which the keyspace is created.
+    virtual void shape(directory::Policy& /*policy*/) const {}
     // Returns how the next key begins. Its value is the same as its name.
     [[nodiscard]] virtual std::string prefix() const = 0;
 
