@@ -60,9 +60,11 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
     const directory::Keyspace& keyspace = *state.find(branch->keyspace);
     std::set<model::RegionId> regions(keyspace.places().begin(), keyspace.places().end());
     std::map<raft::ReplicaId, model::RegionId> replicas;
+    std::vector<base::NodeId> nodes;
     for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted() && state.find(replica.node) != nullptr) {
             regions.insert(replicas[id] = state.find(replica.node)->region);
+            nodes.push_back(replica.node);
         }
     }
     std::map<base::GroupId, model::RegionId> branches{{home, branch->region}};
@@ -73,7 +75,15 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
         partition.verdict = Likeness::kOneRegion;
         partition.detail = directory::list_of(state, {*regions.begin()});
     } else if (keyspace.regions.empty()) {  // One group spans all regions.
-        judge_sums(state, regions, replicas, co_await parts_.auditor.compare(home), partition);
+        // A replica keeps one checksum, so a periodic comparison that begins meanwhile replaces it.
+        const auto is_up = [this](base::NodeId node) { return parts_.probes.is_up(node); };
+        const auto is_short = [&](const auto& sums) { return sums && sums->size() < nodes.size(); };
+        auto sums = co_await parts_.auditor.compare(home);
+        for (int i = 1; is_short(sums) && i < kComparisonTries && std::ranges::all_of(nodes, is_up);
+             ++i) {
+            sums = co_await parts_.auditor.compare(home);
+        }
+        judge_sums(state, regions, replicas, sums, partition);
     } else {
         const auto is_heard = [this](const auto& at) {
             return parts_.probes.leader_of(at.first) != base::NodeId{};
