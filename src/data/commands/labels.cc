@@ -94,7 +94,7 @@ public:
         if (crdt::has_element(crdt::tag_of(view_.type))) {
             note_elements(piece);
         } else if (siblings.size() > 1) {
-            note_siblings(std::move(siblings));
+            note_siblings(siblings);
         } else if (key_.revealed != Revealed::kOnlyCells ||
                    std::ranges::any_of(effects_, is_of_a_value)) {
             TRY(note_value());
@@ -107,13 +107,13 @@ public:
 private:
     // The label has the siblings, and not what a merge function makes of them. That may change
     // without a write, and may take so long that a run for each merge would stop the node.
-    void note_siblings(crdt::SiblingValues all) {
+    void note_siblings(const crdt::SiblingValues& all) {
         label_.type = Type::kSiblings;
         of_cells_ = cell_values(effects_, label_.type);
         std::size_t bytes = 0;
-        for (crdt::SiblingValue& sibling : all) {
+        for (const crdt::SiblingValue& sibling : all) {
             bytes += sibling.value.size();
-            label_.parts.emplace_back(Bytes(), std::move(sibling.value));
+            label_.parts.emplace_back(Bytes(), sibling.value);
         }
         if (bytes > kPieceStringBytesMax) {  // The write must not fail for that.
             label_.event = kOmittedEvent;

@@ -91,8 +91,8 @@ struct FeedCursor {
                                                                 : std::optional(passed());
     }
     // The first trail takes over once the place has passed the second.
-    void keep_ahead(std::optional<Ahead> checked) {
-        ahead = checked && trail && checked->until <= passed() ? std::nullopt : checked;
+    void keep_ahead(std::optional<Ahead> second) {
+        ahead = second && trail && second->until <= passed() ? std::nullopt : second;
     }
     // Whether a feed that goes on from here would say LOST.
     [[nodiscard]] bool is_lost(const model::Losses& losses, ByteView keyspace_name) const;

@@ -60,7 +60,8 @@ Result<FedKeys> shown_by(const KeyStates& rows, const partition::GroupState& sta
         for (Bytes from; !model::is_hidden(name);) {
             auto piece = TRY(commands::piece_of(keys, *TRY(keys.open(name)), from, UINT64_MAX));
             shown[name].apply(piece.change.value_or(Change()));
-            if ((from = std::move(piece.next)).empty()) {
+            from = std::move(piece.next);
+            if (from.empty()) {
                 break;
             }
         }

@@ -100,9 +100,12 @@ private:
             const bool is_refused = outcome_of(reply) != Outcome::kUnknown;
             is_granted_ = is_granted_ && !(grants && is_refused);
             sold_max_ -= sells && is_refused ? units : 0;
-        } else if (sells && (sold_min_ += units) > kSeats) {
-            violate("a release has let an escrow counter sell more than it had");
-        } else if (!sells && !grants) {
+        } else if (sells) {
+            sold_min_ += units;
+            if (sold_min_ > kSeats) {
+                violate("a release has let an escrow counter sell more than it had");
+            }
+        } else if (!grants) {
             judge(*reply, is_dropped);
         }
     }
