@@ -156,15 +156,24 @@ private:
             }
         }
         if (leader == bed_.up.end()) {
-            std::string replicas;
-            for (const auto& [node, running] : bed_.up) {
-                if (const auto* const group = running->host.find(directory::kDirectoryGroup)) {
-                    raft::Status status = group->core.status();
-                    status.terms.clear();
-                    replicas += fmt::format("; node {} {}", node, to_json(status));
+            bed_.miss("the directory has no leader; the trace ends with its replicas");
+        }
+        if (!bed_.unfinished.empty()) {
+            log_replicas_without_leader();
+        }
+    }
+
+    // An election that never ends leaves no line in any log.
+    void log_replicas_without_leader() const {
+        for (const auto& [address, running] : bed_.reactors) {
+            for (const base::GroupId group : running->host.groups()) {
+                raft::Status status = running->host.find(group)->core.status();
+                status.terms.clear();
+                if (status.leader == raft::kNobody) {
+                    running->world.log().info("no_leader_at_the_end",
+                                              {{"group", group}, {"replica", to_json(status)}});
                 }
             }
-            bed_.miss("the directory has no leader" + replicas);
         }
     }
 
