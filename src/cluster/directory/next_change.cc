@@ -149,8 +149,12 @@ std::optional<raft::Change> next_change(const State& state, GroupId group,
             keyspace.regions.empty() && !survives_any_region(state, wanted_nodes(*branch));
     } else if (has_outliers(state, *branch)) {
         // If it has lost all voters in its region, they leave, and the outliers wait for new ones.
+        // They also wait if it has too few there: those that stayed might all be in one other
+        // region, and take the majority with them.
         goal.at_once = wanted_voters(*branch) > 0;
-        goal.voters_min = goal.at_once ? goal.voters_min : kReplicationFactorMax;
+        if (wanted_voters(*branch) < goal.voters_min) {
+            goal.voters_min = kReplicationFactorMax;
+        }
     }
     for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted()) {

@@ -144,6 +144,25 @@ TEST(NextChange, OfAPartition) {
     }
 }
 
+// The group has spanned three regions, and so far has a place for only one voter in its own. With
+// two of the others left, it would stop for good if their region died (mixed seed 3094).
+TEST(NextChange, VotersAbroadStayUntilTheRegionHasEnough) {
+    Contents contents = state_of({"abroad", "wgggg", "VVVVV", 3, {}, {}, ""}).contents();
+    const RegionId own = contents.members.at(NodeId{1}).region;
+    for (std::uint64_t node = 2; node <= 5; ++node) {
+        const RegionId other{own.value + (node / 2)};
+        contents.cluster.regions[other].name = "abroad-" + to_string(other);
+        contents.members.at(NodeId{node}).region = other;
+    }
+    contents.branches.at(kChangingGroup).region = own;
+    contents.keyspaces.at(KeyspaceId{1}).regions = {own};
+    const auto state = State::decode(contents.encode());
+    ASSERT_TRUE(state.has_value()) << to_string(state.error());
+    const auto change = next_change(*state, kChangingGroup, membership({21, 22, 23, 24, 25}, {}),
+                                    [](ReplicaId) { return true; });
+    EXPECT_EQ(text_of_change(change), "nothing");
+}
+
 TEST(NextChange, NobodyElseLeavesAJointMembershipThatStays) {
     const State state = cluster_of(3);
     raft::Membership joint = membership({4, 5}, {}, {4});
