@@ -16,7 +16,8 @@ Result<std::string> read_config_file(const std::string& path) {
         return base::fail(Errc::kNotFound, "cannot read " + path + "; there is no such file");
     }
     if (!S_ISREG(about.st_mode)) {
-        return base::fail(Errc::kNotFound, path + " is a folder, a pipe or a device; name a file");
+        return base::fail(Errc::kNotFound, "cannot read " + path +
+                                               "; it is a folder, a pipe or a device, not a file");
     }
     std::ifstream file(path, std::ios::binary);
     std::string text(kConfigBytesMax + 1, '\0');
