@@ -213,6 +213,21 @@ private:
         co_return co_await read_everything(client, keyspace);
     }
 
+    // The backup goes on in the region of its base, which may lack what the client has just written
+    // in another (seed 3409). A read of the client's session waits until a region has that.
+    Task<Result<void>> await_merges(World& world, RespClient& client) {
+        const RespValue token = CO_TRY(co_await client.ask(split("SESSION"), kOperatorPatience));
+        const std::vector<Words> reads{
+            {"SELECT", kMergedKeyspace}, {"SESSION", token.text}, {"DBSIZE"}};
+        for (const NodeId node : serving_nodes(bed_)) {
+            RespClient other(world);
+            if (co_await other.connect(bed_.layout.endpoints[node.value - 1], kOperatorPatience)) {
+                static_cast<void>(co_await other.ask_all(reads, kOperatorPatience));
+            }
+        }
+        co_return Result<void>();
+    }
+
     Task<Result<void>> copy_and_compare(World& world, RespClient& client, NodeId node,
                                         std::string keyspace, Answers before) {
         admin::Calls calls = calls_to(world, node);
@@ -222,6 +237,9 @@ private:
         const backup::Teller teller;
         const std::string copy = keyspace + "-again";
         const backup::RunOptions what{.keyspace = keyspace};
+        if (keyspace == kMergedKeyspace) {
+            CO_TRY(co_await await_merges(world, client));
+        }
         const backup::Outcome saved = CO_TRY(co_await backup::run(calls, archive, what, teller));
         // The clients of event streams archive events without a file that a backup could have.
         if (!saved.lacks.empty() && !saved.lacks.contains("lacks the archived events")) {
