@@ -304,8 +304,6 @@ def exports(scene):
     has("Redis takes an export", export("", port)[1](), "errors: 0")
     scene.is_equal("it is equal", redis, "file")
     has("--follow needs a journal", scene.distkv("export --keyspace file --follow"), "journal=1h")
-    scene.distkv("keyspace create likes mode=active partitions=1 journal=1h")
-    has("it refuses an active keyspace", scene.distkv("export --keyspace likes --follow"), "mode=primary")
     scene.distkv("keyspace set file journal=1h")
     here = connect(scene.node.resp, "file")
     for flushes in (False, True):
@@ -369,6 +367,9 @@ def fails_over(scene):
         has("and what to do", importer.said(), "run it again")
         importer = scene.follow(port, "risky")
     ends_equal("risky")
+    scene.distkv("keyspace create likes mode=active partitions=1 regions=us-east,asia-pac journal=1h")
+    has("no export follows an active keyspace", scene.distkv("export --keyspace likes --follow"),
+        "mode=primary")
 
 
 def peak_of_import(scene, megabytes):
