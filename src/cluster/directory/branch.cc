@@ -94,6 +94,10 @@ ReplicaId may_stay_on(const Cluster& cluster, const Branch& branch, NodeId node)
     return raft::kNobody;
 }
 
+bool must_leave_first(const Cluster& cluster, const Branch& branch, NodeId node) {
+    return holds_any(branch, node) && may_stay_on(cluster, branch, node) == raft::kNobody;
+}
+
 NodeId node_of(const Branch& branch, ReplicaId replica) {
     const auto found = branch.replicas.find(replica);
     return found == branch.replicas.end() ? NodeId() : found->second.node;

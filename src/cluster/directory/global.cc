@@ -220,7 +220,8 @@ Result<void> State::check_place(const PlaceAll& command, const Branch& branch) c
     for (const NodeId node : command.nodes) {
         const bool is_new = wanted_on(branch, node) == raft::kNobody;
         if (std::ranges::count(regions, find(node)->region) == 0 ||
-            (is_new && (holds_any(branch, node) || ++replicas > kReplicasMax))) {
+            (is_new && must_leave_first(cluster(), branch, node)) ||
+            (!holds_any(branch, node) && ++replicas > kReplicasMax)) {
             return refuse(fmt::format("can have no replica on node {} now", node));
         }
     }
@@ -254,7 +255,7 @@ Result<Answer> State::run(const PlaceAll& command) {
     }
     for (const NodeId node : command.nodes) {
         if (wanted_on(branch, node) == raft::kNobody) {
-            add_replica(command.group, branch, node);
+            keep_or_add_replica(command.group, branch, node);
         }
     }
     return Answer{.changed = true, .number = branch.change};

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
+#include "directory/global.h"
 #include "directory/history_test.h"
 #include "directory/state.h"
 
@@ -40,14 +41,42 @@ ThreeBranches three_branches() {
     return all;
 }
 
-TEST(Rejoining, AForgottenMoveGetsANewEpochAndAForgottenOrderIsRefused) {
-    auto [state, home, away, far] = three_branches();
-    Contents contents = state.contents();
+State at_level_2(Contents contents) {
     contents.cluster.feature_level = model::kFeatureLevel2;
     for (auto& [node, member] : contents.members) {
         member.info.feature_level = model::kFeatureLevel2;
     }
-    state = State::decode(contents.encode()).value();
+    const Result<State> state = State::decode(contents.encode());
+    EXPECT_TRUE(state.has_value()) << to_string(state.error());
+    return state.value_or(State());
+}
+
+// The home has only voters abroad, which are leaving, when its keyspace becomes global. They cannot
+// leave before there are new ones, and their nodes are the only ones there (mixed seed 3410).
+TEST(DirectoryHomes, AGroupThatMustSpanKeepsItsLeavingVoters) {
+    auto [state, home, away, far] = three_branches();
+    Contents contents = state.contents();
+    contents.keyspaces.at(kMoving).set_mode(Global{{kFirstHome, kNextHome, kFar}});
+    Branch& branch = contents.branches.at(home);
+    branch.reported_change = ++branch.change;
+    branch.reported_index = 5;
+    for (const std::uint64_t node : {2, 3}) {
+        branch.replicas[ReplicaId{contents.cluster.next_replica.value++}] = {
+            .node = NodeId{node},
+            .wanted = Wanted::kGone,
+            .since = branch.change,
+            .role = Role::kVoter};
+    }
+    const PlaceAll everywhere{home, branch.change, {NodeId{1}, NodeId{2}, NodeId{3}}};
+    state = at_level_2(contents);
+    done_once(state, everywhere);
+    EXPECT_EQ(wanted_nodes(*state.find(home)), everywhere.nodes);
+    EXPECT_EQ(state.find(home)->replicas.size(), 3U);
+}
+
+TEST(Rejoining, AForgottenMoveGetsANewEpochAndAForgottenOrderIsRefused) {
+    auto [state, home, away, far] = three_branches();
+    state = at_level_2(state.contents());
     done(state, AddRegion{"shared", ""});
     State witness = state;
     done(witness, MoveHome{.group = home, .to = away, .epoch = 1});

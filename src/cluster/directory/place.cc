@@ -130,8 +130,8 @@ Result<void> State::check_place(const Place& command, const Branch& branch) cons
                 fmt::format("node {} is not in {}, where {} belongs", to_string(command.add),
                             cluster().regions.at(branch.region).name, name));
         }
-        if (holds_any(branch, command.add) && !MUTANT(directory_places_twice_on_a_node) &&
-            may_stay_on(cluster(), branch, command.add) == raft::kNobody) {
+        if (must_leave_first(cluster(), branch, command.add) &&
+            !MUTANT(directory_places_twice_on_a_node)) {
             const bool wanted = wanted_on(branch, command.add) != raft::kNobody;
             return fail(
                 wanted ? Errc::kInvalid : Errc::kRetry,
@@ -159,16 +159,11 @@ Result<Answer> State::run(const Place& command) {
     }
     TRY(check_place(command, branch));
     Answer answer{.changed = true, .number = ++branch.change};
-    answer.replica = may_stay_on(cluster(), branch, command.add);
     if (command.remove != raft::kNobody) {
         set_gone(branch, command.remove);
     }
-    if (answer.replica != raft::kNobody) {
-        Replica& staying = branch.replicas.at(answer.replica);
-        staying.wanted = Wanted::kVoter;
-        staying.since = branch.change;
-    } else if (command.add != kNoNode) {
-        answer.replica = add_replica(command.group, branch, command.add);
+    if (command.add != kNoNode) {
+        answer.replica = keep_or_add_replica(command.group, branch, command.add);
     }
     return answer;
 }

@@ -74,6 +74,17 @@ std::optional<base::ReactorId> State::reactor_of(GroupId group, NodeId node) con
     return std::nullopt;
 }
 
+ReplicaId State::keep_or_add_replica(GroupId group, Branch& branch, NodeId node) {
+    const ReplicaId id = may_stay_on(cluster(), branch, node);
+    if (id == raft::kNobody) {
+        return add_replica(group, branch, node);
+    }
+    Replica& staying = branch.replicas.at(id);
+    staying.wanted = Wanted::kVoter;
+    staying.since = branch.change;
+    return id;
+}
+
 void State::set_gone(Branch& branch, ReplicaId id) {
     Replica& replica = branch.replicas.at(id);
     CHECK(replica.since <= branch.change);

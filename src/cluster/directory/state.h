@@ -252,6 +252,7 @@ private:
     // replicas.cc
     ReplicaId take_replica();
     ReplicaId add_replica(GroupId group, Branch& branch, NodeId node);
+    ReplicaId keep_or_add_replica(GroupId group, Branch& branch, NodeId node);
     static void set_gone(Branch& branch, ReplicaId id);
     void settle(GroupId group);
     void index();

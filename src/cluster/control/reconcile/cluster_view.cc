@@ -110,11 +110,6 @@ bool may_change(const directory::State& state, const directory::Branch& branch) 
     return (!directory::is_changing(branch) || is_short) && !directory::has_lost_majority(branch);
 }
 
-bool ClusterView::must_leave_first(const directory::Branch& branch, NodeId node) const {
-    return directory::holds_any(branch, node) &&
-           directory::may_stay_on(state_.cluster(), branch, node) == raft::kNobody;
-}
-
 bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
     const directory::Branch& branch = *state_.find(group);
     const bool repairs = move.from && move.to && move.from == dead_newcomer(state_, branch) &&
@@ -122,7 +117,7 @@ bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
     // Placement knows nothing of a silent node until that is declared dead. A replica that leaves
     // without a successor, as when the replication is lowered, may be needed for the majority.
     const bool stops_group = !move.to && !can_do_without(sight_, branch, *move.from);
-    return !stops_group && !(move.to && must_leave_first(branch, *move.to)) &&
+    return !stops_group && !(move.to && must_leave_first(state_.cluster(), branch, *move.to)) &&
            (repairs || may_change(state_, branch)) && !directory::must_span(state_, branch) &&
            !directory::has_outliers(state_, branch);
 }
@@ -156,7 +151,8 @@ bool ClusterView::must_wait(const directory::Branch& branch, const placement::Mo
     if (!move.to) {
         return directory::wanted_voters(branch) <= state_.replicas_wanted(branch);
     }
-    return must_leave_first(branch, *move.to) || !can_take(state_, sight_, branch, *move.to);
+    return must_leave_first(state_.cluster(), branch, *move.to) ||
+           !can_take(state_, sight_, branch, *move.to);
 }
 
 std::vector<placement::Move> ClusterView::moves() const {

@@ -52,8 +52,6 @@ public:
 private:
     void add_members();
     void add_keyspaces(const Probes& probes);
-    // Whether the node's replica is in the way of a new one.
-    [[nodiscard]] bool must_leave_first(const directory::Branch& branch, base::NodeId node) const;
     [[nodiscard]] bool must_wait(const directory::Branch& branch,
                                  const placement::Move& move) const;
 

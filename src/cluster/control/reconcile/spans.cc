@@ -106,8 +106,10 @@ public:
                         {id, keyspace.replication_factor, Partitions(groups.size())});
         for (std::size_t i = 0; i < groups.size(); ++i) {
             const Branch& branch = *state_.find(groups[i]);
-            std::erase_if(planned[i],
-                          [&](NodeId node) { return !is_free_or_wanted(branch, node); });
+            std::erase_if(planned[i], [&](NodeId node) {
+                return wanted_on(branch, node) == raft::kNobody &&
+                       must_leave_first(state_.cluster(), branch, node);
+            });
             if (gathers(groups[i]) && !planned[i].empty()) {
                 place(groups[i], planned[i]);
             }
@@ -121,12 +123,6 @@ public:
 
 private:
     using Partitions = std::vector<placement::Partition>;
-
-    // A node takes a new replica only when its old one has gone.
-    static bool is_free_or_wanted(const Branch& branch, NodeId node) {
-        return !directory::holds_any(branch, node) ||
-               directory::wanted_on(branch, node) != raft::kNobody;
-    }
 
     void place(GroupId group, const Nodes& nodes) {
         const Branch& branch = *state_.find(group);
@@ -142,7 +138,7 @@ private:
         }
         const auto is_ready = [&](NodeId node) {
             return std::ranges::binary_search(wanted, node) ||
-                   (is_free_or_wanted(branch, node) && probes_.is_up(node) &&
+                   (!must_leave_first(state_.cluster(), branch, node) && probes_.is_up(node) &&
                     state_.find(node)->state == directory::MemberState::kActive &&
                     busy_[node] < kMovesPerNodeMax &&
                     (!heals || can_take(state_, sight_, branch, node, busy_[node])));
