@@ -83,7 +83,7 @@ Task<Result<void>> Exporter::step(time::Duration patience) {
     }
     Result<CopyPage> read = co_await from_.copies().read(cursor_, patience);
     if (!read && read.error().code == Errc::kSessionLost) {
-        read.error().detail = "A failover has lost writes";
+        read.error().detail = "A failover has lost writes, or a region was dropped";
     }
     const CopyPage page = CO_TRY(std::move(read));
     if (job_.follows && !page.has_journal) {
