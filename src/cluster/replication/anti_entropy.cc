@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "directory/places/pins.h"
 #include "partition/write/ticks.h"
 
@@ -152,7 +153,8 @@ Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare_now(GroupId first) {
     const std::set<SumName> slots = CO_TRY(co_await find_unequal(round));
     ++(slots.empty() ? counts_.equal : counts_.unequal);
     BranchSums sums;
-    for (std::size_t i = 0; i < round.branches.size(); ++i) {
+    for (std::size_t i = MUTANT(replication_omits_its_own_sum) ? 1 : 0; i < round.branches.size();
+         ++i) {
         sums[round.branches[i]] = std::move(round.sums[i]);
     }
     if (const Result<void> done = co_await repair_slots(round, slots); !done) {

@@ -54,6 +54,7 @@
     X(crdt_echoes_amounts, "an increment ships what was merged from others as its own")            \
     X(trim_keeps_what_was_replaced, "a write leaves the versions that it replaces")                \
     X(crdt_reclaims_slice, "a reclaim takes what the dead region may still spend")                 \
+    X(crdt_release_makes_units, "a release adds the frozen units to the counter once more")        \
     X(crdt_forgets_hidden_siblings, "collection takes what hides a value in a living cell")        \
     X(raft_commits_prior_term_by_counting, "entries of earlier terms are committed by counting")   \
     X(raft_acks_unverified_suffix, "a follower acknowledges and commits all of its log")           \
@@ -193,6 +194,7 @@
     X(resp_replies_out_of_order, "the reply of what had to be waited for stands too early")        \
     X(node_ignores_hanging_disk, "a node whose disk hangs goes on as if all were well")            \
     X(replication_trusts_an_old_disk, "a home does not compare its history with its branches")     \
+    X(replication_omits_its_own_sum, "a comparison of regions lacks the one that leads it")        \
     X(replication_relays_as_current, "what a branch passes on passes for current")                 \
     X(replication_asks_who_led_before, "a home ignores the leader that a refusal names")           \
     X(stream_forgets_half_close, "finish() does not tell the other side")                          \

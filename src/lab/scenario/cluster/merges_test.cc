@@ -54,6 +54,36 @@ TEST(PlantedBugs, AFeedThatShowsALoserIsNoticed) {
 TEST(PlantedBugs, AnOversoldCounterIsNoticed) {
     expect_caught("active_sells_anothers_rights", "sold more", kActiveSeedsMax, write_everywhere);
 }
+
+// Some checkers take part only in mixed runs.
+ClusterReport mix_everywhere(std::uint64_t seed) {
+    return run_cluster({.seed = seed,
+                        .nodes = 3,
+                        .calm = true,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .active = true,
+                        .is_mixed = true});
+}
+
+TEST(PlantedBugs, ARequestThatRunsTwiceWithoutARowIsNoticed) {
+    expect_caught("commands_forget_idempotency", "runs are logged", kActiveSeedsMax,
+                  mix_everywhere);
+}
+
+TEST(PlantedBugs, AnIndexOfALoserIsNoticed) {
+    expect_caught("journal_shows_losers", "differs from its active source", kActiveSeedsMax,
+                  mix_everywhere);
+}
+
+TEST(PlantedBugs, AReleaseThatMakesUnitsIsNoticed) {
+    expect_caught("crdt_release_makes_units", "after a release", kActiveSeedsMax, mix_everywhere);
+}
+
+TEST(PlantedBugs, AComparisonThatLacksARegionIsNoticed) {
+    expect_caught("replication_omits_its_own_sum", "does not say 'equal'", kActiveSeedsMax,
+                  mix_everywhere);
+}
 #endif
 
 }  // namespace

@@ -179,6 +179,7 @@ Result<std::int64_t> Books::release(time::Hlc stamp, model::RegionId region, std
         units += rights(origin);
     }
     for (const Origin& origin : units <= agreed ? lost : std::vector<Origin>()) {
+        rows.at(self).granted += MUTANT(crdt_release_makes_units) ? rights(origin) : 0;
         take_all_rights(*this, origin, stamp);
     }
     return units;
