@@ -46,16 +46,24 @@ std::vector<GroupId> AntiEntropy::branches_of(GroupId first) const {
     return all;
 }
 
+// An operator's comparison can raise the alarm at any time. So this never sleeps until the next
+// turn, which may be an hour away: status would say for so long that repaired regions differ.
 Task<void> AntiEntropy::run(time::Duration every) {
     const auto is_not_ours = [this](GroupId group) { return branches_of(group).empty(); };
-    co_await parts_.world.sleep_for(std::min<time::Duration>(every, 20min));  // A start is busy.
+    time::Duration until_turn = std::min<time::Duration>(every, 20min);  // A start is busy.
     for (GroupId last;;) {
+        const time::Duration pause = std::min(until_turn, kCompareAgainAfter);
+        co_await parts_.world.sleep_for(pause);
+        until_turn -= pause;
         std::erase_if(differing_, is_not_ours);
-        std::vector<GroupId> ours = parts_.host.groups();
-        std::erase_if(ours, is_not_ours);
         std::set<GroupId> due = differing_;
-        if (const auto next = std::ranges::upper_bound(ours, last); !ours.empty()) {
-            due.insert(last = next == ours.end() ? ours.front() : *next);
+        if (until_turn == 0s) {
+            std::vector<GroupId> ours = parts_.host.groups();
+            std::erase_if(ours, is_not_ours);
+            if (const auto next = std::ranges::upper_bound(ours, last); !ours.empty()) {
+                due.insert(last = next == ours.end() ? ours.front() : *next);
+            }
+            until_turn = every / std::max<std::int64_t>(1, std::ssize(ours));
         }
         for (const GroupId group : due) {
             // An operator's comparison waits for the same moment, and must not lose each time.
@@ -68,8 +76,6 @@ Task<void> AntiEntropy::run(time::Duration every) {
                                          {{"group", group}, {"why", done.error()}});
             }
         }
-        const time::Duration turn = every / std::max<std::int64_t>(1, std::ssize(ours));
-        co_await parts_.world.sleep_for(has_alarm() ? std::min(turn, kCompareAgainAfter) : turn);
     }
 }
 

@@ -84,6 +84,24 @@ TEST(Comparisons, OfAGlobalKeyspace) {
     compare_in_mode("global");
 }
 
+// The periodic comparison has its first turn only after 20 minutes (mixed seed 3912).
+TEST(Comparisons, TheAlarmEndsByItselfAfterARepair) {
+    Globe globe(1);
+    globe.tell(1, [&](Globetrotter& here) -> Task<void> {
+        EXPECT_EQ(co_await here.create(R"("name":"shop")"), "OK");
+        co_await here.node.world.sleep_for(10s);
+        EXPECT_EQ(co_await here.at(1, "SELECT shop,SET k good"), "OK");
+        co_await here.node.world.sleep_for(1s);
+        globe.spawn(2, rot(globe.running(2)->store, "k"));
+        co_await here.node.world.sleep_for(100ms);
+        EXPECT_SAYS(co_await final_verdict(here, "shop"), "differ | ");
+        EXPECT_TRUE(here.node.replicator.anti_entropy().has_alarm());
+        co_await here.node.world.sleep_for(30s);
+        EXPECT_FALSE(here.node.replicator.anti_entropy().has_alarm());
+    });
+    globe.play();
+}
+
 TEST(Comparisons, CoverChildrenAndNeverPassOverARegion) {
     Globe globe(1);
     globe.tell(3, [](Globetrotter& here) -> Task<void> {
