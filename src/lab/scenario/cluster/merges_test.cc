@@ -71,9 +71,10 @@ TEST(PlantedBugs, ARequestThatRunsTwiceWithoutARowIsNoticed) {
                   mix_everywhere);
 }
 
+// Only the last writes of a key count at the end. Without a cut, those hardly ever conflict.
 TEST(PlantedBugs, AnIndexOfALoserIsNoticed) {
     expect_caught("journal_shows_losers", "differs from its active source", kActiveSeedsMax,
-                  mix_everywhere);
+                  [](std::uint64_t seed) { return run_cluster(mixed_run(seed)); });
 }
 
 TEST(PlantedBugs, AReleaseThatMakesUnitsIsNoticed) {
