@@ -370,7 +370,7 @@ def whole_cluster(stack, folder):
     distkv(at(nodes[1]), "failover run asia-pac --keyspace risky")
     ask_all(connect(nodes[1], "risky"), [["SET", "after", "1"]])
     expect("a failover with loss begins a new base",
-           "a failover may have lost" in done(backup, nodes[1])["notes"])
+           "its region may have lost" in done(backup, nodes[1])["notes"])
     done(f"restore {place} --keyspace risky --as survivor", small)
     expect("which lacks the lost write", list(dump(small, "survivor")) == ["after"])
 
