@@ -195,8 +195,9 @@ def changing_mode(stack, folder):
     ask_all(connect(home, "carts"), [["SADD", "cart", "tea"]])
     far.kill()
     http(home.http, "/v1/keyspaces/carts/mode?forced=true", b'{"mode":"primary"}')
-    expect("a change of mode that waits for a dead region prevents no backup",
-           "still active in part" in done(f"backup run {folder} --keyspace carts", home)["notes"])
+    # The only partition is still active, so the backup follows the journal of one region.
+    expect("a change of mode that waits for a dead region prevents no backup of one moment",
+           "no single moment" not in done(f"backup run {folder} --keyspace carts", home)["notes"])
     done(f"restore {folder} --as copy", home)
     expect_same("its restore", dump(home, "carts"), dump(home, "copy"))
 
