@@ -80,9 +80,15 @@ private:
         const admin::CompareRegions request{keyspace};
         const auto version = [&] {
             const directory::State& state = *bed_.newest_directory();
-            return state.find(*state.keyspace_named(keyspace))->policy_version;
+            const directory::Keyspace& parent = *state.find(*state.keyspace_named(keyspace));
+            std::uint64_t sum = parent.policy_version;
+            for (const auto& [number, child] : parent.children) {
+                sum += state.find(child)->policy_version;
+            }
+            return sum;
         };
-        // The last backup runs beside this. It may lend the keyspace a journal, and take it back.
+        // The last backup runs beside this. It may lend a journal to the keyspace or to one of its
+        // children, which are compared with it, and take that back.
         Result<admin::Comparison> all = admin::Comparison();
         for (std::optional<std::uint64_t> before; std::exchange(before, version()) != version();) {
             co_await world.sleep_for(kPolicyKnownWithin);
