@@ -102,7 +102,7 @@ TEST(Splits, LeaveAnMsetAtomicInAParentAndInItsChild) {
     });
 }
 
-TEST(Splits, ComeByThemselvesOnlyIfTheyHelpTheLoad) {
+TEST(SplitsLong, ComeByThemselvesOnlyIfTheyHelpTheLoad) {
     const std::string spread = after_a_load("INCR key{}");
     EXPECT_SAYS(spread, R"("partitions":4,"growth":"sharded")");
     EXPECT_SAYS(spread, R"({keyspace="shop",cause="load"} 1)");
