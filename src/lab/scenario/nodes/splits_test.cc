@@ -410,7 +410,14 @@ TEST(PlantedBugsLong, OfSplitsAreFound) {
         return run_cluster({.seed = seed, .transactions = true, .splits = true});
     };
     expect_caught("control_splits_too_early", "", 20, swarm);
-    expect_caught("control_splits_an_intent", "", 20, swarm);
+    // A transaction stays prepared for longer if its steps wait for a standby in another region.
+    expect_caught("control_splits_an_intent", "", 20, [](std::uint64_t seed) -> sim::RunReport {
+        return run_cluster({.seed = seed,
+                            .regions = three_continents(),
+                            .branches = true,
+                            .transactions = true,
+                            .splits = true});
+    });
 }
 
 TEST(GrowthBugs, AreCaughtBySwarms) {
