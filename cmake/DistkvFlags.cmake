@@ -44,6 +44,14 @@ if(NOT CMAKE_CXX_COMPILER_VERSION MATCHES "^${oldest_${CMAKE_CXX_COMPILER_ID}}\\
   target_compile_options(distkv_flags INTERFACE -Wno-error)
 endif()
 
+# A node parses what strangers send, so a flaw in that code should end the process, not hand it over.
+# The sanitizers check more than these flags do, and cannot see into fortified calls.
+if(NOT DISTKV_SANITIZE)
+  target_compile_options(distkv_flags INTERFACE
+    -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
+endif()
+target_link_options(distkv_flags INTERFACE LINKER:-z,relro,-z,now,-z,noexecstack)
+
 add_library(distkv_allocator OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/allocator.cc)
 target_link_libraries(distkv_allocator PUBLIC distkv_flags -Wl,--no-as-needed mimalloc)
 
