@@ -29,7 +29,8 @@ struct LimitRule {
 constexpr LimitRule kLimitRules[] = {{"maxconnections=", &UserLimits::connections, false},
                                      {"maxinflight=", &UserLimits::bytes_in_flight, true},
                                      {"maxreply=", &UserLimits::reply_bytes, true},
-                                     {"maxidle=", &UserLimits::idle_seconds, false}};
+                                     {"maxidle=", &UserLimits::idle_seconds, false},
+                                     {"maxrequests=", &UserLimits::requests_per_s, false}};
 
 std::unexpected<base::Error> wrong(std::string why) {
     return base::fail(Errc::kInvalid, std::move(why));

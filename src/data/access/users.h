@@ -4,6 +4,7 @@
 //     >password  <password  #sha256  !sha256  adds or removes a password
 //     (rules)  clearselectors                 a further grant
 //     maxconnections=N  maxinflight=SIZE  maxreply=SIZE  maxidle=SECONDS      limits on each node
+//     maxrequests=N                           the requests that each node runs for it in a second
 //     keyspace=NAME  resetkeyspace            its own keyspace, which is its database 0
 //     level=strong  level=bounded:500ms  resetlevel       the level of its reads that name none
 //
@@ -40,6 +41,7 @@ struct UserLimits {
     std::uint64_t bytes_in_flight = 0;
     std::uint64_t reply_bytes = 0;
     std::uint64_t idle_seconds = 0;
+    std::uint64_t requests_per_s = 0;
 
     [[nodiscard]] std::vector<std::string> rules() const;
     bool operator==(const UserLimits&) const = default;

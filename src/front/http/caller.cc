@@ -19,6 +19,9 @@ using service::AuditEntry;
 
 namespace {
 
+// A refusal costs about as much as a read, so a client that ignores it must be slowed down too.
+constexpr time::Duration kTooManyAnsweredAfter = std::chrono::milliseconds(100);
+
 // Returns what stands for the permission in a user's rules; empty if any user will do.
 ByteView command_for(Permission permission) {
     return permission == Permission::kMonitor         ? access::kMonitor
@@ -135,6 +138,19 @@ Task<std::optional<HttpReply>> HttpCaller::admit(const wire::HttpRequest& head,
         co_return deny({Denial::Reason::kCommand, std::string(needed)});
     }
     co_return std::nullopt;
+}
+
+Task<std::optional<HttpReply>> HttpCaller::check_rate(std::uint64_t requests,
+                                                      time::Duration early_max) {
+    const auto taken = login_.take_requests(requests, early_max);
+    if (taken) {
+        co_return std::nullopt;
+    }
+    HttpReply reply = http_problem(Problem::kTooManyRequests, login_.too_many_requests());
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(taken.error());
+    reply.fields.push_back({"Retry-After", std::to_string(seconds.count())});
+    co_await service_.world().sleep_for(kTooManyAnsweredAfter);
+    co_return reply;
 }
 
 std::string HttpCaller::note_denial(const Denial& denial) {

@@ -30,6 +30,10 @@ public:
     [[nodiscard]] service::Login& login() { return login_; }
     [[nodiscard]] bool has_token() const { return has_token_; }
 
+    // Counts requests against the user's maxrequests. Returns the refusal if they come more than
+    // `early_max` before their time.
+    Task<std::optional<HttpReply>> check_rate(std::uint64_t requests, time::Duration early_max);
+
     // Judges the request as that Redis command, one of commands::table() or of a node.
     // Without words it asks only whether the user has anything to do with the keyspace.
     std::optional<HttpReply> check_command(ByteView keyspace, wire::RespArguments words);

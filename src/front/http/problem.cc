@@ -70,6 +70,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      "The commands may have taken effect. Ask for less at a time, or use RESP."},
     {"mismatch", 422, "The key or id was used for another request",
      "The request had no effect. Repeat the first request exactly, or use a new key."},
+    {"too-many-requests", 429, "The user has exceeded its requests a second",
+     "The request had no effect. Retry after the seconds in Retry-After."},
     {"fields-too-long", 431, "The headers are too many or too long",
      "The request had no effect. The detail gives the limit."},
     {"unreadable", 500, "The stored data is corrupt",

@@ -45,6 +45,7 @@ enum class Problem : std::uint8_t {
     kCommandFailed,
     kReplyTooLong,
     kMismatch,
+    kTooManyRequests,
     kFieldsTooLong,
     kUnreadable,
     kNotUnderstood,

@@ -186,6 +186,11 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
         (login && (!login.is_valid() || login.rights_version() != rights_version_))) {
         reply = co_await judge(request);
     }
+    // Only now, with the body read, can the connection outlive a refusal.
+    if (!reply && login && login.user().limits.requests_per_s != 0 &&
+        route_->permission != Permission::kAnyone && route_->permission != Permission::kNode) {
+        reply = co_await caller_.check_rate(1, time::Duration::zero());
+    }
     if (!reply) {
         stopwatch_.count(route_->measured);
         const HttpTurn turn{request, target_, budget_of(request, service_), peer_, &caller_};

@@ -1,4 +1,4 @@
-// How a connection waits in a blocking command, and through CLIENT PAUSE.
+// How a connection waits in a blocking command, through CLIENT PAUSE, and for its user's rate.
 #include "commands/blocking.h"
 
 #include <algorithm>
@@ -19,6 +19,9 @@ using Release = Waiters::Waiter::Release;
 namespace {
 
 constexpr std::uint64_t kForeverMs = std::uint64_t{1} << 40;  // 35 years.
+
+// A slowed pipeline goes on in batches. It loses nothing by that: the rate is saved up meanwhile.
+constexpr time::Duration kSlowedAtLeast = std::chrono::milliseconds(10);
 
 WaitingLines::Kind kind_of(const Command& command) {
     return command.group == "stream" ? WaitingLines::Kind::kStream
@@ -51,6 +54,41 @@ Task<bool> RespSession::sit_out_pause(const Command& command, wire::RespArgument
     sits_out_pause_ = false;
     idle_ = false;
     stopwatch_.received(service_.world());
+    co_return true;
+}
+
+// Counts the next command. Those of a request over HTTP were counted before the first ran.
+bool RespSession::must_slow_down() {
+    if (client_.outer != nullptr || !client_.login) {
+        return false;
+    }
+    const auto wait = client_.login.take_requests(1, time::kDefaultTimeout);
+    delay_ = wait ? std::optional(*wait) : std::nullopt;
+    return delay_ != time::Duration::zero();
+}
+
+// Answers the earlier commands, and waits. Returns false if the connection is to be closed: no
+// command may run behind one that was refused.
+Task<bool> RespSession::slow_down() {
+    world::World& world = service_.world();
+    const time::MonoTime due =
+        world.mono_now() + std::max(delay_.value_or(kSlowedAtLeast), kSlowedAtLeast);
+    if (!pipeline_.is_empty() && !co_await answer_pipeline()) {
+        co_return false;
+    }
+    if (!delay_) {
+        wire::RespWriter out(replies_, client_.version);
+        out.error("TRYAGAIN " + client_.login.too_many_requests());
+        service_.count_errors(out);
+        co_return false;
+    }
+    if (!co_await send() || leaving_) {
+        co_return false;
+    }
+    become_idle();
+    co_await world.sleep_until(due);
+    idle_ = false;
+    stopwatch_.received(world);
     co_return true;
 }
 

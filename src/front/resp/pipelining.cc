@@ -35,7 +35,6 @@ bool RespSession::join_pipeline(const Command& command, RespArguments words) {
                          (!awaited_.empty() && !may_precede_offer(command)))) {
         return false;
     }
-    ++service_.counters().commands;
     stopwatch_.count(measured(command));
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);

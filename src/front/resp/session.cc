@@ -27,8 +27,13 @@ constexpr time::Duration kHandshakeTakes = std::chrono::seconds(1);
 
 // Detects what a browser sends first; nothing after it is read. A web page must not be able to make
 // the browser write commands into a database that only the browser can reach.
-bool is_http(RespArguments words) {
-    return says(words[0], "POST") || says(words[0], "HOST:");
+bool refuses_http(RespService& service, const Connection& client, RespArguments words) {
+    if (!says(words[0], "POST") && !says(words[0], "HOST:")) {
+        return false;
+    }
+    ++service.counters().protocol_errors;
+    service.world().log().warn("http_refused", {{"peer", client.peer}});
+    return true;
 }
 
 }  // namespace
@@ -48,6 +53,7 @@ RespSession::RespSession(RespService& service, world::Stream& stream, bool choos
     client_.on_login = [this](time::Duration silence_max) {
         decoder_.set_limits(client_.login ? wire::RespLimits{} : wire::RespLimits::for_strangers());
         limit_silence(silence_max);
+        has_rate_ = client_.login && client_.login.user().limits.requests_per_s != 0;
     };
     client_.on_push = [this] {
         if (idle_ && sending_pushes_.size() == 0) {
@@ -187,6 +193,9 @@ Task<bool> RespSession::answer_all() {
             }
             continue;
         }
+        if (has_rate_ && must_slow_down() && !co_await slow_down()) {
+            co_return false;
+        }
         Result<const Command*> command = admit(service_, client_, words);
         if (const bool is_held = command && is_paused(**command, words);
             is_held || !pipeline_.is_empty()) {
@@ -208,16 +217,13 @@ Task<bool> RespSession::answer_all() {
         if (client_.transaction && command) {
             command = admit_in_multi(service_, client_, **command, words);
         }
-        if (!command && is_http(words)) {
-            ++service_.counters().protocol_errors;
-            service_.world().log().warn("http_refused", {{"peer", client_.peer}});
+        if (!command && refuses_http(service_, client_, words)) {
             co_return false;
         }
         take_pushes();
         begin_command();
         RespWriter out(replies_, client_.version);
         const std::size_t before = replies_.size();
-        ++service_.counters().commands;
         if (!command) {
             reject(words, command.error(), out);
         } else if (Turn turn{service_, client_, **command, words, out};
@@ -368,6 +374,7 @@ Task<bool> RespSession::send() {
 }
 
 void RespSession::begin_command() {
+    ++service_.counters().commands;
     if (client_.tracked && !client_.transaction) {
         client_.tracked->is_opted = std::exchange(client_.tracked->opts_next, false);
     }

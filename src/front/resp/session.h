@@ -5,6 +5,9 @@
 // commands on single keys are executed together (pipeline.h). Any other command runs only after all
 // earlier ones are answered.
 //
+// A user above its maxrequests is slowed down, not refused: an error for one command of a pipeline
+// would let later ones run without it, and libraries do not retry it.
+//
 // The buffers in both directions are bounded: nothing is read while replies wait to be sent, and
 // replies are sent once they reach kRepliesBytesMax.
 #pragma once
@@ -97,6 +100,8 @@ private:
     // blocking.cc
     bool is_held_by_pause(const Command& command, wire::RespArguments words);
     Task<bool> sit_out_pause(const Command& command, wire::RespArguments words);
+    bool must_slow_down();
+    Task<bool> slow_down();
     Task<void> block(Turn& turn);
     Task<Result<model::Done>> attempt(Turn& turn, Waiters::Waiter& waiter);
     Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
@@ -117,6 +122,9 @@ private:
     const Command* command_ = nullptr;  // The command that is being waited for.
     bool may_have_more_ = false;        // The last read has filled its buffer.
     bool is_greeted_ = false;
+    bool has_rate_ = false;  // Its user has maxrequests.
+    // How long the next command must wait for that; nullopt if it would be too long.
+    std::optional<time::Duration> delay_;
     bool idle_ = false;
     bool leaving_ = false;
     bool sits_out_pause_ = false;

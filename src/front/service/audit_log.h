@@ -62,6 +62,8 @@ public:
     // Gets each new entry, and an entry again when its count reaches 10, 100, and so on. Strangers
     // can cause refusals, so a flood of those is thinned out; `left_out` counts what came between.
     std::function<void(const AuditEntry& entry, std::uint64_t left_out)> keep = nullptr;
+    // Entries that `keep` has got, and that will never reach the journal of the system or syslog.
+    std::uint64_t not_forwarded = 0;
 
 private:
     void add(AuditEntry entry);

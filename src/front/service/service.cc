@@ -25,6 +25,18 @@ void Service::write_access_metrics(metrics::MetricsText& text) {
     text.one("distkv_overloads_total", Kind::kCounter,
              "Refusals by a limit on a user, on bytes in flight, or on logins.",
              users_.overloads.value());
+    text.family("distkv_user_requests_limited_total", Kind::kCounter,
+                "Requests that a user's maxrequests has delayed or refused.");
+    for (const access::User* const user : users_.all()) {
+        if (user->limits.requests_per_s != 0) {
+            const Account& account = *users_.find(user->name);
+            text.sample({{"user", user->name}, {"outcome", "delayed"}}, account.delayed.value());
+            text.sample({{"user", user->name}, {"outcome", "refused"}}, account.refused.value());
+        }
+    }
+    text.one("distkv_audit_not_forwarded_total", Kind::kCounter,
+             "Entries of the audit log that were dropped on their way to audit.forward.",
+             audit_.not_forwarded);
     text.family("distkv_audit_total", Kind::kCounter, "Logins, refusals and administrative acts.");
     for (const auto kind : {AuditEntry::kLogin, AuditEntry::kRefusal, AuditEntry::kAct}) {
         text.sample({{"kind", AuditEntry{.kind = kind}.kind_name()}}, audit_.total(kind));

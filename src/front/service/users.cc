@@ -76,6 +76,42 @@ bool Login::renew() {
     return is_valid();
 }
 
+// The generic cell rate algorithm: a token bucket in one number, which all reactors can share. The
+// bucket holds the requests of one second. Those that wait have their place, so they go in order.
+std::expected<time::Duration, time::Duration> Login::take_requests(std::uint64_t count,
+                                                                   time::Duration wait_max) {
+    constexpr std::uint64_t kSecond = 1'000'000'000;
+    const std::uint64_t rate = user().limits.requests_per_s;
+    if (rate == 0 || count == 0) {
+        return time::Duration::zero();
+    }
+    const std::uint64_t each = kSecond / rate;
+    const std::uint64_t now =
+        users_->world_.mono_now().time_since_epoch() / std::chrono::nanoseconds(1);
+    for (;;) {
+        const std::uint64_t used = account_->rate_used_until.value();
+        const std::uint64_t from = std::max(used, now);
+        const time::Duration wait =
+            std::chrono::nanoseconds(std::max(from - now + each, kSecond) - kSecond);
+        if (wait > wait_max) {
+            account_->refused.add(count);
+            users_->overloads.add(1);
+            return std::unexpected(wait);
+        }
+        if (account_->rate_used_until.replace(used, from + (count * each))) {
+            if (wait > time::Duration::zero() && count == 1) {
+                account_->delayed.add(1);
+            }
+            return wait;
+        }
+    }
+}
+
+std::string Login::too_many_requests() const {
+    return fmt::format("user {} may send {} requests a second to this node (maxrequests)",
+                       user().name, user().limits.requests_per_s);
+}
+
 std::size_t Login::reply_bytes_max() const {
     const std::uint64_t own = user().limits.reply_bytes;
     return own == 0 ? users_->limits.reply_bytes : std::min(own, users_->limits.reply_bytes);
@@ -214,6 +250,9 @@ void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings
         if (const auto [at, is_new] = accounts_.try_emplace(name); is_new) {
             at->second.connections = world_.shared_tally("connections of " + name);
             at->second.bytes_in_flight = world_.shared_tally("bytes of " + name);
+            at->second.rate_used_until = world_.shared_tally("rate of " + name);
+            at->second.delayed = world_.shared_tally("delays of " + name);
+            at->second.refused = world_.shared_tally("refusals of " + name);
         }
     }
     for (auto& [name, account] : accounts_) {
@@ -222,6 +261,13 @@ void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings
         account.rights_version += now.rights != account.user.rights ? 1 : 0;
         if (now.passwords != account.user.passwords) {
             account.verified.clear();
+        }
+        // A debt under a low limit must not outlast it. And only a tally of 0 is ever freed.
+        if (now.limits.requests_per_s != account.user.limits.requests_per_s) {
+            for (world::Tally each : {account.rate_used_until, account.delayed, account.refused}) {
+                while (!each.replace(each.value(), 0)) {
+                }
+            }
         }
         account.user = std::move(now);
     }
@@ -264,10 +310,11 @@ Result<SettingChange> Users::keep_manager_but(std::span<const std::string> names
 // Checks a user's keyspace and level. The keyspace may be dropped later; its requests then fail.
 Result<void> Users::check_choices(const User& before, const User& user) const {
     // Release 1.0 takes a user with a rule that it does not know for one who is off.
-    if ((user.level || !user.keyspace.empty()) &&
+    if ((user.level || !user.keyspace.empty() || user.limits.requests_per_s != 0) &&
         cluster_.facts().feature_level < model::kFeatureLevel2) {
-        return base::fail(Errc::kInvalid,
-                          "ERR keyspace= and level= need feature level 2; upgrade all nodes first");
+        return base::fail(
+            Errc::kInvalid,
+            "ERR keyspace=, level= and maxrequests= need feature level 2; upgrade all nodes first");
     }
     if (user.keyspace == before.keyspace) {
         return {};

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <span>
@@ -43,6 +44,11 @@ struct Account {
     std::uint64_t rights_version = 0;  // Grows when its rights change.
     world::Tally connections;
     world::Tally bytes_in_flight;
+    // For maxrequests. The monotonic time, in nanoseconds, until which the admitted requests have
+    // used up the rate; and how many requests it has delayed and refused.
+    world::Tally rate_used_until;
+    world::Tally delayed;
+    world::Tally refused;
     // Spares the hashing: the keyed digest of a password that was right, and its hash.
     std::map<Bytes, std::string> verified;
 
@@ -79,6 +85,13 @@ public:
     bool renew();
     // The same login for work on behalf of this connection. No limit refuses it.
     [[nodiscard]] Login again() const { return {*users_, *account_, proof_}; }
+
+    // Counts requests against the user's maxrequests. Returns how long they must wait before they
+    // run. If that is more than `wait_max`, they are not counted and must be refused; the error is
+    // that wait.
+    std::expected<time::Duration, time::Duration> take_requests(std::uint64_t count,
+                                                                time::Duration wait_max);
+    [[nodiscard]] std::string too_many_requests() const;  // The text of that refusal.
 
     [[nodiscard]] std::size_t reply_bytes_max() const;
     // Sets how many bytes this connection has in flight. kRetry names the limit that more would

@@ -16,6 +16,10 @@ public:
     [[nodiscard]] std::uint64_t value() const { return *count_; }
     std::uint64_t add(std::uint64_t amount) { return *count_ += amount; }  // Returns the sum.
     void subtract(std::uint64_t amount) { *count_ -= amount; }
+    // Returns false, and changes nothing, unless the count is `expected`.
+    bool replace(std::uint64_t expected, std::uint64_t value) {
+        return count_->compare_exchange_strong(expected, value);
+    }
 
 private:
     friend class Tallies;

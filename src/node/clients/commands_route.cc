@@ -319,6 +319,13 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
     if (!request) {
         co_return http::http_problem(request.error(), false);
     }
+    // The request has counted as one command. The others run at once, and later requests pay.
+    if (const std::size_t commands = request->batch.commands.size(); commands > 1) {
+        if (auto refusal =
+                co_await turn.caller->check_rate(commands - 1, std::chrono::seconds(1))) {
+            co_return *std::move(refusal);
+        }
+    }
     // The last tenth of the timeout is for an attempt that has begun when the waiting ends.
     const time::Duration left = turn.budget.left(service.world().mono_now());
     model::Certificate certificate;
