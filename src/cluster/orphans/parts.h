@@ -17,7 +17,7 @@ struct Parts {
     partition::Partitions& partitions;
     clock::DurableClock& clock;
     control::DirectoryClient& directory;
-    const control::Probes& probes;
+    control::Probes& probes;
     coordinator::Coordinator& coordinator;
     // Plans a keyspace of one partition with that name, regions and replication.
     std::function<Result<directory::CreateKeyspace>(const directory::Keyspace&)> plan;

@@ -28,6 +28,7 @@ enum class Condition : std::uint8_t {
     kSagaIsParked = 14,
     kViewIsParked = 15,
     kDamageStays = 16,  // It has found replicas that differ, and could give up none of them.
+    kOpenOrphans = 17,  // It leads a list of orphans, of which some wait for an operator.
 };
 
 class Conditions {
@@ -42,7 +43,7 @@ public:
                 ~bit(Condition::kUnsigned) & ~bit(Condition::kRefusesWrites) &
                 ~bit(Condition::kUnconfirmed) & ~bit(Condition::kDiverged) &
                 ~bit(Condition::kSagaIsParked) & ~bit(Condition::kViewIsParked) &
-                ~bit(Condition::kDamageStays)) != 0;
+                ~bit(Condition::kDamageStays) & ~bit(Condition::kOpenOrphans)) != 0;
     }
     [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
     void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

@@ -180,6 +180,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
         probe.conditions.set(Condition::kSagaIsParked, false);
         probe.conditions.set(Condition::kViewIsParked, false);
         probe.conditions.set(Condition::kDamageStays, false);
+        probe.conditions.set(Condition::kOpenOrphans, false);
     }
     const time::MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));
