@@ -23,6 +23,7 @@
 #include "coordinator/coordinator.h"
 #include "http/server.h"
 #include "multiraft/host.h"
+#include "node/access/audit_file.h"
 #include "node/clients/served_cluster.h"
 #include "node/joining/admission.h"
 #include "node/joining/meeting.h"
@@ -65,6 +66,7 @@ struct AssemblyOptions {
     // Whether it keeps the users and the audit log on its disk (node/access). If not, it lets any
     // client in while it does not know its cluster.
     bool keeps_users = false;
+    AuditReceiver audit_receiver;
     service::AskProcess process;  // For INFO.
     // Returns where others find this node, once it listens (`peer` is not known here). If null, the
     // endpoints in `enrolment` are used.

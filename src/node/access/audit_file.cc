@@ -97,7 +97,8 @@ Task<Result<void>> append_audit_lines(world::Disk& disk, std::string name, Bytes
 
 }  // namespace
 
-Task<void> write_audit_file(world::World& world, service::AuditLog& log) {
+Task<void> write_audit_file(world::World& world, service::AuditLog& log,
+                            AuditReceiver /*receiver*/) {
     using namespace std::chrono_literals;
     AuditLines lines(world, log);
     for (;;) {

@@ -11,6 +11,14 @@
 
 namespace distkv::node {
 
-Task<void> write_audit_file(world::World& world, service::AuditLog& log);
+// The journal of the system, or a syslog daemon. It gets each line too, in a datagram.
+struct AuditReceiver {
+    bool is_journal = false;
+    // Never waits. Fails if the receiver is absent, or its queue is full. Null: no receiver.
+    std::function<Result<void>(ByteView datagram)> send = nullptr;
+};
+
+Task<void> write_audit_file(world::World& world, service::AuditLog& log,
+                            AuditReceiver receiver = {});
 
 }  // namespace distkv::node

@@ -87,6 +87,8 @@ struct Settings {
     std::uint64_t trace_per_second = 200;  // These three: node/explain/recorder.h.
     std::uint64_t trace_slow_ms = 500;
     std::string trace_otlp;
+    std::string audit_forward = "off";  // Or "journal", or "syslog".
+    std::string audit_socket;           // Empty: the usual one of either.
 
     bool operator==(const Settings&) const = default;
 };

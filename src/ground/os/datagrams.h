@@ -1,0 +1,15 @@
+// Sends datagrams to a Unix socket, such as that of the journal or of syslog, and never waits.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace distkv::os {
+
+// Fails if nobody listens at `path`, or if the receiver's queue is full. Each call finds the socket
+// anew, so the receiver may restart.
+Result<void> send_datagram(const std::string& path, std::string_view datagram);
+
+}  // namespace distkv::os
