@@ -366,17 +366,18 @@ Task<void> keep_clock_bound(Running& running, ReadClockBound read) {
     }
 }
 
-Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users) {
+Task<void> start_access(Running& running, world::Scope& actors, const AssemblyOptions& options) {
     World& world = running.world;
     service::Users& users = running.service.users();
-    if (keeps_users) {
+    if (options.keeps_users) {
         co_await load_users(world, users);
     }
     actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
-    if (keeps_users && world.is_first_reactor()) {
+    if (options.keeps_users && world.is_first_reactor()) {
         actors.spawn("save_users", save_users(world, running.directory.copy(), users));
         actors.spawn("ask_for_users", ask_for_users(world, running.probes, users));
-        actors.spawn("audit_file", write_audit_file(world, running.service.audit()));
+        actors.spawn("audit_file",
+                     write_audit_file(world, running.service.audit(), options.audit_receiver));
     }
 }
 
@@ -448,7 +449,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
         {world, storage.calls, *storage.partitions, knowledge.copy, plane.probes, services.served});
     Front front(running, watch, notary, options);
     world::Scope access(world.scheduler());
-    co_await start_access(running, access, options.keeps_users);
+    co_await start_access(running, access, options);
     serve_users(world, storage.switchboard, services.service.users());
     Together together(running);
     if (!co_await together.await_start()) {

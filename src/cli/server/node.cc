@@ -7,6 +7,7 @@
 
 #include "access/tokens.h"
 #include "access/users.h"
+#include "cli/server/audit_receiver.h"
 #include "cli/server/clock_bound.h"
 #include "cli/server/enter.h"
 #include "cli/server/founder.h"
@@ -326,6 +327,7 @@ private:
                                         ? bound_of_shared_clock(options_.wall_ahead)
                                         : bound_of_machine(settings);
         assembly.keeps_users = true;
+        assembly.audit_receiver = audit_receiver(settings);
         assembly.process = std::bind_front(ask_process, memory_.limit);
         return assembly;
     }

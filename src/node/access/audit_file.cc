@@ -1,11 +1,14 @@
 #include "node/access/audit_file.h"
 
+#include <deque>
 #include <map>
 #include <utility>
 
+#include "access/users.h"
 #include "admin/api/audit.h"
 #include "base/digits.h"
 #include "base/format.h"
+#include "world/scope.h"
 #include "world/signal.h"
 
 namespace distkv::node {
@@ -31,10 +34,81 @@ std::string own_audit_file(const service::AuditEntry& entry) {
     return fmt::format("audit-{}-{}.log", entry.kind_name(), user);
 }
 
+// Passes entries on to the receiver. They wait here while it is slow or restarts.
+class AuditForwarder {
+public:
+    AuditForwarder(world::World& world, service::AuditLog& log, AuditReceiver receiver)
+        : world_(world), log_(log), receiver_(std::move(receiver)) {}
+
+    void add(const service::AuditEntry& entry, std::uint64_t left_out) {
+        if (!receiver_.send) {
+            return;
+        }
+        missing_ += left_out;
+        if (bytes_ > kUnwrittenBytesMax) {
+            ++missing_;
+            ++log_.not_forwarded;
+            return;
+        }
+        wire::Json::Object line = *admin::to_json(admin::audit_info(entry)).members();
+        line.emplace_back("node", world_.node().value);
+        if (missing_ > 0) {
+            line.emplace_back("left_out", std::exchange(missing_, 0));
+        }
+        bytes_ += unsent_.emplace_back(datagram(entry, wire::Json(std::move(line)).line())).size();
+        if (unsent_.size() == 1) {
+            sending_.spawn("forward_audit", send_all());
+        }
+    }
+
+private:
+    // JSON escapes line breaks and quotes, and a user's name has no line break. So no text of a
+    // client can begin another message or field.
+    [[nodiscard]] Bytes datagram(const service::AuditEntry& entry, const std::string& json) const {
+        constexpr int kAuthPriv = 10;  // The facility, and the severities, of RFC 5424.
+        const int severity = entry.kind == service::AuditEntry::kRefusal ? 4 : 6;
+        if (!receiver_.is_journal) {
+            return fmt::format("<{}>distkv-audit: {}", (8 * kAuthPriv) + severity, json);
+        }
+        return fmt::format(
+            "SYSLOG_IDENTIFIER=distkv-audit\nSYSLOG_FACILITY={}\nPRIORITY={}\nDISTKV_KIND={}\n"
+            "DISTKV_USER={}\nMESSAGE={}\n",
+            kAuthPriv, severity, entry.kind_name(),
+            access::is_user_name(entry.user) ? entry.user : "", json);
+    }
+
+    // A socket may queue only ten datagrams, so the first pauses are short.
+    Task<void> send_all() {
+        using namespace std::chrono_literals;
+        constexpr time::Duration kPauseMax = 1s;
+        for (time::Duration pause{}; !unsent_.empty();) {
+            co_await world_.sleep_for(pause);
+            if (const Result<void> sent = receiver_.send(unsent_.front())) {
+                bytes_ -= unsent_.front().size();
+                unsent_.pop_front();
+                pause = {};
+            } else if (pause < kPauseMax) {
+                pause = std::min<time::Duration>((2 * pause) + 1ms, kPauseMax);
+                if (pause == kPauseMax) {
+                    world_.log().warn("audit_not_forwarded", {{"why", sent.error()}});
+                }
+            }
+        }
+    }
+
+    world::World& world_;
+    service::AuditLog& log_;
+    AuditReceiver receiver_;
+    std::deque<Bytes> unsent_;
+    std::size_t bytes_ = 0;
+    std::uint64_t missing_ = 0;
+    world::Scope sending_{world_.scheduler()};
+};
+
 // Collects lines for as long as it lives.
 struct AuditLines {
-    AuditLines(world::World& its_world, service::AuditLog& its_log)
-        : world(its_world), log(its_log) {
+    AuditLines(world::World& its_world, service::AuditLog& its_log, AuditForwarder& its_forwarder)
+        : world(its_world), log(its_log), forwarder(its_forwarder) {
         log.keep = std::bind_front(&AuditLines::add, this);
     }
     ~AuditLines() { log.keep = nullptr; }
@@ -42,6 +116,7 @@ struct AuditLines {
     AuditLines& operator=(const AuditLines&) = delete;
 
     void add(const service::AuditEntry& entry, std::uint64_t left_out) {
+        forwarder.add(entry, left_out);
         const std::string own = own_audit_file(entry);
         Share& share = shares[own];
         if (world.mono_now() >= share.ends) {
@@ -75,6 +150,7 @@ struct AuditLines {
 
     world::World& world;
     service::AuditLog& log;
+    AuditForwarder& forwarder;
     std::map<std::string, Share> shares;     // By own_audit_file().
     std::map<std::string, Bytes> unwritten;  // By file.
     world::Signal added{world.scheduler()};
@@ -97,10 +173,10 @@ Task<Result<void>> append_audit_lines(world::Disk& disk, std::string name, Bytes
 
 }  // namespace
 
-Task<void> write_audit_file(world::World& world, service::AuditLog& log,
-                            AuditReceiver /*receiver*/) {
+Task<void> write_audit_file(world::World& world, service::AuditLog& log, AuditReceiver receiver) {
     using namespace std::chrono_literals;
-    AuditLines lines(world, log);
+    AuditForwarder forwarder(world, log, std::move(receiver));
+    AuditLines lines(world, log, forwarder);
     for (;;) {
         while (lines.unwritten.empty()) {
             co_await lines.added.wait();

@@ -68,6 +68,12 @@ bool is_listener(std::string_view text) {
 bool is_verification(std::string_view text) {
     return text == "off" || text == "optional" || text == "required";
 }
+bool is_audit_receiver(std::string_view text) {
+    return text == "off" || text == "journal" || text == "syslog";
+}
+bool is_socket(std::string_view text) {
+    return is_path(text) && text.size() < 108;  // The limit of Linux.
+}
 bool is_compaction(std::string_view text) {
     return text == "leveled" || text == "tiered";
 }
@@ -167,6 +173,11 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"trace.slow_ms", When::kAtOnce, Whole{&S::trace_slow_ms, 1, 60'000}},
     {"trace.otlp", When::kAtOnce,
      Text{&S::trace_otlp, is_nothing_or<is_address>, R"(host:port like "127.0.0.1:4318")"}},
+    {"audit.forward", When::kAfterRestart,
+     Text{&S::audit_forward, is_audit_receiver, R"("off", "journal" or "syslog")"}},
+    {"audit.socket", When::kAfterRestart,
+     Text{&S::audit_socket, is_nothing_or<is_socket>,
+          R"(a Unix socket like "/dev/log" (up to 107 bytes))"}},
 });
 
 constexpr std::array<std::string_view, 4> kLogLevels{"debug", "info", "warn", "error"};
