@@ -4,10 +4,9 @@
 #include <map>
 #include <ranges>
 
+#include "admin/status/backups_due.h"
 #include "admin/status/held_keys.h"
 #include "directory/splits/splits.h"
-#include "orphans/list.h"
-#include "service/last_backup.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {
@@ -21,14 +20,21 @@ void write_backups(const Running& node, MetricsText& text) {
     text.family("distkv_backup_age_seconds", Kind::kGauge,
                 "How old the newest backup of a keyspace is; +Inf: it has none.");
     const double now = time::to_seconds(node.world.wall_now().time_since_epoch());
+    std::map<std::string, bool> overdue;
     for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive && !orphans::listed_by(keyspace) &&
-            keyspace.view.empty()) {
+        if (const auto state =
+                admin::backup_state(node.served.settings(), id, keyspace, node.world.wall_now())) {
+            overdue[keyspace.name] = state == admin::BackupState::kOverdue;
             const std::int64_t last = service::last_backup(node.served.settings(), id);
             text.sample({{"keyspace", keyspace.name}},
                         last == 0 ? std::numeric_limits<double>::infinity()
                                   : std::max(0.0, now - static_cast<double>(last)));
         }
+    }
+    text.family("distkv_backup_overdue", Kind::kGauge,
+                "1 if a keyspace's newest backup is older than two of its intervals.");
+    for (const auto& [name, is_overdue] : overdue) {
+        text.sample({{"keyspace", name}}, is_overdue ? 1 : 0);
     }
 }
 
@@ -193,6 +199,9 @@ void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
 
 Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch, MetricsText& text) {
     write_backups(node, text);
+    text.one("distkv_open_orphans", Kind::kGauge,
+             "1 if this node leads a list of lost writes, of which some wait for an operator.",
+             node.probes.reports(node.world.node(), control::Condition::kOpenOrphans) ? 1 : 0);
     write_healing(node.directory.state(), text);
     write_clocks(node, text);
     write_links(node, text);

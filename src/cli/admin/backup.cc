@@ -30,6 +30,7 @@ struct BackupOptions {
     std::optional<std::string> keyspace;
     std::optional<std::string> key_file;
     std::optional<std::string> keep;
+    std::optional<std::uint64_t> every_s;
     std::string region;
     bool is_full = false;
     bool is_alone = false;
@@ -68,6 +69,15 @@ Result<time::WallTime> oldest_kept(const BackupOptions& options, time::WallTime 
     const auto since_1970 = now.time_since_epoch() / std::chrono::milliseconds(1);
     return std::cmp_less(keep_ms, since_1970) ? now - std::chrono::milliseconds(keep_ms)
                                               : time::WallTime();
+}
+
+// Returns seconds, or 0 for "never".
+Result<std::uint64_t> parse_interval(const std::string& text) {
+    const std::uint64_t seconds = admin::parse_history(text).value_or(0) / 1000;
+    if (text != "never" && (seconds == 0 || seconds > INT32_MAX)) {
+        return base::fail(Errc::kInvalid, "expected an interval like 15m, 24h or 7d, or never");
+    }
+    return seconds;
 }
 
 Result<void> check_backup_options(const BackupOptions& options) {
@@ -147,7 +157,8 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
                                     .takes_children = !options.is_alone,
                                     .skips_pinned = options.skips_pinned,
                                     .takes_over = options.takes_over,
-                                    .events_from = events ? &*events : nullptr};
+                                    .events_from = events ? &*events : nullptr,
+                                    .every_s = options.every_s};
     const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, teller));
     Json::Array items;
     std::string text;
@@ -315,6 +326,9 @@ void add_backup_verbs(AdminVerbs& verbs) {
         .option({"--events-from", "PLACE"}, options.events_from,
                 "Copy missing archived events from there")
         .flag("--full", options.is_full, "Read all keys again")
+        .parsed({"--every", "INTERVAL"}, options.every_s,
+                "How often backups are made from now on, like 24h, or never (at first: 1h)",
+                parse_interval)
         .option(keep, options.keep, "Then prune what no moment of this age needs, like 30d")
         .help(
             "Without --keyspace it takes all keyspaces, the users and the libraries of functions. "

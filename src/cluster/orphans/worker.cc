@@ -220,6 +220,7 @@ public:
             }
         }
         const directory::State& state = parts_.directory.state();
+        bool has_open = false;
         for (const List& list : List::all(parts_)) {
             const auto home = state.branch_of(list.own_keyspace(), {});
             if (!home || !parts_.host.is_current(*home) || parts_.store.find(*home) == nullptr) {
@@ -227,14 +228,35 @@ public:
             }
             const Seen now{parts_.store.find(*home)->now().tip(),
                            changes_of(state, list.keyspace())};
+            Looked& looked = looked_[*home];
+            if (looked.at != now.first && !std::exchange(looked.is_busy, true)) {
+                tasks_.spawn("look_for_open_orphans", look_for_open(list, looked, now.first));
+            }
+            has_open = has_open || looked.has_open;
             if (resolved_[*home] != now && !awaits_retries(list) && busy_.insert(*home).second) {
                 tasks_.spawn("resolve_orphans", resolve_list(list, *home, now));
             }
         }
+        parts_.probes.set_condition(control::Condition::kOpenOrphans, has_open);
     }
 
 private:
     using Seen = std::pair<partition::Tip, std::uint64_t>;
+
+    struct Looked {
+        std::optional<partition::Tip> at;
+        bool has_open = false;
+        bool is_busy = false;
+    };
+
+    // For the cluster's status. Resolving cannot tell: it waits for retries, and for other regions.
+    static Task<void> look_for_open(List list, Looked& looked, partition::Tip at) {
+        if (const auto all = co_await list.read()) {
+            looked.at = at;
+            looked.has_open = !std::ranges::all_of(*all, &Orphan::is_resolved);
+        }
+        looked.is_busy = false;
+    }
 
     // A successor lists writes whose clients still wait for it. Asking for their fates would make
     // it refuse their retries.
@@ -378,6 +400,7 @@ private:
     const Parts& parts_;
     std::set<GroupId> busy_;
     std::map<GroupId, Seen> resolved_;
+    std::map<GroupId, Looked> looked_;
     std::map<GroupId, int> failures_;
     world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };

@@ -10,4 +10,4 @@ distkv_module(admin TEST_DEPS node sim memory_engine
     keyspaces/history_text.h keyspaces/prefix_search.h
     keyspaces/less_protection.h keyspaces/new_keyspace.h routes/health_checks.h
     routes/handlers.h routes/routes.h status/cluster_status.h status/held_keys.h status/region_watch.h
-    status/safety.h tls_facts.h)
+    status/backups_due.h status/safety.h tls_facts.h)

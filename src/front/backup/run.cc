@@ -93,7 +93,7 @@ private:
                             facts_.omitted.size() > 1 ? ", and more that is named above" : ""));
         }
         const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
-        CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds}));
+        CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds, options_.every_s}));
         co_return Result<void>();
     }
 

@@ -19,7 +19,8 @@ struct RunOptions {
     bool takes_children = true;
     bool skips_pinned = false;  // A run for all leaves out those that are pinned elsewhere.
     bool takes_over = false;    // The last backups in the place may be of another cluster.
-    const Archive* events_from = nullptr;  // Has the archived events that the place lacks.
+    const Archive* events_from = nullptr;       // Has the archived events that the place lacks.
+    std::optional<std::uint64_t> every_s = {};  // See admin::NoteBackup.
 };
 
 struct Saved {

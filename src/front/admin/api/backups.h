@@ -34,9 +34,12 @@ inline constexpr Operation<KeyspaceRequest, SettingWords> kGetKeyspaceSettings{
 struct NoteBackup {
     std::string name;
     std::uint64_t until = 0;
+    std::optional<std::uint64_t> every_s = {};
     Fields fields() {
         return {{"name", name},
-                {"until", until, "The backup has all writes before this second since 1970."}};
+                {"until", until, "The backup has all writes before this second since 1970."},
+                maybe({"every_s", every_s,
+                       "The interval of backups from now on; 0: no other is planned."})};
     }
 };
 inline constexpr Operation<NoteBackup, Changed> kNoteBackup{

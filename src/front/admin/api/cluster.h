@@ -70,6 +70,13 @@ struct NodeInfo {
     }
 };
 
+enum class BackupState : std::uint8_t { kNever, kCurrent, kOverdue, kUnplanned };
+inline constexpr std::string_view kBackupStateNames[] = {"never", "current", "overdue",
+                                                         "unplanned"};
+inline Choices choices_of(BackupState /*tag*/) {
+    return kBackupStateNames;
+}
+
 struct KeyspaceHealth {
     model::KeyspaceId keyspace;
     std::string name;
@@ -83,6 +90,7 @@ struct KeyspaceHealth {
     std::uint64_t short_of_replicas = 0;
     std::uint64_t lost_majority = 0;
     std::optional<std::uint64_t> backup_age_s = {};
+    std::optional<BackupState> backup = {};
     Fields fields() {
         return {{"keyspace", keyspace},
                 {"name", name},
@@ -95,7 +103,8 @@ struct KeyspaceHealth {
                 {"changing", changing},
                 {"short_of_replicas", short_of_replicas},
                 {"lost_majority", lost_majority},
-                {"backup_age_s", backup_age_s, "Null if it has never been backed up."}};
+                {"backup_age_s", backup_age_s, "Null if it has never been backed up."},
+                maybe({"backup", backup, "Left out if backups leave the keyspace out."})};
     }
 };
 
@@ -173,9 +182,11 @@ struct ClusterInfo {
     std::optional<MemoryInfo> memory = {};
     std::optional<HealingInfo> healing = {};
     std::vector<std::string> racks = {};
+    std::optional<bool> writable = {};
     Fields fields() {
         return {{"healthy", healthy},
                 {"verdict", verdict, "What is wrong, and what to do."},
+                maybe({"writable", writable, "False if some keys cannot be written."}),
                 {"cluster", cluster},
                 {"nodes", nodes},
                 {"keyspaces", keyspaces},

@@ -6,6 +6,7 @@
 
 #include "access/users.h"
 #include "admin/routes/handlers.h"
+#include "admin/status/backups_due.h"
 #include "base/format.h"
 #include "base/log.h"
 #include "directory/places/freed_prefixes.h"
@@ -99,6 +100,7 @@ Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
     std::set<std::string> living;
     for (const auto& [other, keyspace] : parts.state().contents().keyspaces) {
         living.insert(service::backup_setting(other));
+        living.insert(backup_interval_setting(other));
     }
     directory::ChangeSettings command{.id = parts.world.rng().next()};
     for (const auto& [name, text] : cluster.settings().texts) {
@@ -108,6 +110,11 @@ Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
     }
     const std::uint64_t until = std::min(request.until, cluster.now().micros() / 1'000'000);
     command.changes.push_back({.name = service::backup_setting(id), .text = std::to_string(until)});
+    if (request.every_s) {
+        const auto every = std::min<std::uint64_t>(*request.every_s, INT32_MAX);
+        command.changes.push_back(
+            {.name = backup_interval_setting(id), .text = std::to_string(every)});
+    }
     return Commands{std::move(command)};
 }
 

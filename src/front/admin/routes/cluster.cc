@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "admin/routes/handlers.h"
+#include "admin/status/backups_due.h"
 #include "admin/status/cluster_info.h"
 #include "base/format.h"
 #include "directory/branch.h"
@@ -20,6 +21,29 @@ using base::fail;
 
 namespace {
 
+// What waits for an operator while all nodes serve. /health must not know of it: a load balancer
+// would take every node out.
+void add_chores(const Parts& parts, ClusterInfo& info) {
+    std::string chores;
+    if (std::ranges::any_of(info.nodes, [&parts](const NodeInfo& each) {
+            return parts.probes.reports(each.node, control::Condition::kOpenOrphans);
+        })) {
+        chores += " Lost writes wait for your decision: distkv orphans list.";
+    }
+    const auto late =
+        std::ranges::find(info.keyspaces, BackupState::kOverdue, &KeyspaceHealth::backup);
+    if (late != info.keyspaces.end()) {
+        chores += fmt::format(
+            " The backup of keyspace '{}' is overdue: run `distkv backup run`, with --every if you "
+            "make them less often.",
+            late->name);
+    }
+    if (!chores.empty() && std::exchange(info.healthy, false)) {
+        info.verdict.replace(0, info.verdict.find(':'), "Degraded");
+    }
+    info.verdict += chores;
+}
+
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
     const bool is_left_behind =
         parts.state().exists() && parts.probes.is_left_behind(parts.state());
@@ -33,9 +57,12 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
         const bool has_more = !info.healthy && !parts.probes.is_removed();
         info.verdict = "Not healthy: " + why + "." + (has_more ? " " + info.verdict : "");
         info.healthy = false;
+        info.writable = false;
     }
     for (KeyspaceHealth& each : info.keyspaces) {
         each.backup_age_s = backup_age_s(parts, each.keyspace);
+        each.backup = backup_state(parts.service.cluster().settings(), each.keyspace,
+                                   *parts.state().find(each.keyspace), parts.world.wall_now());
     }
     info.cluster.users = parts.service.users().all().size();
     info.cluster.is_open = parts.service.users().is_open();
@@ -49,6 +76,7 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     if (info.healthy) {  // An unhealthy cluster would keep this waiting.
         info.verdict += co_await verdict_on_parked(parts, call);
     }
+    add_chores(parts, info);
     co_return info;
 }
 

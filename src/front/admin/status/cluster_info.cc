@@ -132,7 +132,8 @@ ClusterInfo cluster_info(const directory::State& directory, const control::Probe
                      .changes_in_all = overview.changes_in_all,
                      .healing = HealingInfo{cluster.healing.after_s, cluster.healing.is_paused,
                                             notes_on_healing(status)},
-                     .racks = notes_on_racks(directory)};
+                     .racks = notes_on_racks(directory),
+                     .writable = verdict.healthy || takes_all_writes(status)};
     std::map<NodeId, std::uint64_t> leads;
     for (const auto& [group, branch] : directory.contents().branches) {
         ++leads[probes.leader_of(group)];

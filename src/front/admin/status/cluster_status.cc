@@ -208,42 +208,6 @@ std::string troubled_nodes(const ClusterStatus& status) {
     return "";
 }
 
-// Names a keyspace that takes no writes although all nodes are well.
-std::string stopped_homes(const directory::State& state) {
-    for (const auto& [group, home] : state.contents().branches) {
-        const directory::Keyspace& keyspace = *state.find(home.keyspace);
-        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_sole_home()) {
-            continue;
-        }
-        const bool is_sync = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
-        if (state.followers_of(group).empty()) {
-            if (is_sync && keyspace.regions.size() > 1) {
-                return "Keyspace '" + keyspace.name +
-                       "' takes no writes: it is sync, and no other region has a copy. Start a "
-                       "node in one of its regions, or set acknowledge=semi-sync.";
-            }
-            continue;
-        }
-        if (home.deposed != directory::Deposed::kNo) {
-            return "Keyspace '" + keyspace.name +
-                   "' takes no writes until its failover has ended: distkv failover report.";
-        }
-        const auto is_paused = [&](base::GroupId each) {
-            return state.is_paused(*state.find(each));
-        };
-        if (is_sync && std::ranges::all_of(state.followers_of(group), is_paused)) {
-            return "Keyspace '" + keyspace.name +
-                   "' takes no writes: it is sync, and all other regions are paused. Resume one: "
-                   "distkv region resume.";
-        }
-        if (is_sync && home.standbys.confirmed.empty()) {
-            return "Keyspace '" + keyspace.name +
-                   "' takes no writes until another region has caught up, because it is sync.";
-        }
-    }
-    return "";
-}
-
 std::string alarms_of_regions(const ClusterStatus& status) {
     using enum control::Condition;
     constexpr std::pair<control::Condition, std::string_view> kAlarms[] = {
@@ -475,6 +439,34 @@ Verdict verdict_on_the_present(const ClusterStatus& status) {
 }
 
 }  // namespace
+
+bool takes_all_writes(const ClusterStatus& status) {
+    const directory::State& state = status.directory;
+    const auto appends = [&status](NodeId node) {
+        const auto seen = status.nodes.find(node);
+        return seen != status.nodes.end() && status.is_up(node) && !seen->second.disk_hangs &&
+               !(seen->second.disk && seen->second.disk->is_short);
+    };
+    const directory::Member* const here = state.find(status.here);
+    for (const auto& [group, branch] : state.contents().branches) {
+        const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+        // In an active keyspace, the clients of this node write to its own region.
+        const bool takes_writes =
+            branch.is_sole_home() ||
+            (!keyspace.rules().has_home && here != nullptr && branch.region == here->region);
+        if (keyspace.state == directory::KeyspaceState::kActive && takes_writes &&
+            !branch.is_twin() &&
+            (!control::has_live_majority({appends, {}}, branch) || !check_access(keyspace))) {
+            return false;
+        }
+    }
+    const auto outdated = those(status, [&](NodeId node) {
+        return status.is_up(node) &&
+               status.nodes.at(node).alarms.has(control::Condition::kOutdated);
+    });
+    return status.leaderless == 0 && outdated.empty() && stopped_homes(state).empty() &&
+           stopped_commit_waits(status).empty() && waiting_homes(status).empty();
+}
 
 // No other trouble may hide a loss.
 Verdict verdict_on(const ClusterStatus& status) {

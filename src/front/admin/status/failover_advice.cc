@@ -91,6 +91,41 @@ std::string failover_advice(const ClusterStatus& status) {
     return worst.text;
 }
 
+std::string stopped_homes(const directory::State& state) {
+    for (const auto& [group, home] : state.contents().branches) {
+        const directory::Keyspace& keyspace = *state.find(home.keyspace);
+        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_sole_home()) {
+            continue;
+        }
+        const bool is_sync = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
+        if (state.followers_of(group).empty()) {
+            if (is_sync && keyspace.regions.size() > 1) {
+                return "Keyspace '" + keyspace.name +
+                       "' takes no writes: it is sync, and no other region has a copy. Start a "
+                       "node in one of its regions, or set acknowledge=semi-sync.";
+            }
+            continue;
+        }
+        if (home.deposed != directory::Deposed::kNo) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes until its failover has ended: distkv failover report.";
+        }
+        const auto is_paused = [&](base::GroupId each) {
+            return state.is_paused(*state.find(each));
+        };
+        if (is_sync && std::ranges::all_of(state.followers_of(group), is_paused)) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes: it is sync, and all other regions are paused. Resume one: "
+                   "distkv region resume.";
+        }
+        if (is_sync && home.standbys.confirmed.empty()) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes until another region has caught up, because it is sync.";
+        }
+    }
+    return "";
+}
+
 std::string narrow_spans(const directory::State& state) {
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (keyspace.is_global() && keyspace.state == directory::KeyspaceState::kActive &&

@@ -14,6 +14,9 @@ std::string failover_advice(const ClusterStatus& status);
 // Names a region that has lost its copy of a keyspace, if another region has a whole one.
 std::string lost_branches(const directory::State& state);
 
+// Names a keyspace that takes no writes although all nodes are well; empty if there is none.
+std::string stopped_homes(const directory::State& state);
+
 // Names a global keyspace that has too few regions to survive the loss of one; empty if none has.
 std::string narrow_spans(const directory::State& state);
 
