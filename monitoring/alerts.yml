@@ -51,7 +51,7 @@ groups:
           summary: "A failover of {{ $labels.keyspace }} may lose more than 30 s of writes."
           runbook: docs/operate/monitoring.md#distkvrpohigh
 
-      # The next two watch an SLO of 99.9 % in 30 days. A burn rate of 14.4 spends 2 % of that
+      # The next three watch an SLO of 99.9 % in 30 days. A burn rate of 14.4 spends 2 % of that
       # budget in an hour. The short window ends the alert soon after the fault.
       - alert: DistKVWritesUnknown
         expr: |
@@ -78,6 +78,32 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the last hour's HTTP requests failed."
           runbook: docs/operate/monitoring.md#distkvhttprequestsfail
+
+      # These codes say that the cluster could not serve a command that was right.
+      - alert: DistKVRespRequestsFail
+        expr: |
+          sum by (job) (rate(distkv_resp_errors_total{code=~"TRYAGAIN|UNKNOWN|OOM|OUTDATED"}[1h]))
+            / sum by (job) (rate(distkv_requests_total{protocol="resp"}[1h])) > 14.4 * 0.001
+          and
+          sum by (job) (rate(distkv_resp_errors_total{code=~"TRYAGAIN|UNKNOWN|OOM|OUTDATED"}[5m]))
+            / sum by (job) (rate(distkv_requests_total{protocol="resp"}[5m])) > 14.4 * 0.001
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the last hour's Redis commands failed."
+          runbook: docs/operate/monitoring.md#distkvresprequestsfail
+
+      # One mistyped password on an idle cluster must not count, so it also takes one error a second.
+      - alert: DistKVClientsRefused
+        expr: |
+          sum by (job) (rate(distkv_resp_errors_total{code=~"NOAUTH|WRONGPASS|NOPERM"}[5m]))
+            / sum by (job) (rate(distkv_requests_total{protocol="resp"}[5m])) > 0.05
+          and sum by (job) (rate(distkv_resp_errors_total{code=~"NOAUTH|WRONGPASS|NOPERM"}[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the Redis commands lack a login or a right."
+          runbook: docs/operate/monitoring.md#distkvclientsrefused
 
       # Each node counts all clocks that are off, so `instance` would not name the culprit.
       - alert: DistKVClockOff
@@ -123,13 +149,29 @@ groups:
           summary: "{{ $labels.instance }} has found a damaged replica that it cannot replace."
           runbook: docs/operate/monitoring.md#distkvreplicadamaged
 
-      # +Inf is a keyspace that has never had a backup. A cache needs none.
-      - alert: DistKVBackupOld
-        expr: min by (job, keyspace) (distkv_backup_age_seconds) > 2 * 3600 < +Inf
+      - alert: DistKVWritesLost
+        expr: max by (job) (distkv_open_orphans) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The last backup of {{ $labels.keyspace }} is more than two hours old."
+          summary: "Writes that a failover has lost wait for a decision."
+          runbook: docs/operate/monitoring.md#distkvwriteslost
+
+      - alert: DistKVAuditDropped
+        expr: increase(distkv_audit_not_forwarded_total[15m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops entries on their way to the journal or syslog."
+          runbook: docs/operate/monitoring.md#distkvauditdropped
+
+      # A keyspace that has never had a backup is not overdue. A cache needs none.
+      - alert: DistKVBackupOld
+        expr: min by (job, keyspace) (distkv_backup_overdue) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.keyspace }} is overdue."
           runbook: docs/operate/monitoring.md#distkvbackupold
 
       - alert: DistKVCertificateExpires

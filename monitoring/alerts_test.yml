@@ -107,6 +107,69 @@ tests:
               summary: 5% of the last hour's HTTP requests failed.
               runbook: docs/operate/monitoring.md#distkvhttprequestsfail
 
+  - name: a tenth of all commands get TRYAGAIN from minute 60 to 90; WRONGTYPE never counts
+    interval: 1m
+    input_series:
+      - {series: 'distkv_requests_total{protocol="resp"}', values: 0+1000x100}
+      - {series: 'distkv_requests_total{protocol="http"}', values: 0+99000x100}
+      - {series: 'distkv_resp_errors_total{code="TRYAGAIN"}', values: 0x59 0+100x30 3000x9}
+      - {series: 'distkv_resp_errors_total{code="WRONGTYPE"}', values: 0+500x100}
+    alert_rule_test:
+      - {alertname: DistKVRespRequestsFail, eval_time: 65m}
+      - {alertname: DistKVRespRequestsFail, eval_time: 96m}
+      - {alertname: DistKVClientsRefused, eval_time: 90m}
+      - alertname: DistKVRespRequestsFail
+        eval_time: 90m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: 5% of the last hour's Redis commands failed.
+              runbook: docs/operate/monitoring.md#distkvresprequestsfail
+
+  - name: clients of a lose a right; b is nearly idle; c has few refusals
+    interval: 1m
+    input_series:
+      - {series: 'distkv_requests_total{job="a", protocol="resp"}', values: 0+1000x20}
+      - {series: 'distkv_resp_errors_total{job="a", code="NOPERM"}', values: 0+100x20}
+      - {series: 'distkv_requests_total{job="b", protocol="resp"}', values: 0+2x20}
+      - {series: 'distkv_resp_errors_total{job="b", code="WRONGPASS"}', values: 0+1x20}
+      - {series: 'distkv_requests_total{job="c", protocol="resp"}', values: 0+9000x20}
+      - {series: 'distkv_resp_errors_total{job="c", code="NOAUTH"}', values: 0+100x20}
+    alert_rule_test:
+      - {alertname: DistKVClientsRefused, eval_time: 9m}
+      - alertname: DistKVClientsRefused
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: a}
+            exp_annotations:
+              summary: 10% of the Redis commands lack a login or a right.
+              runbook: docs/operate/monitoring.md#distkvclientsrefused
+
+  - name: the list of lost writes changes its leader; a drops audit entries once
+    interval: 1m
+    input_series:
+      - {series: 'distkv_open_orphans{instance="a"}', values: 1 1 0x28}
+      - {series: 'distkv_open_orphans{instance="b"}', values: 0 0 1x28}
+      - {series: 'distkv_audit_not_forwarded_total{instance="a"}', values: 0 0 7x28}
+      - {series: 'distkv_audit_not_forwarded_total{instance="b"}', values: 7x30}
+    alert_rule_test:
+      - {alertname: DistKVWritesLost, eval_time: 4m}
+      - {alertname: DistKVAuditDropped, eval_time: 20m}
+      - alertname: DistKVWritesLost
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Writes that a failover has lost wait for a decision.
+              runbook: docs/operate/monitoring.md#distkvwriteslost
+      - alertname: DistKVAuditDropped
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a drops entries on their way to the journal or syslog.
+              runbook: docs/operate/monitoring.md#distkvauditdropped
+
   - name: two nodes see the same clock off
     interval: 1m
     input_series:
@@ -177,13 +240,12 @@ tests:
               summary: a has found a damaged replica that it cannot replace.
               runbook: docs/operate/monitoring.md#distkvreplicadamaged
 
-  - name: the backups of shop stop; node b has missed one of cart; cache never had one
+  - name: the backups of shop stop; node b has missed one of cart
     interval: 1m
     input_series:
-      - {series: 'distkv_backup_age_seconds{keyspace="shop", instance="a"}', values: 0+60x130}
-      - {series: 'distkv_backup_age_seconds{keyspace="cart", instance="a"}', values: 60x130}
-      - {series: 'distkv_backup_age_seconds{keyspace="cart", instance="b"}', values: 0+60x130}
-      - {series: 'distkv_backup_age_seconds{keyspace="cache", instance="a"}', values: Inf+0x130}
+      - {series: 'distkv_backup_overdue{keyspace="shop", instance="a"}', values: 0x120 1x9}
+      - {series: 'distkv_backup_overdue{keyspace="cart", instance="a"}', values: 0x130}
+      - {series: 'distkv_backup_overdue{keyspace="cart", instance="b"}', values: 0x120 1x9}
     alert_rule_test:
       - {alertname: DistKVBackupOld, eval_time: 125m}
       - alertname: DistKVBackupOld
@@ -191,7 +253,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, keyspace: shop}
             exp_annotations:
-              summary: The last backup of shop is more than two hours old.
+              summary: The backup of shop is overdue.
               runbook: docs/operate/monitoring.md#distkvbackupold
 
   - name: a certificate has 30 days and 10 minutes left
