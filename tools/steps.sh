@@ -419,6 +419,19 @@ step_redis() { timeout 300 tests/system/try_page.py docs/guide/redis.md; }
 step_readme() { timeout 150 tests/system/try_page.py README.md; }
 step_page_checker() { timeout 120 tests/system/wrong_pages.py; }
 step_site() { ./dev docs; }
+step_doctor() {
+    timeout 120 tests/system/try_page.py docs/operate/doctor.md
+    timeout 300 tests/system/doctor.py
+}
+
+step_tenants() { timeout 120 tests/system/tenants.py; }
+
+# Installing rsyslog would start a service.
+step_system_log() {
+    command -v rsyslogd >/dev/null || unpack rsyslog libestr0 libfastjson4 liblognorm5
+    timeout 180 tests/system/system_log.py
+}
+
 step_site_browser() { timeout 600 tests/system/site_in_browser.py; }
 
 step_users() {

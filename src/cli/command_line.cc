@@ -194,13 +194,13 @@ public:
         add_server_verbs(program_);
         add_shell_verb(program_, std::move(command));
         for (const auto add :
-             {add_planet_verbs,      add_demo_verbs,     add_cluster_verbs,     add_keyspace_verbs,
-              add_region_verbs,      add_failover_verbs, add_orphans_verbs,     add_conflicts_verbs,
-              add_backup_verbs,      add_restore_verb,   add_feed_verb,         add_hot_verb,
-              add_explain_verbs,     add_txn_verbs,      add_idempotency_verbs, add_lock_verbs,
-              add_reservation_verbs, add_id_verbs,       add_saga_verbs,        add_stream_verbs,
-              add_view_verbs,        add_index_verbs,    add_migrate_verbs,     add_audit_verbs,
-              add_residency_verb,    advise::add_verbs,  add_debug_verbs}) {
+             {add_planet_verbs,    add_demo_verbs,        add_cluster_verbs,  add_doctor_verb,
+              add_keyspace_verbs,  add_region_verbs,      add_failover_verbs, add_orphans_verbs,
+              add_conflicts_verbs, add_backup_verbs,      add_restore_verb,   add_feed_verb,
+              add_hot_verb,        add_explain_verbs,     add_txn_verbs,      add_idempotency_verbs,
+              add_lock_verbs,      add_reservation_verbs, add_id_verbs,       add_saga_verbs,
+              add_stream_verbs,    add_view_verbs,        add_index_verbs,    add_migrate_verbs,
+              add_audit_verbs,     add_residency_verb,    advise::add_verbs,  add_debug_verbs}) {
             if (find_verb(app_, verb) != nullptr) {
                 return;
             }

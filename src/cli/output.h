@@ -33,6 +33,9 @@ enum class Exit : std::uint8_t {
     kRefused = 1,   // A violation, a budget that cannot be kept, a clock that cannot be trusted,
                     // an answer that could not be written.
     kBadUsage = 2,  // The command line, or a file it names, is wrong.
+    // Only `cluster status` and `doctor` have these. To them, kRefused means "could not ask".
+    kDegraded = 3,
+    kCannotWrite = 4,
 };
 
 // "distkv: <what was wrong; what is expected>", on one line: control bytes, which a name or a

@@ -282,7 +282,7 @@ class Planet:
         """Kills the node that leads most partitions in a random region."""
         region = self.chance.choice(list(REGIONS))
         there = {node.number: node for node in self.nodes if node.region == region}
-        told = json.loads(self.ask_program("cluster", "status", "--json"))
+        told = self.ask_http("GET", "/v1/cluster")
         leads, number = max((node["leads"], node["node"]) for node in told["nodes"] if node["node"] in there)
         victim = there[number]
         self.say(f"kill node {number} in {region}, which leads {leads} groups")

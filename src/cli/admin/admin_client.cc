@@ -80,12 +80,14 @@ Result<Exit> converse(const std::string& at, const LoginOptions& options, const 
     Login login = TRY(settle_login(url, options, output));
     const auto node = TRY(node_for(login, options));
     Result<void> outcome;
+    Exit code = Exit::kFine;
     node->start([&](world::World& world) -> Task<void> {
         const AdminClient client(world, url.address, login, output);
         outcome = co_await talk(client, output);
+        code = client.exit_code();
     });
     node->join();
-    return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
+    return outcome ? code : complain(output, Exit::kRefused, outcome.error().detail);
 }
 
 }  // namespace distkv::cli

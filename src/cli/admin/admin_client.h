@@ -36,11 +36,16 @@ public:
     [[nodiscard]] const std::string& at() const { return at_; }  // May begin with "tls://".
     [[nodiscard]] std::string url() const;                       // As --at takes it.
 
+    // Sets the exit code of a verb that does not fail.
+    void exit_with(Exit code) const { exit_ = code; }
+    [[nodiscard]] Exit exit_code() const { return exit_; }
+
 private:
     world::World& world_;
     std::string at_;
     Login* login_ = nullptr;
     const Output* terminal_ = nullptr;
+    mutable Exit exit_ = Exit::kFine;
 };
 
 using Conversation = std::function<Task<Result<void>>(const AdminClient&, const Output&)>;

@@ -151,6 +151,15 @@ void print_status(const ClusterInfo& status, const Output& output) {
     }
 }
 
+Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
+    const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
+    if (!status.healthy) {
+        const bool is_writable = status.writable.value_or(status.cluster.leaderless == 0);
+        client.exit_with(is_writable ? Exit::kDegraded : Exit::kCannotWrite);
+    }
+    co_return show(status, print_status, output);
+}
+
 void print_audit(const admin::AuditList& list, const Output& output) {
     Table table({{"time"}, {"kind"}, {"user"}, {"from"}, {"count", Align::kRight}, {"what"}});
     for (const admin::AuditInfo& each : list.entries) {
@@ -415,11 +424,12 @@ void add_cluster_verbs(AdminVerbs& verbs) {
   distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
   distkv cluster recover                    the majority is lost: what can be saved?
   distkv cluster remove 2 --dead            node 2 is lost for good)");
-    verbs
-        .add("status", "Show health, nodes, keyspaces and changes in progress",
-             showing(admin::kClusterStatus, print_status))
-        .help("The first line is a verdict: healthy, or what is wrong and what to do.",
-              {"", "--at https://db.example.com:8009 --ca ca.pem"});
+    verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status)
+        .help(
+            "The first line is a verdict: healthy, or what is wrong and what to do. The exit code "
+            "is 0 if the cluster is healthy, 3 if it is degraded, 4 if some keys cannot be "
+            "written, and 1 if it could not be asked.",
+            {"", "--at https://db.example.com:8009 --ca ca.pem"});
     verbs
         .add("audit", "Show the latest logins, refusals and acts at one node",
              showing(admin::kListAudit, print_audit))

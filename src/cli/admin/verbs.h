@@ -76,6 +76,7 @@ void add_explain_verbs(AdminVerbs& verbs);  // With `distkv requests`.
 void add_feed_verb(AdminVerbs& verbs);
 void add_migrate_verbs(AdminVerbs& verbs);
 void add_debug_verbs(AdminVerbs& verbs);
+void add_doctor_verb(AdminVerbs& verbs);
 void add_hot_verb(AdminVerbs& verbs);
 void add_residency_verb(AdminVerbs& verbs);
 void add_txn_verbs(AdminVerbs& verbs);
