@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/codec.h"
 #include "base/fields.h"
@@ -73,6 +74,25 @@ std::string Signer::sign(Purpose purpose, ByteView body) const {
 }
 
 std::optional<Bytes> Signer::verify(Purpose purpose, ByteView text) const {
+    std::optional<Bytes> body = verify_by_own_key(purpose, text);
+    return body ? body : of(purpose, text).verify_by_own_key(purpose, text);
+}
+
+Signer Signer::of(Purpose purpose, ByteView text) const {
+    Signer other = *this;
+    const auto has_signed = [&](ByteView key) {
+        other.key_ = key;
+        return !key.empty() && other.verify_by_own_key(purpose, text);
+    };
+    const ByteView former =
+        purpose == Purpose::kSession ? settings_->text_of(kFormerKeysSetting) : "";
+    const bool is_other = has_signed(settings_->text_of(kNextKeySetting)) ||
+                          std::ranges::any_of(std::views::split(former, ' '),
+                                              [&](auto key) { return has_signed(ByteView(key)); });
+    return is_other ? other : *this;
+}
+
+std::optional<Bytes> Signer::verify_by_own_key(Purpose purpose, ByteView text) const {
     const Bytes all = text.size() > kTokenBytesMax ? Bytes() : from_base64url(text);
     if (all.size() <= kSignatureBytes || all.front() != static_cast<char>(purpose)) {
         return std::nullopt;

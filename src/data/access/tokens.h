@@ -7,6 +7,9 @@
 //
 // The founder draws the key, and the directory keeps it. So every node accepts the tokens of every
 // other, also while it is cut off. A token is signed, not encrypted.
+//
+// When the key is replaced, nodes switch at different moments. So all of them first learn the next
+// key, and accept it. A session token admits nobody, and so outlasts the key that has signed it.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +24,17 @@
 
 namespace distkv::access {
 
-// The shared setting that holds the key.
+// The shared settings that hold the keys. The former ones are separated by spaces.
 inline constexpr ByteView kKeySetting = "access:key";
+inline constexpr ByteView kNextKeySetting = "access:key:next";
+inline constexpr ByteView kFormerKeysSetting = "access:key:former";
+
+// Counts the revoked certificates of users. A change ends all logins that a certificate has given.
+inline constexpr ByteView kRevocationsSetting = "access:revocations";
+
+// The text of a setting with this prefix begins with a stamp's word and a space. It is removed
+// after that moment.
+inline constexpr ByteView kExpiringPrefix = "access:until:";
 
 // A token for one purpose is refused for any other.
 enum class Purpose : std::uint8_t { kSession = 1, kLogin = 2, kJoin = 3, kInternal = 4 };
@@ -31,17 +43,22 @@ enum class Purpose : std::uint8_t { kSession = 1, kLogin = 2, kJoin = 3, kIntern
 class Signer {
 public:
     Signer(base::ClusterId cluster, const model::SharedSettings& settings)
-        : cluster_(cluster), key_(settings.text_of(kKeySetting)) {}
+        : cluster_(cluster), settings_(&settings), key_(settings.text_of(kKeySetting)) {}
 
     [[nodiscard]] std::string sign(Purpose purpose, ByteView body) const;
     // Returns the body, or nullopt unless sign() of this cluster has made `text` for this purpose.
     [[nodiscard]] std::optional<Bytes> verify(Purpose purpose, ByteView text) const;
+    // Returns the signer with the key that verify() accepts for `text`, or else this one.
+    [[nodiscard]] Signer of(Purpose purpose, ByteView text) const;
 
     // Returns 16 bytes that depend on all of `bytes`, and that only the cluster can compute.
     [[nodiscard]] Bytes digest(Purpose purpose, ByteView bytes) const;
 
 private:
+    [[nodiscard]] std::optional<Bytes> verify_by_own_key(Purpose purpose, ByteView text) const;
+
     base::ClusterId cluster_;
+    const model::SharedSettings* settings_;
     ByteView key_;
 };
 

@@ -214,6 +214,33 @@ HttpRoute login_route(service::Service& service) {
             .answers = {{200, {"Token"}}}};
 }
 
+HttpRoute logout_route(service::Service& service) {
+    const auto answer = [&service](const HttpTurn& turn) -> Task<HttpReply> {
+        if (!turn.caller->has_token()) {
+            co_return http_problem(
+                base::Error{Errc::kInvalid,
+                            "send the token to end, as Authorization: Bearer TOKEN"},
+                false);
+        }
+        const ByteView said = wire::find_field(turn.request.fields, "Authorization").value_or("");
+        const Result<void> ended = co_await service.logins().log_out(
+            std::string(said.substr(said.rfind(' ') + 1)), turn.budget);
+        if (!ended) {
+            co_return http_problem(ended.error(), true);
+        }
+        service.audit().note(
+            {AuditEntry::kLogin, turn.caller->login().user().name, Bytes(turn.peer), "logout", {}});
+        co_return HttpReply{.status = 204};
+    };
+    return {.method = "POST",
+            .path = "/v1/logout",
+            .what = "Ends the bearer token that it is sent with, at every node.",
+            .answer = answer,
+            .permission = Permission::kUser,
+            .name = "logOut",
+            .answers = {{204}}};
+}
+
 Task<bool> HttpCaller::hangs_up() {
     return service::hangs_up(stream_, early_);
 }

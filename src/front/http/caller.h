@@ -65,5 +65,7 @@ private:
 
 // POST /v1/login gives a bearer token.
 HttpRoute login_route(service::Service& service);
+// POST /v1/logout ends the one that it is sent with.
+HttpRoute logout_route(service::Service& service);
 
 }  // namespace distkv::http

@@ -18,6 +18,7 @@ std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
     std::vector<HttpRoute> all = node_routes(service, std::move(node));
     all.push_back(page_files_route());
     all.push_back(login_route(service));
+    all.push_back(logout_route(service));
     all.push_back(keys_route(service));
     all.push_back(feeds_route(service));
     for (auto& routes : {kv_routes(service), copies_routes(service), std::move(more)}) {

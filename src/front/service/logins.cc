@@ -1,10 +1,12 @@
 #include "service/logins.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "access/passwords.h"
 #include "base/check.h"
+#include "base/digits.h"
 #include "base/fields.h"
 #include "base/format.h"
 #include "world/deadline.h"
@@ -18,6 +20,9 @@ namespace {
 // About three seconds of work.
 constexpr std::size_t kHashingMax = 128;
 
+// Any user can log out, and each time every node writes to its disk.
+constexpr time::Duration kBetweenLogouts = std::chrono::milliseconds(100);
+
 constexpr ByteView kWrongPassword = "invalid username-password pair or user is disabled.";
 
 struct LoginToken {
@@ -30,6 +35,41 @@ constexpr auto kLoginTokenFields = [](auto& f, auto& token) {
     f(token.expires);
     f.bytes(token.proof, base::kUnbounded);
 };
+
+LoginToken token_in(const access::Signer& signer, ByteView text) {
+    return base::from_bytes<LoginToken>(signer.verify(Purpose::kLogin, text).value_or(""), {},
+                                        kLoginTokenFields)
+        .value_or(LoginToken());
+}
+
+// The signer must be of `settings`.
+Bytes digest_of_proof(const access::Signer& signer, const model::SharedSettings& settings,
+                      const std::string& proof) {
+    const ByteView revocations =
+        proof == Account::kCertificate ? settings.text_of(access::kRevocationsSetting) : "";
+    return signer.digest(Purpose::kInternal, fmt::format("proof {}{}", proof, revocations));
+}
+
+// A token is known by its expiry. The setting lists those of a user's ended tokens, latest first.
+std::string logouts_setting(ByteView user) {
+    return fmt::format("{}logout:{}", access::kExpiringPrefix, user);
+}
+
+std::vector<time::Hlc> logouts_in(ByteView text) {
+    std::vector<time::Hlc> all;
+    for (const auto word : std::views::split(text, ' ')) {
+        if (const auto number = base::to_number<std::uint64_t>(ByteView(word))) {
+            all.push_back({*number});
+        }
+    }
+    return all;
+}
+
+bool has_logged_out(const model::SharedSettings& settings, const LoginToken& token) {
+    const std::vector<time::Hlc> ended = logouts_in(settings.text_of(logouts_setting(token.user)));
+    return std::ranges::contains(ended, token.expires) ||
+           (ended.size() > Logins::kLogoutsMax && token.expires < ended.back());
+}
 
 // Returns the hash that fits, or nothing. It takes as long for a user that does not exist.
 std::string hash_that_fits(const std::string& password, const std::vector<std::string>& hashes) {
@@ -193,33 +233,69 @@ Task<Result<Login>> Logins::by_password(Credentials given, std::string peer, tim
 
 std::string Logins::token_for(const Login& login) {
     const access::Signer signer = users_.signer();
-    const LoginToken token{.user = login.user().name,
-                           .expires = cluster_.now().ahead_by(kTokenLasts),
-                           .proof = signer.digest(Purpose::kInternal, "proof " + login.proof())};
+    // The random counter tells two tokens of the same moment apart.
+    const time::Hlc expires{cluster_.now().ahead_by(kTokenLasts).word ^
+                            world_.rng().below(time::Hlc::kCounterMax)};
+    const LoginToken token{
+        .user = login.user().name,
+        .expires = expires,
+        .proof = digest_of_proof(signer, users_.known().settings, login.proof())};
     return signer.sign(Purpose::kLogin, base::to_bytes(token, kLoginTokenFields));
+}
+
+Task<Result<void>> Logins::log_out(std::string text, time::Budget budget) {
+    if (cluster_.facts().feature_level < model::kFeatureLevel2) {
+        co_return base::fail(Errc::kInvalid,
+                             "ending a token needs feature level 2; upgrade all nodes first");
+    }
+    const LoginToken token = token_in(users_.signer(), text);
+    const std::string name = logouts_setting(token.user);
+    while (!budget.spent(world_.mono_now())) {
+        Place place(*this, name);
+        co_await place.wait_for_turn();
+        place.line().opens_at = world_.mono_now() + kBetweenLogouts;
+        CO_TRY(co_await cluster_.change_settings({}, budget));
+        users_.follow();
+        if (has_logged_out(users_.known().settings, token)) {
+            co_return Result<void>();
+        }
+        model::SettingChange change{name, "", model::SettingChange::Only::kIfUnchanged,
+                                    std::string(cluster_.settings().text_of(name))};
+        std::vector<time::Hlc> ended = logouts_in(change.before);
+        ended.push_back(token.expires);
+        std::ranges::sort(ended, std::greater());
+        for (const time::Hlc each : std::views::take(ended, kLogoutsMax + 1)) {
+            *change.text += fmt::format("{} ", each.word);
+        }
+        std::vector<model::SettingChange> changes{std::move(change)};
+        const Result<void> done = co_await cluster_.change_settings(std::move(changes), budget);
+        if (done || done.error().code != Errc::kNotFound) {
+            co_return done;
+        }
+    }
+    co_return base::fail(Errc::kRetry, "too many tokens of this user are being ended");
 }
 
 Result<Login> Logins::by_token(ByteView text, ByteView peer) {
     TRY(check_known());
-    const access::Signer signer = users_.signer();
-    const LoginToken token =
-        base::from_bytes<LoginToken>(signer.verify(Purpose::kLogin, text).value_or(""), {},
-                                     kLoginTokenFields)
-            .value_or(LoginToken());
+    const model::SharedSettings& settings = users_.known().settings;
+    const access::Signer signer = users_.signer().of(Purpose::kLogin, text);
+    const LoginToken token = token_in(signer, text);
     if (Account* const account = users_.find(token.user);
-        account != nullptr && cluster_.now() < token.expires) {
+        account != nullptr && cluster_.now() < token.expires && !has_logged_out(settings, token)) {
         std::vector<std::string> proofs = account->user.passwords;
         proofs.emplace_back(Account::kNoPassword);
         proofs.emplace_back(Account::kCertificate);
         for (std::string& proof : proofs) {
             if (account->accepts(proof) &&
-                signer.digest(Purpose::kInternal, "proof " + proof) == token.proof) {
+                digest_of_proof(signer, settings, proof) == token.proof) {
                 return seat(*account, std::move(proof), "token", peer);
             }
         }
     }
-    return turn_away(token.user, "token", peer,
-                     "the token is invalid or has expired; POST /v1/login gives a new one");
+    return turn_away(
+        token.user, "token", peer,
+        "the token is invalid, has expired or was ended; POST /v1/login gives a new one");
 }
 
 }  // namespace distkv::service

@@ -38,6 +38,11 @@ public:
     // A token holds at every node, until it expires or its login would end.
     [[nodiscard]] std::string token_for(const Login& login);
     Result<Login> by_token(ByteView token, ByteView peer);
+    // Ends a token that by_token() has accepted, at every node. Errors are those of cluster.h.
+    // The directory remembers kLogoutsMax tokens of a user. Beyond that it forgets the oldest, and
+    // ends all that are older still.
+    Task<Result<void>> log_out(std::string token, time::Budget budget);
+    static constexpr std::size_t kLogoutsMax = 32;
 
 private:
     // Lets its users through one at a time.

@@ -205,7 +205,7 @@ void Users::adopt(base::ClusterId cluster, const model::SharedSettings& settings
         if (name.starts_with(access::kUserSetting)) {
             const std::string own = name.substr(access::kUserSetting.size());
             users[own] = access::user_from_setting(own, text);
-        } else if (name != access::kKeySetting) {
+        } else if (!name.starts_with(model::kAccessPrefix)) {
             continue;
         }
         known_.settings.texts.emplace(name, text);

@@ -183,6 +183,15 @@ Result<void> Node::reload_certificates() {
     return peers ? clients : peers;
 }
 
+void Node::set_tls_exceptions(const TlsExceptions& exceptions) {
+    if (tls_) {
+        tls_->set_exceptions(exceptions);
+    }
+    if (client_tls_) {
+        client_tls_->set_exceptions({.revoked = exceptions.revoked});
+    }
+}
+
 std::optional<time::WallTime> Node::certificates_expire() const {
     constexpr time::WallTime kNever = time::WallTime::max();
     const time::WallTime first =

@@ -79,6 +79,9 @@ public:
 
     // Call while the node runs, on a thread that may block. See TlsContext::reload().
     Result<void> reload_certificates();
+    // Any thread. See TlsContext.
+    void set_tls_exceptions(const TlsExceptions& exceptions);
+    bool take_revocation() { return tls_ != nullptr && tls_->take_revocation(); }
     // Any thread. Returns when the first of its certificates expires; nullopt without any.
     [[nodiscard]] std::optional<time::WallTime> certificates_expire() const;
 

@@ -201,12 +201,17 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
         }
     } else if (!answered && answered.error().code == Errc::kInvalid) {
         world_.log().debug("probe_refused", {{"by", node}, {"why", answered.error().detail}});
-        if (answered.error().detail.contains(removal_of(world_.node())) &&
-            !std::exchange(is_removed_, true)) {
-            world_.log().error("removed_from_the_cluster", {{"told_by", node}});
+        if (answered.error().detail.contains(removal_of(world_.node()))) {
+            note_removal(to_string(node));
         }
     }
     asked_.erase(node);
+}
+
+void Probes::note_removal(std::string_view told_by) {
+    if (!std::exchange(is_removed_, true)) {
+        world_.log().error("removed_from_the_cluster", {{"told_by", told_by}});
+    }
 }
 
 void Probes::take(NodeId from, const Probe& probe) {

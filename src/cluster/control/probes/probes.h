@@ -84,6 +84,7 @@ public:
 
     // Whether another node has said that this one is no member any more.
     [[nodiscard]] bool is_removed() const { return is_removed_; }
+    void note_removal(std::string_view told_by);
 
     // Whether the node was heard lately. Another node whose disk hangs counts as down.
     [[nodiscard]] bool is_up(base::NodeId node) const;

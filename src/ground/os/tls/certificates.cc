@@ -32,16 +32,16 @@ std::string pem_of(X509* certificate) {
     return text_of(memory);
 }
 
-std::string pem_of(EVP_PKEY* key) {
-    const Memory memory(::BIO_new(::BIO_s_mem()));
-    CHECK(::PEM_write_bio_PrivateKey(memory.get(), key, nullptr, nullptr, 0, nullptr, nullptr) ==
-          1);
-    return text_of(memory);
+Memory memory_of(const std::string& text) {
+    return Memory(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
 Certificate certificate_in(const std::string& pem) {
-    const Memory text(::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-    return Certificate(::PEM_read_bio_X509(text.get(), nullptr, no_password, nullptr));
+    return Certificate(::PEM_read_bio_X509(memory_of(pem).get(), nullptr, no_password, nullptr));
+}
+
+Key private_key_in(const std::string& pem) {
+    return Key(::PEM_read_bio_PrivateKey(memory_of(pem).get(), nullptr, no_password, nullptr));
 }
 
 bool is_ip_address(const std::string& host) {
@@ -77,7 +77,7 @@ void add_extension(X509* certificate, X509* issuer, int kind, const std::string&
     CHECK(::X509_add_ext(certificate, extension.get(), -1) == 1);
 }
 
-// Without extensions and signature.
+// Without its uses, its hosts and its signature.
 Certificate begin_certificate(const CertificateWish& wish, EVP_PKEY* key) {
     Certificate certificate(::X509_new());
     CHECK(certificate != nullptr, "out of memory");
@@ -95,6 +95,14 @@ Certificate begin_certificate(const CertificateWish& wish, EVP_PKEY* key) {
                                        reinterpret_cast<const unsigned char*>(wish.name.data()),
                                        static_cast<int>(wish.name.size()), -1, 0) == 1,
           "at most 64 visible characters of ASCII");
+    X509* const raw = certificate.get();
+    // An authority has no limit on the length of its chains, because it signs its successor.
+    add_extension(raw, raw, NID_basic_constraints,
+                  wish.is_for_authority ? "critical,CA:TRUE" : "critical,CA:FALSE");
+    add_extension(
+        raw, raw, NID_key_usage,
+        wish.is_for_authority ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature");
+    add_extension(raw, raw, NID_subject_key_identifier, "hash");
     return certificate;
 }
 
@@ -113,44 +121,108 @@ std::string random_secret() {
     return base::hex(bytes);
 }
 
-Credentials make_authority(const CertificateWish& wish) {
+std::string make_key() {
     const Key key(EVP_EC_gen("P-256"));
     CHECK(key != nullptr, complaint("a new key"));
-    const Certificate own = begin_certificate(wish, key.get());
-    add_extension(own.get(), own.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
-    add_extension(own.get(), own.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
-    add_extension(own.get(), own.get(), NID_subject_key_identifier, "hash");
-    sign(own.get(), {.certificate = own.get(), .key = key.get()});
-    return {.certificate = pem_of(own.get()), .key = pem_of(key.get())};
+    const Memory memory(::BIO_new(::BIO_s_mem()));
+    CHECK(::PEM_write_bio_PrivateKey(memory.get(), key.get(), nullptr, nullptr, 0, nullptr,
+                                     nullptr) == 1);
+    return text_of(memory);
+}
+
+std::string public_part_of(const std::string& key) {
+    const Key whole = private_key_in(key);
+    const Memory memory(::BIO_new(::BIO_s_mem()));
+    return whole && ::PEM_write_bio_PUBKEY(memory.get(), whole.get()) == 1 ? text_of(memory) : "";
+}
+
+Credentials make_authority(CertificateWish wish, const std::string& key) {
+    const Key own_key = private_key_in(key);
+    CHECK(own_key != nullptr, "an authority needs a key");
+    wish.is_for_authority = true;
+    const Certificate own = begin_certificate(wish, own_key.get());
+    sign(own.get(), {.certificate = own.get(), .key = own_key.get()});
+    return {.certificate = pem_of(own.get()), .key = key};
 }
 
 Result<Credentials> make_certificate(const Credentials& authority, const CertificateWish& wish) {
+    const std::string key = make_key();
+    const std::string certificate = TRY(certify(authority, wish, public_part_of(key)));
+    return Credentials{certificate, key};
+}
+
+Result<std::string> certify(const Credentials& authority, const CertificateWish& wish,
+                            const std::string& public_key) {
     ::ERR_clear_error();
     const std::string names = TRY(alternative_names(wish));
     const Certificate issuer = certificate_in(authority.certificate);
-    const Memory key_text(
-        ::BIO_new_mem_buf(authority.key.data(), static_cast<int>(authority.key.size())));
-    const Key issuer_key(::PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr));
+    const Key issuer_key = private_key_in(authority.key);
     if (!issuer || !issuer_key) {
         return base::fail(Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
     }
-    if (::X509_check_ca(issuer.get()) == 0 ||
-        ::X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
+    if (::X509_check_ca(issuer.get()) == 0 || !belong_together(authority)) {
         return base::fail(Errc::kInvalid,
                           "the certificate is not a CA certificate, or the key does not match it");
     }
-    const Key key(EVP_EC_gen("P-256"));
-    CHECK(key != nullptr, complaint("a new key"));
+    const Key key(
+        ::PEM_read_bio_PUBKEY(memory_of(public_key).get(), nullptr, no_password, nullptr));
+    if (!key) {
+        return base::fail(Errc::kInvalid, complaint("no public key"));
+    }
     const Certificate made = begin_certificate(wish, key.get());
-    add_extension(made.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
-    add_extension(made.get(), issuer.get(), NID_key_usage, "critical,digitalSignature");
-    add_extension(made.get(), issuer.get(), NID_ext_key_usage,
-                  wish.is_for_user ? "clientAuth" : "serverAuth,clientAuth");
-    if (!wish.is_for_user) {
+    if (wish.is_for_user) {
+        add_extension(made.get(), issuer.get(), NID_ext_key_usage, "clientAuth");
+    } else if (!wish.is_for_authority) {
+        add_extension(made.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
         add_extension(made.get(), issuer.get(), NID_subject_alt_name, names);
     }
     sign(made.get(), {.certificate = issuer.get(), .key = issuer_key.get()});
-    return Credentials{.certificate = pem_of(made.get()), .key = pem_of(key.get())};
+    return pem_of(made.get());
+}
+
+std::vector<std::string> certificates_in(const std::string& text) {
+    std::vector<std::string> all;
+    const Memory memory = memory_of(text);
+    while (
+        const Certificate next{::PEM_read_bio_X509(memory.get(), nullptr, no_password, nullptr)}) {
+        all.push_back(pem_of(next.get()));
+    }
+    ::ERR_clear_error();
+    return all;
+}
+
+Result<CertificateFacts> describe_certificate(const std::string& text) {
+    const Certificate read = certificate_in(text);
+    if (!read) {
+        ::ERR_clear_error();
+        return base::fail(Errc::kInvalid,
+                          "this is no certificate; one begins with -----BEGIN CERTIFICATE-----");
+    }
+    return CertificateFacts{.name = common_name_of(read.get()),
+                            .key = key_of(read.get()),
+                            .is_authority = ::X509_check_ca(read.get()) == 1,
+                            .may_sign_authorities = ::X509_get_pathlen(read.get()) != 0,
+                            .begins = time_in(::X509_get0_notBefore(read.get())),
+                            .expires = time_in(::X509_get0_notAfter(read.get()))};
+}
+
+bool has_signed(const std::string& authority, const std::string& certificate) {
+    const Certificate issuer = certificate_in(authority);
+    const Certificate subject = certificate_in(certificate);
+    return issuer && subject && ::X509_verify(subject.get(), ::X509_get0_pubkey(issuer.get())) == 1;
+}
+
+bool belong_together(const Credentials& credentials) {
+    const Certificate certificate = certificate_in(credentials.certificate);
+    const Key key = private_key_in(credentials.key);
+    return certificate && key && ::X509_check_private_key(certificate.get(), key.get()) == 1;
+}
+
+bool names_host(const std::string& certificate, const std::string& host) {
+    const Certificate read = certificate_in(certificate);
+    return read &&
+           (is_ip_address(host) ? ::X509_check_ip_asc(read.get(), host.c_str(), 0)
+                                : ::X509_check_host(read.get(), host.c_str(), 0, 0, nullptr)) == 1;
 }
 
 bool is_host(const std::string& host) {

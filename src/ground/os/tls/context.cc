@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <ctime>
 #include <utility>
 
 #include "base/check.h"
@@ -18,11 +17,6 @@ constexpr long kChainBytesMax = 16 << 10;
 
 std::unexpected<base::Error> bad_file(const std::string& what, const std::string& file) {
     return base::fail(Errc::kInvalid, complaint("TLS " + what + " " + file));
-}
-
-// A certificate that names no uses is valid for all.
-bool is_of_node(X509* certificate) {
-    return (::X509_get_extended_key_usage(certificate) & XKU_SSL_SERVER) != 0;
 }
 
 template <bool WantsNode>
@@ -44,6 +38,8 @@ int verify_by_fingerprint(X509_STORE_CTX* check, void* fingerprint) {
         }
     }
     ::X509_STORE_CTX_set0_trusted_stack(check, trusted);
+    // An authority that has replaced another is shown with that one's signature, not with its own.
+    ::X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
     const int is_valid = ::X509_verify_cert(check);
     ::X509_STORE_CTX_set0_trusted_stack(check, nullptr);
     sk_X509_free(trusted);
@@ -62,13 +58,22 @@ int heed_server_name(SSL* session, int* /*alert*/, void* /*unused*/) {
     return SSL_TLSEXT_ERR_OK;
 }
 
-time::WallTime expiry_of(const X509* certificate) {
-    std::tm end{};
-    ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &end);
-    // WallTime ends in the year 2262, and certificates may name 9999.
-    constexpr std::time_t kLatest = 9'000'000'000;
-    return time::WallTime(
-        std::chrono::seconds(std::clamp<std::time_t>(::timegm(&end), 0, kLatest)));
+// A member that has missed a replacement of the authority is still known by its key.
+int verify_with_exceptions(X509_STORE_CTX* check, void* context) {
+    auto& state = *static_cast<TlsContext::State*>(context);
+    X509* const certificate = ::X509_STORE_CTX_get0_cert(check);
+    const std::string key = key_of(certificate);
+    {
+        const std::lock_guard lock(state.mutex);
+        if (state.exceptions.revoked.contains(key)) {
+            ::X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+            return 0;
+        }
+        if (state.exceptions.members.contains(key) && is_of_node(certificate)) {
+            return 1;
+        }
+    }
+    return ::X509_verify_cert(check);
 }
 
 // Also refuses, when the node starts, a certificate that its peers would refuse.
@@ -91,9 +96,9 @@ Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext::State
         }
         chain = ::X509_STORE_CTX_get0_chain(check.get());
     }
-    time::WallTime expires = expiry_of(own);
+    time::WallTime expires = time_in(::X509_get0_notAfter(own));
     for (int i = 0; i < sk_X509_num(chain); ++i) {
-        expires = std::min(expires, expiry_of(sk_X509_value(chain, i)));
+        expires = std::min(expires, time_in(::X509_get0_notAfter(sk_X509_value(chain, i))));
     }
     return expires;
 }
@@ -131,11 +136,12 @@ Context context_without_files(TlsContext::With with) {
     return context;
 }
 
-Result<Loaded> read_files(const TlsContext::State& state) {
+Result<Loaded> read_files(TlsContext::State& state) {
     const TlsOptions& options = state.options;
     ::ERR_clear_error();
     Context context = context_without_files(state.with);
     SSL_CTX* const raw = context.get();
+    ::SSL_CTX_set_cert_verify_callback(raw, verify_with_exceptions, &state);
     if (!options.fingerprint.empty()) {
         ::SSL_CTX_set_cert_verify_callback(raw, verify_by_fingerprint,
                                            const_cast<char*>(options.fingerprint.c_str()));
@@ -183,6 +189,36 @@ Session TlsContext::State::session_for_client(State* peers) {
     return made;
 }
 
+// A caller also ends a connection on which it has shown a former certificate. It loses nothing by
+// that, whereas the other side, when it ends one later, drops the frames that are on their way.
+Result<void> TlsContext::State::judge_again(SSL* open, std::uint64_t& judged) {
+    if (::SSL_is_init_finished(open) != 1) {
+        return {};
+    }
+    judged = version;
+    X509* const other = ::SSL_get0_peer_certificate(open);
+    if (other == nullptr || (with == With::kClients && is_of_node(other))) {
+        return {};
+    }
+    const Session fresh = session();
+    if (::SSL_is_server(open) == 0 &&
+        ::X509_cmp(::SSL_get_certificate(open), ::SSL_get_certificate(fresh.get())) != 0) {
+        return base::fail(Errc::kRetry, "this node has a new certificate");
+    }
+    const Verification check(::X509_STORE_CTX_new());
+    CHECK(::X509_STORE_CTX_init(check.get(),
+                                ::SSL_CTX_get_cert_store(::SSL_get_SSL_CTX(fresh.get())), other,
+                                ::SSL_get_peer_cert_chain(open)) == 1);
+    ::X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+    if (verify_with_exceptions(check.get(), this) != 1) {
+        return base::fail(
+            Errc::kRetry,
+            std::string("the other side's certificate is no longer trusted: ") +
+                ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check.get())));
+    }
+    return {};
+}
+
 std::string why_tls_failed(const SSL* session, const std::string& other) {
     const int reason = ERR_GET_REASON(::ERR_peek_error());
     std::string otherwise = complaint("TLS");
@@ -201,20 +237,7 @@ std::string why_tls_failed(const SSL* session, const std::string& other) {
 
 std::string user_of(const SSL* session) {
     X509* const certificate = ::SSL_get0_peer_certificate(session);
-    if (certificate == nullptr || is_of_node(certificate)) {
-        return "";
-    }
-    const X509_NAME* const subject = ::X509_get_subject_name(certificate);
-    const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    if (at < 0 || ::X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) {
-        return "";  // Of two names, the authority may have checked only the other one.
-    }
-    unsigned char* text = nullptr;
-    const int size = ::ASN1_STRING_to_UTF8(
-        &text, ::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
-    std::string name(text, text + std::max(size, 0));
-    OPENSSL_free(text);
-    return name;
+    return certificate == nullptr || is_of_node(certificate) ? "" : common_name_of(certificate);
 }
 
 TlsContext::TlsContext(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -243,6 +266,16 @@ Result<void> TlsContext::reload(base::NodeId node) {
     const std::lock_guard lock(state_->mutex);
     state_->loaded = std::move(next);
     return {};
+}
+
+void TlsContext::set_exceptions(TlsExceptions exceptions) {
+    const std::lock_guard lock(state_->mutex);
+    state_->exceptions = std::move(exceptions);
+    ++state_->version;
+}
+
+bool TlsContext::take_revocation() {
+    return state_->is_revoked.exchange(false);
 }
 
 time::WallTime TlsContext::expires() const {

@@ -27,8 +27,18 @@ struct TlsContext::State {
     const TlsOptions options;
     const With with;
     Loaded loaded{};
-    std::mutex mutex{};  // Guards `loaded`.
+    TlsExceptions exceptions{};
+    std::mutex mutex{};                      // Guards those two.
+    std::atomic<std::uint64_t> version = 0;  // Of `exceptions`.
+    std::atomic<bool> is_revoked = false;
     std::atomic<bool> has_listener = false;
+
+    // Fails if an open session would be refused now. `judged` is the version that it has passed.
+    Result<void> check_still(SSL* open, std::uint64_t& judged) {
+        return version.load(std::memory_order_relaxed) == judged ? Result<void>()
+                                                                 : judge_again(open, judged);
+    }
+    Result<void> judge_again(SSL* open, std::uint64_t& judged);
 
     // A session that trusts and shows what the files say. It accepts only a node on the other side.
     [[nodiscard]] Session session();

@@ -42,10 +42,14 @@ std::vector<std::string> nodes_named_in(const X509* certificate) {
 
 class TlsTransport final : public Transport {
 public:
-    TlsTransport(Fd socket, Session session)
-        : Transport(std::move(socket)), session_(std::move(session)) {}
+    TlsTransport(Fd fd, TlsContext::State& state, void (*take_side)(SSL*))
+        : Transport(std::move(fd)), state_(state) {
+        CHECK(::SSL_set_fd(session_.get(), socket().get()) == 1);
+        take_side(session_.get());
+    }
 
     Result<Moved> read(std::span<char> into) override {
+        TRY(state_.check_still(session_.get(), judged_));
         Moved moved{};
         while (moved.bytes < into.size()) {
             const auto rest = into.subspan(moved.bytes);
@@ -65,6 +69,7 @@ public:
     }
 
     Result<Moved> write(std::span<const ByteView> pieces) override {
+        TRY(state_.check_still(session_.get(), judged_));
         Moved moved{};
         for (ByteView piece : pieces) {
             while (!piece.empty()) {
@@ -72,6 +77,7 @@ public:
                 ::ERR_clear_error();
                 errno = 0;
                 const int status = ::SSL_write_ex(session_.get(), piece.data(), piece.size(), &put);
+                has_verified_ = has_verified_ || put > 0;
                 moved.bytes += put;
                 piece.remove_prefix(put);
                 if (status <= 0) {
@@ -113,13 +119,21 @@ private:
         if (why == SSL_ERROR_SYSCALL) {
             return base::fail(Errc::kRetry, errno_text("TLS socket", error));
         }
-        const bool is_plain = ERR_GET_REASON(::ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
+        const int reason = ERR_GET_REASON(::ERR_peek_error());
+        // In TLS 1.3 a caller ends its handshake, and writes, before it hears that it is refused.
+        if (reason == SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED && has_verified_) {
+            state_.is_revoked = true;
+        }
+        const bool is_plain = reason == SSL_R_WRONG_VERSION_NUMBER;
         return base::fail(Errc::kRetry,
                           why_tls_failed(session_.get(), "the peer") +
                               (is_plain ? "; set [tls] on all nodes, or on none" : ""));
     }
 
-    Session session_;
+    TlsContext::State& state_;
+    std::uint64_t judged_ = state_.version;  // Read before the session is made.
+    Session session_ = state_.session();
+    bool has_verified_ = false;
 };
 
 }  // namespace
@@ -135,17 +149,11 @@ Result<void> check_node_names(const X509* certificate, base::NodeId node, const 
 }
 
 std::unique_ptr<Transport> TlsContext::calling(Fd socket) const {
-    Session session = state_->session();
-    CHECK(::SSL_set_fd(session.get(), socket.get()) == 1);
-    ::SSL_set_connect_state(session.get());
-    return std::make_unique<TlsTransport>(std::move(socket), std::move(session));
+    return std::make_unique<TlsTransport>(std::move(socket), *state_, ::SSL_set_connect_state);
 }
 
 std::unique_ptr<Transport> TlsContext::answering(Fd socket) const {
-    Session session = state_->session();
-    CHECK(::SSL_set_fd(session.get(), socket.get()) == 1);
-    ::SSL_set_accept_state(session.get());
-    return std::make_unique<TlsTransport>(std::move(socket), std::move(session));
+    return std::make_unique<TlsTransport>(std::move(socket), *state_, ::SSL_set_accept_state);
 }
 
 }  // namespace distkv::os

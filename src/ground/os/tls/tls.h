@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "base/result.h"
@@ -29,6 +30,12 @@ struct TlsOptions {
     std::string fingerprint = {};
 };
 
+// Exceptions to what the authorities say. Both hold keys, as CertificateFacts::key names them.
+struct TlsExceptions {
+    std::set<std::string> revoked = {};  // Refused, whoever has signed them.
+    std::set<std::string> members = {};  // Accepted as peers, whoever has signed them.
+};
+
 class TlsContext {
 public:
     enum class With : std::uint8_t { kPeers, kClients };
@@ -47,6 +54,13 @@ public:
     // Any thread. Reads the files again, for new connections; open ones go on. On an error nothing
     // changes.
     Result<void> reload(base::NodeId node);
+
+    // Any thread. Each open connection is judged again before its next read or write, by these and
+    // by the files as last read.
+    void set_exceptions(TlsExceptions exceptions);
+    // Any thread. Whether a peer that we have verified has refused our certificate as revoked, since
+    // the last call.
+    bool take_revocation();
 
     // Any thread. Returns when our certificate expires, or one of those above it.
     [[nodiscard]] time::WallTime expires() const;

@@ -85,6 +85,12 @@ public:
 
 private:
     Bytes open_records(std::size_t bytes_max);
+    // Only a listener judges again. Our own calls to ports for clients are short.
+    Result<void> check_still() {
+        return ::SSL_is_server(session_.get()) == 1
+                   ? streaming_.client_tls->state().check_still(session_.get(), judged_)
+                   : Result<void>();
+    }
     [[nodiscard]] std::string why_failed() const {
         return why_tls_failed(session_.get(),
                               ::SSL_is_server(session_.get()) == 1 ? "the client" : "the server");
@@ -94,6 +100,7 @@ private:
     std::unique_ptr<world::Stream> plain_;
     Ciphertext text_;
     Session session_;
+    std::uint64_t judged_ = streaming_.client_tls->state().version;
     std::string broken_;
     bool ended_ = false;
 };
@@ -159,6 +166,9 @@ Bytes TlsStream::open_records(std::size_t bytes_max) {
 Task<Result<Bytes>> TlsStream::read(std::size_t bytes_max) {
     CHECK(bytes_max > 0);
     for (;;) {
+        if (const Result<void> trusted = check_still(); !trusted) {
+            broken_ = trusted.error().detail;
+        }
         if (text_.has_input() || ::SSL_pending(session_.get()) > 0) {
             if (Bytes bytes = open_records(bytes_max); !bytes.empty()) {
                 co_return bytes;
@@ -178,6 +188,9 @@ Task<Result<Bytes>> TlsStream::read(std::size_t bytes_max) {
 }
 
 Task<Result<void>> TlsStream::write(Bytes bytes) {
+    if (const Result<void> trusted = check_still(); !trusted) {
+        broken_ = trusted.error().detail;
+    }
     for (ByteView left = bytes; !left.empty();) {
         while (broken_.empty() && !left.empty() && text_.out.size() < kSealedAtOnceMax) {
             std::size_t put = 0;
