@@ -61,6 +61,19 @@ std::string to_string(const SocketAddress& address) {
     return (name.contains(':') ? "[" + name + "]" : name) + ":" + port.data();
 }
 
+SocketAddress local_address(std::string_view name) {
+    const sa_family_t family = AF_UNIX;
+    return {std::string(reinterpret_cast<const char*>(&family), sizeof family) + '\0' +
+            std::string(name)};
+}
+
+bool is_own_user(const Fd& connection) {
+    ucred peer{};
+    socklen_t size = sizeof peer;
+    return ::getsockopt(connection.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
+           peer.uid == ::geteuid();
+}
+
 bool is_numeric(const Endpoint& endpoint) {
     return look_up(endpoint, AI_NUMERICHOST).has_value();
 }
@@ -107,6 +120,9 @@ Result<std::uint16_t> port_of(const Fd& listener) {
     socklen_t size = sizeof bound;
     if (::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&bound), &size) != 0) {
         return base::fail(Errc::kInvalid, errno_text("getsockname", errno));
+    }
+    if (bound.ss_family == AF_UNIX) {
+        return std::uint16_t{0};
     }
     if (bound.ss_family == AF_INET6) {
         return ntohs(reinterpret_cast<const sockaddr_in6*>(&bound)->sin6_port);

@@ -20,6 +20,12 @@ struct SocketAddress {
 };
 std::string to_string(const SocketAddress& address);  // "10.0.0.7:51234"
 
+// A Unix socket without a file. Streams listen at "local://NAME", and accept there only processes of
+// their own system user.
+SocketAddress local_address(std::string_view name);
+// Whether the other side of a Unix socket is a process of this one's system user.
+[[nodiscard]] bool is_own_user(const Fd& connection);
+
 [[nodiscard]] bool is_numeric(const Endpoint& endpoint);
 
 // All addresses of an endpoint. Asks the resolver, and may block for many seconds, unless

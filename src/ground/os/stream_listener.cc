@@ -77,6 +77,9 @@ void StreamListener::try_accept() {
         return;
     }
     accepting_.spend(0);
+    if (from.ss_family == AF_UNIX && !is_own_user(socket)) {
+        return;
+    }
     peer.bytes.assign(reinterpret_cast<const char*>(&from), size);
     dealer_.deal({std::move(socket), std::move(peer)});
 }

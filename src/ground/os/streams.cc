@@ -40,6 +40,9 @@ Task<Result<std::vector<SocketAddress>>> Streams::addresses_of(std::string endpo
 }
 
 Task<Result<std::unique_ptr<world::Listener>>> Streams::listen(std::string endpoint) {
+    if (constexpr std::string_view kLocal = "local://"; endpoint.starts_with(kLocal)) {
+        co_return listen_there(local_address(endpoint.substr(kLocal.size())));
+    }
     const bool has_tls = CO_TRY(take_scheme(endpoint));
     const auto addresses = co_await addresses_of(endpoint);
     if (!addresses) {
