@@ -183,6 +183,11 @@ void fields(auto& f, Like<RenameKeyspace> auto& command) {
     kSettingChanges(f, command.users);
 }
 
+void fields(auto& f, Like<NoteEvent> auto& command) {
+    needs_level_2(f);
+    f(command.event);
+}
+
 void fields(auto& f, Like<GiveUpCut> auto& command) {
     f(command.keyspace, command.cut);
 }
@@ -296,7 +301,8 @@ std::string_view name_of(const Command& command) {
         "ask for split",
         "set healing",
         "set dead",
-        "rename keyspace"};
+        "rename keyspace",
+        "note event"};
     return kNames[command.index()];
 }
 

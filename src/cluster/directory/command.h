@@ -48,6 +48,13 @@ struct ChangeSettings {
     bool operator==(const ChangeSettings&) const = default;
 };
 
+// Adds an event that no other command implies. Nothing acts on events, so this does not count as a
+// change, and the revision stays. Needs feature level 2.
+struct NoteEvent {
+    Event event;
+    bool operator==(const NoteEvent&) const = default;
+};
+
 // ---- Members ------------------------------------------------------------------------------------
 
 // The join secret is already checked. Answers the node's id, always the same for one incarnation.
@@ -422,7 +429,7 @@ using Command =
                  PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
                  OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit,
-                 SetHealing, SetDead, RenameKeyspace>;
+                 SetHealing, SetDead, RenameKeyspace, NoteEvent>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

@@ -361,6 +361,30 @@ struct Branch {
     bool operator==(const Branch&) const = default;
 };
 
+// ---- Events -------------------------------------------------------------------------------------
+
+enum class EventKind : std::uint8_t {
+    kFailover = 0,
+    kSplit = 1,
+    kNode = 2,  // A node has joined, or has started again.
+    kHealth =
+        3,  // A node has fallen silent or has trouble with its disk or clock, or is well again.
+    kChange = 4,  // A user has changed something.
+};
+
+// Something that operators may want to look up later (events/events.cc).
+struct Event {
+    time::Hlc at;
+    EventKind kind = EventKind::kChange;
+    std::string text;
+    NodeId node = {};       // The node that it is about, if any.
+    std::string user = {};  // Empty if the cluster has acted by itself.
+
+    bool operator==(const Event&) const = default;
+};
+inline constexpr std::size_t kEventsMax = 100;      // Of each kind, so none pushes out another.
+inline constexpr std::size_t kEventBytesMax = 300;  // Of its text, and of its user.
+
 struct Contents {
     Cluster cluster;
     std::map<NodeId, Member> members;
@@ -369,6 +393,7 @@ struct Contents {
     model::SharedSettings settings;
     std::vector<std::uint64_t> settings_changed_by;  // Ids of the last commands, oldest first.
     std::vector<std::uint64_t> decisions = {};       // Digests of the last ones, oldest first.
+    std::vector<Event> events = {};                  // In the order in which they were noted.
 
     bool operator==(const Contents&) const = default;
 

@@ -138,6 +138,9 @@ void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
     f.list(contents.settings_changed_by, kSettingsCommandsMax, "command");
     f.since(model::kFeatureLevel2, contents.decisions, {},
             [](auto& f, auto& all) { f.list(all, kDecisionsMax, "decision"); });
+    f.since(model::kFeatureLevel2, contents.events, {}, [](auto& f, auto& all) {
+        f.list(all, kEventsMax * (std::to_underlying(EventKind::kChange) + 1U), "event");
+    });
 }
 
 Bytes Contents::encode() const {

@@ -140,6 +140,8 @@ std::vector<CommandBytes> one_of_each_command() {
         {SetDead{NodeId{2}, false}, "02290200"},
         {RenameKeyspace{KeyspaceId{2}, "a", "b", 3, {{"u", "x"}}},
          "022a02016101620301017501017800"},
+        {NoteEvent{{{}, EventKind::kChange, "t", NodeId{2}, "u"}},
+         "022b0000000000000000020401740175"},
     };
     std::ranges::copy(commands_of_level_1(), std::back_inserter(all));
     return all;

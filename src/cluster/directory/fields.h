@@ -45,6 +45,13 @@ void fields(auto& f, Like<MemberInfo> auto& info) {
     f(info.feature_level, info.reactors);
 }
 
+void fields(auto& f, Like<Event> auto& event) {
+    f(event.at, event.node);
+    f.choice(event.kind, EventKind::kFailover, EventKind::kChange);
+    f.bytes(event.text, kEventBytesMax);
+    f.bytes(event.user, kEventBytesMax);
+}
+
 inline constexpr auto kSplitCause = [](auto& f, auto& cause) {
     f.choice(cause, SplitCause::kNone, SplitCause::kSize);
 };

@@ -26,6 +26,7 @@ Result<Answer> State::apply(const Command& command) {
         drop_outdated_twins();
         ++contents_.cluster.revision;
         note_decision(command);
+        note_events(command);
     }
     return answer;
 }

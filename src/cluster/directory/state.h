@@ -245,6 +245,10 @@ private:
     [[nodiscard]] Result<void> check_report(const ReportMembers& command,
                                             const Branch& branch) const;
 
+    // events/events.cc
+    Result<Answer> run(const NoteEvent& command);
+    void note_events(const Command& command);
+
     // rejoin.cc
     Result<Answer> run(const Rejoin& command);
     void note_decision(const Command& command);

@@ -1,0 +1,91 @@
+// The directory keeps the latest events, so that they outlast restarts and every node has them.
+// Failovers, splits and starts follow from their commands, and so are noted exactly once. All else
+// comes by NoteEvent.
+//
+// Nothing acts on an event. So one is safe to forget (rejoin.cc), and two releases may word it
+// differently.
+#include <algorithm>
+
+#include "base/format.h"
+#include "directory/state.h"
+
+namespace distkv::directory {
+namespace {
+
+void add(std::vector<Event>& all, Event event) {
+    event.text.resize(std::min(event.text.size(), kEventBytesMax));
+    if (std::cmp_greater_equal(std::ranges::count(all, event.kind, &Event::kind), kEventsMax)) {
+        all.erase(std::ranges::find(all, event.kind, &Event::kind));
+    }
+    all.push_back(std::move(event));
+}
+
+std::string_view reason_for(const Failover& failover) {
+    constexpr std::string_view kReasons[] = {
+        "that region is silent", "an operator has forced it", "an operator has asked for it",
+        "that region has started on old disks", "that region cannot write"};
+    return kReasons[std::to_underlying(failover.cause)];
+}
+
+// Returns what the command at that time has done to the failover; empty if nothing worth noting.
+std::string news_of(const State& state, const Keyspace& keyspace, const Failover& failover,
+                    time::Hlc at) {
+    const auto name = [&state](RegionId id) { return state.cluster().regions.at(id).name; };
+    if (failover.id == state.revision() && !failover.is_finished()) {
+        return fmt::format("keyspace '{}' begins to fail over from {}, because {}", keyspace.name,
+                           name(failover.from), reason_for(failover));
+    }
+    if (!failover.is_finished() || (failover.finished != at && failover.id != state.revision())) {
+        return "";
+    }
+    return fmt::format("keyspace '{}' {} {}{}", keyspace.name,
+                       failover.from == failover.to ? "stays in" : "has failed over to",
+                       name(failover.to),
+                       failover.lossy > 0 ? "; acknowledged writes may be lost" : "");
+}
+
+}  // namespace
+
+Result<Answer> State::run(const NoteEvent& command) {
+    if (!std::ranges::contains(contents_.events, command.event)) {  // Else it is a retry.
+        add(contents_.events, command.event);
+    }
+    return Answer{};
+}
+
+// Call it for a command that has changed something, when the revision has grown.
+void State::note_events(const Command& command) {
+    if (cluster().feature_level < model::kFeatureLevel2) {
+        return;
+    }
+    std::vector<Event>& all = contents_.events;
+    const auto note_failovers = [&](const Keyspace& keyspace, time::Hlc at) {
+        for (const Failover& failover : keyspace.failovers) {
+            if (std::string text = news_of(*this, keyspace, failover, at); !text.empty()) {
+                add(all, {at, EventKind::kFailover, std::move(text)});
+            }
+        }
+    };
+    if (const auto* const begun = std::get_if<FailOver>(&command)) {
+        for (const auto& [id, keyspace] : contents_.keyspaces) {
+            note_failovers(keyspace, begun->at);
+        }
+    } else if (const auto* const move = std::get_if<MoveHome>(&command)) {
+        note_failovers(*find(find(move->to)->keyspace), move->at);
+    } else if (const auto* const split = std::get_if<Split>(&command)) {
+        const Keyspace& keyspace = *find(find(split->group)->keyspace);
+        add(all, {split->after, EventKind::kSplit,
+                  fmt::format("a partition of keyspace '{}' has split; it now has {}",
+                              keyspace.name, keyspace.partitions)});
+    } else if (const auto* const join = std::get_if<Join>(&command)) {
+        const NodeId node{cluster().next_node.value - 1};
+        add(all, {join->said, EventKind::kNode,
+                  fmt::format("node {} has joined in {}", node, join->region), node});
+    } else if (const auto* const start = std::get_if<UpdateMember>(&command)) {
+        add(all, {start->said, EventKind::kNode,
+                  fmt::format("node {} has started, with {}", start->node, start->info.software),
+                  start->node});
+    }
+}
+
+}  // namespace distkv::directory
