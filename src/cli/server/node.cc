@@ -231,7 +231,8 @@ public:
         large.log_lines = log_tail_.before(options_.log_lines);
         node_ = TRY(os::Node::make(std::move(large)));
         tls_ = {.with_peers = settings.peers_speak_tls(),
-                .with_clients = settings.clients_speak_tls()};
+                .with_clients = settings.clients_speak_tls(),
+                .is_insecure = settings.insecure};
         if (tls_.with_peers) {
             tls_.expires = [node = node_.get()] {
                 return node->certificates_expire().value_or(time::WallTime::max());

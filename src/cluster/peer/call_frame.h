@@ -44,8 +44,9 @@ enum class Service : std::uint8_t {
     kChains = 18,
     kRequests = 19,
     kHearsay = 20,  // Only in a large cluster, and so from feature level 2 on.
+    kVitals = 21,   // Only nodes that know feature level 2 are asked.
 };
-inline constexpr std::size_t kServices = 21;
+inline constexpr std::size_t kServices = 22;
 
 struct Question {
     std::uint64_t number = 0;

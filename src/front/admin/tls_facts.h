@@ -12,6 +12,7 @@ namespace distkv::admin {
 struct TlsFacts {
     bool with_peers = false;
     bool with_clients = false;
+    bool is_insecure = false;  // The setting `insecure` is on.
     // When the first of the node's certificates expires. Null if it has none.
     std::function<time::WallTime()> expires = nullptr;
 

@@ -24,6 +24,10 @@ struct ProcessFacts {
     std::uint64_t limit_bytes = 0;  // Its memory.limit.
     time::Duration user_time{};
     time::Duration system_time{};
+    std::uint64_t virtual_bytes = 0;
+    std::uint64_t open_files_max = 0;
+    // Counts them. That may take a millisecond for each thousand.
+    std::uint64_t (*open_files)() = [] { return std::uint64_t{0}; };
 };
 // Returns nullopt if there is no process to ask.
 using AskProcess = std::function<std::optional<ProcessFacts>()>;
@@ -69,6 +73,10 @@ public:
     using AwaitOtherNodes = std::function<Task<void>(time::Budget)>;
     void set_await_other_nodes(AwaitOtherNodes await) { await_other_nodes_ = std::move(await); }
     Task<void> await_other_nodes(time::Budget budget);
+
+    // Adds what a user has changed to the cluster's events, in the background. Only a whole node
+    // does. Monitors in all regions can read the text, so it must have no secret, key or value.
+    std::function<void(std::string user, std::string text)> note_change = [](auto, auto) {};
 
     void set_explainer(Explainer explainer) { explainer_ = std::move(explainer); }
     [[nodiscard]] bool exports_traces() const { return explainer_.exports_traces(); }
