@@ -48,7 +48,10 @@ endif()
 # The sanitizers check more than these flags do, and cannot see into fortified calls.
 if(NOT DISTKV_SANITIZE)
   target_compile_options(distkv_flags INTERFACE
-    -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
+    # Guards each function that has a buffer larger than the one inside std::string. With "strong",
+    # nearly all are guarded, and a GET takes 6 % more instructions.
+    -fstack-protector --param=ssp-buffer-size=17
+    -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 endif()
 target_link_options(distkv_flags INTERFACE LINKER:-z,relro,-z,now,-z,noexecstack)
 
