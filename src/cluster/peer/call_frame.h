@@ -44,8 +44,10 @@ enum class Service : std::uint8_t {
     kChains = 18,
     kRequests = 19,
     kHearsay = 20,  // Only in a large cluster, and so from feature level 2 on.
+    kSigners = 21,  // From feature level 2 on.
+    kVitals = 22,   // Only nodes that know feature level 2 are asked.
 };
-inline constexpr std::size_t kServices = 21;
+inline constexpr std::size_t kServices = 23;
 
 struct Question {
     std::uint64_t number = 0;
