@@ -429,7 +429,7 @@ step_tenants() { timeout 120 tests/system/tenants.py; }
 # Installing rsyslog would start a service.
 step_system_log() {
     command -v rsyslogd >/dev/null || unpack rsyslog libestr0 libfastjson4 liblognorm5
-    timeout 180 tests/system/system_log.py
+    PATH=$PATH:$PWD/build/servers/usr/sbin timeout 180 tests/system/system_log.py
 }
 
 step_site_browser() { timeout 600 tests/system/site_in_browser.py; }

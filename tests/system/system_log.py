@@ -75,7 +75,8 @@ def check_syslog(stack, folder):
         'template(name="plain" type="string" string="%syslogfacility-text% %syslogtag%%msg%\\n")\n'
         f'if $programname != "rsyslogd" then action(type="omfile" file="{out}" template="plain")\n')
     modules, = rsyslogd.parents[1].glob("lib/*/rsyslog")
-    receiver = launch(stack, rsyslogd, "-n", "-iNONE", "-M", f"{modules}/", "-f", folder / "rsyslog.conf")
+    receiver = launch(stack, "env", f"LD_LIBRARY_PATH={modules.parent}", rsyslogd, "-n", "-iNONE",
+                      "-M", f"{modules}/", "-f", folder / "rsyslog.conf")
 
     def entries():
         lines = out.read_text().split("\n")[:-1]
