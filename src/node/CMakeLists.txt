@@ -1,5 +1,6 @@
 distkv_module(node LIBS tomlplusplus::tomlplusplus TEST_DEPS sim memory_cluster memory_engine
-  UNITS 2 UNOPTIMISED joining recovery settings views/routes.cc OPTIMISED settings/client_networks.cc
+  UNITS 2 UNOPTIMISED joining recovery settings views/routes.cc vitals
+  OPTIMISED settings/client_networks.cc
   EXCEPTIONS settings/file.cc
   PUBLIC assembly.h assembly/folders.h
     orphan_parts.h clients/command_json.h clients/commands_route.h

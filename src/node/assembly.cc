@@ -31,6 +31,8 @@
 #include "node/recovery/routes.h"
 #include "node/staleness.h"
 #include "node/views/routes.h"
+#include "node/vitals/events.h"
+#include "node/vitals/vitals.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -160,6 +162,7 @@ public:
           notary_(notary),
           requests_(running, options.distance_share),
           staleness_(running),
+          vitals_(running, staleness_, options.tls),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes,
                    running.served.databases()),
           checks_(running.world, running.directory.copy(), running.probes, watch),
@@ -192,7 +195,11 @@ public:
         CO_TRY(co_await cluster_.start(ports.cluster));
         co_return co_await http_.start();
     }
-    Task<void> sample_staleness() { return staleness_.run(); }
+    void begin_sampling(world::Scope& actors) {
+        actors.spawn("staleness", staleness_.run());
+        actors.spawn("vitals", vitals_.run());
+        actors.spawn("events", events_.run());
+    }
     Task<void> stop() {
         world::Scope all(running_.world.scheduler());
         all.spawn("stop_resp", resp_.stop());
@@ -286,6 +293,8 @@ private:
         std::ranges::move(view_routes(running, watch), std::back_inserter(all));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
+        std::ranges::move(vitals_.routes(), std::back_inserter(all));
+        events_.add_to(all);
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());
         return all;
     }
@@ -294,6 +303,8 @@ private:
     audit::Notary& notary_;
     Requests requests_;
     StalenessWatch staleness_;
+    Vitals vitals_;
+    EventNotes events_{running_};
     ServedRegions regions_;
     admin::HealthChecks checks_;
     bool has_served_ = false;
@@ -474,7 +485,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
     actors.spawn("room", room.run());
     actors.spawn("requests", front.requests().run());
     services.start(actors, running);
-    actors.spawn("staleness", front.sample_staleness());
+    front.begin_sampling(actors);
     actors.spawn("places", keep_places(running, watch));
     if (options.keeps_users) {  // Only such a node has a key.
         actors.spawn("notary", notary.run());

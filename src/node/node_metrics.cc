@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "admin/status/held_keys.h"
+#include "base/version.h"
 #include "directory/splits/splits.h"
 #include "orphans/list.h"
 #include "service/last_backup.h"
@@ -30,6 +31,28 @@ void write_backups(const Running& node, MetricsText& text) {
                                   : std::max(0.0, now - static_cast<double>(last)));
         }
     }
+}
+
+// These have the names that all of Prometheus's client libraries use.
+void write_process(const Running& node, MetricsText& text) {
+    text.family("distkv_build_info", Kind::kGauge, "Always 1. Its label is the node's version.");
+    text.sample({{"version", base::kVersion}}, 1);
+    const auto process = node.service.process();
+    if (!process) {
+        return;
+    }
+    text.family("process_cpu_seconds_total", Kind::kCounter, "User and system CPU time.");
+    text.sample({}, time::to_seconds(process->user_time + process->system_time));
+    text.one("process_resident_memory_bytes", Kind::kGauge, "Resident memory.",
+             process->resident_bytes);
+    text.one("process_virtual_memory_bytes", Kind::kGauge, "Virtual memory.",
+             process->virtual_bytes);
+    text.one("process_open_fds", Kind::kGauge, "Open files and sockets.", process->open_files());
+    text.one("process_max_fds", Kind::kGauge, "The limit on those.", process->open_files_max);
+    const time::WallTime start = node.world.wall_now() - node.service.up_for();
+    text.one("process_start_time_seconds", Kind::kGauge,
+             "When the node started, in seconds since 1970.",
+             start.time_since_epoch() / std::chrono::seconds(1));
 }
 
 void write_healing(const directory::State& state, MetricsText& text) {
@@ -192,6 +215,7 @@ void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
 }
 
 Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch, MetricsText& text) {
+    write_process(node, text);
     write_backups(node, text);
     write_healing(node.directory.state(), text);
     write_clocks(node, text);

@@ -42,6 +42,14 @@ std::map<StalenessWatch::Source, time::Duration> StalenessWatch::ages() const {
     return oldest;
 }
 
+std::optional<time::Duration> StalenessWatch::worst() const {
+    std::optional<time::Duration> found;
+    for (const auto& [source, age] : ages()) {
+        found = age == consistency::kAnyAge ? found : std::max(found, std::optional(age));
+    }
+    return found;
+}
+
 Task<void> StalenessWatch::run() {
     for (;;) {
         while (node_.directory.state().cluster().regions.size() < 2) {

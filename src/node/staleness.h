@@ -16,6 +16,8 @@ public:
     explicit StalenessWatch(Running& node) : node_(node) {}
 
     Task<void> run();
+    // Returns the greatest age that is known now.
+    [[nodiscard]] std::optional<time::Duration> worst() const;
     void write_metrics(metrics::MetricsText& text) const;
 
 private:

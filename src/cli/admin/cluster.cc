@@ -436,6 +436,7 @@ void add_cluster_verbs(AdminVerbs& verbs) {
               {"--region eu-west --host 10.0.2.2"});
     add_leaving_verbs(verbs, options);
     add_heal_verb(verbs);
+    add_nodes_verbs(verbs);
     verbs.add("move", "Move a replica of a partition to another node", options, cluster_move)
         .option({"--partition", "N"}, options.move.partition, "The partition")
         .required()

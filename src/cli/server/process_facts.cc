@@ -1,6 +1,7 @@
 #include "cli/server/process_facts.h"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,12 +14,33 @@ extern "C" [[gnu::weak]] void distkv_avoid_huge_pages();
 
 namespace distkv::cli {
 
+namespace {
+
+// Since Linux 6.2 the folder's size is that number, so nothing has to be listed.
+std::uint64_t count_open_files() {
+    struct stat folder{};
+    if (::stat("/proc/self/fd", &folder) == 0 && folder.st_size > 0) {
+        return folder.st_size;
+    }
+    std::error_code error;
+    std::uint64_t count = 0;
+    for (std::filesystem::directory_iterator each("/proc/self/fd", error);
+         each != std::filesystem::directory_iterator(); each.increment(error)) {
+        ++count;
+    }
+    return count;
+}
+
+}  // namespace
+
 std::optional<service::ProcessFacts> ask_process(std::uint64_t limit_bytes) {
     rusage usage{};
+    rlimit files{};
     std::uint64_t pages = 0;
     std::uint64_t resident_pages = 0;
     std::ifstream memory("/proc/self/statm");
-    if (::getrusage(RUSAGE_SELF, &usage) != 0 || !(memory >> pages >> resident_pages)) {
+    if (::getrusage(RUSAGE_SELF, &usage) != 0 || ::getrlimit(RLIMIT_NOFILE, &files) != 0 ||
+        !(memory >> pages >> resident_pages)) {
         return std::nullopt;
     }
     const auto span = [](timeval value) {
@@ -30,7 +52,10 @@ std::optional<service::ProcessFacts> ask_process(std::uint64_t limit_bytes) {
         .resident_bytes_peak = static_cast<std::uint64_t>(usage.ru_maxrss) * 1024,
         .limit_bytes = limit_bytes,
         .user_time = span(usage.ru_utime),
-        .system_time = span(usage.ru_stime)};
+        .system_time = span(usage.ru_stime),
+        .virtual_bytes = pages * static_cast<std::uint64_t>(::getpagesize()),
+        .open_files_max = files.rlim_cur,
+        .open_files = count_open_files};
 }
 
 std::uint64_t memory_offered(const std::filesystem::path& root) {

@@ -9,5 +9,6 @@ distkv_module(admin TEST_DEPS node sim memory_engine
     api/backups.h api/pending.h api/regions.h api/requests.h api/residency.h api/views.h
     keyspaces/history_text.h keyspaces/prefix_search.h
     keyspaces/less_protection.h keyspaces/new_keyspace.h routes/health_checks.h
-    routes/handlers.h routes/routes.h status/cluster_status.h status/held_keys.h status/region_watch.h
+    routes/handlers.h routes/routes.h status/cluster_info.h
+    status/cluster_status.h status/held_keys.h status/region_watch.h
     status/safety.h tls_facts.h)

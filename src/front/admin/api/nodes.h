@@ -1,6 +1,7 @@
 // The operations that say what each node uses, what it has served, and what has happened lately.
 #pragma once
 
+#include "admin/api/cluster.h"
 #include "admin/api/operation.h"
 
 namespace distkv::admin {
@@ -75,5 +76,123 @@ struct NodeList {
 inline constexpr Operation<NoFields, NodeList> kListNodes{
     {"listNodes", "GET", "/v1/cluster/nodes", Permission::kMonitor,
      "Shows each node's version, CPU, memory, disk, files, replicas, clock and certificate."}};
+
+struct ListSamples {
+    base::NodeId node = {};
+    std::uint64_t after_s = 0;
+    Fields fields() {
+        return {{"node", node, "The id of a node."},
+                in_query({"after_s", after_s, "Only those with a later at_s."}, "1800000000")};
+    }
+};
+
+// What one node has served in ten seconds, and how it was at their end.
+struct NodeSample {
+    std::uint64_t at_s = 0;
+    double requests_per_s = 0;
+    double errors_per_s = 0;
+    std::optional<std::int64_t> p50_us = {};
+    std::optional<std::int64_t> p99_us = {};
+    std::optional<std::int64_t> lag_us = {};
+    std::uint64_t disk_free_bytes = 0;
+    double cpu_cores = 0;
+    Fields fields() {
+        return {{"at_s", at_s, "Since 1970, by the node's clock. A multiple of 10."},
+                {"requests_per_s", requests_per_s, "The reads and writes of its clients."},
+                {"errors_per_s", errors_per_s, "Errors of commands, and statuses from 500 on."},
+                {"p50_us", p50_us, "Up to a quarter too high. Null without requests."},
+                {"p99_us", p99_us},
+                {"lag_us", lag_us, "Of the oldest copy that it leads. Null if none is known."},
+                {"disk_free_bytes", disk_free_bytes},
+                {"cpu_cores", cpu_cores}};
+    }
+};
+
+struct SampleList {
+    std::vector<NodeSample> samples = {};
+    Fields fields() { return {{"samples", samples, "Oldest first."}}; }
+};
+inline constexpr Operation<ListSamples, SampleList> kListSamples{
+    {"listSamples", "GET", "/v1/cluster/nodes/{node}/samples", Permission::kMonitor,
+     "Returns a node's requests, errors, latency, lag, disk and CPU of the last hour."}};
+
+struct ClientInfo {
+    std::uint64_t id = 0;
+    std::string address = {};
+    std::string name = {};
+    std::string user = {};
+    std::string keyspace = {};
+    std::int64_t age_s = 0;
+    std::int64_t idle_s = 0;
+    std::string command = {};
+    Fields fields() {
+        return {{"id", id},
+                {"address", address},
+                {"name", name},
+                {"user", user},
+                {"keyspace", keyspace},
+                {"age_s", age_s},
+                {"idle_s", idle_s},
+                {"command", command, "The name of its latest one."}};
+    }
+};
+
+struct ClientList {
+    std::vector<ClientInfo> clients = {};
+    Fields fields() { return {{"clients", clients, "The newest 200 at most, newest first."}}; }
+};
+inline constexpr Operation<NodeRequest, ClientList> kListClients{
+    {"listClients", "GET", "/v1/cluster/nodes/{node}/clients", Permission::kClusterAdmin,
+     "Lists the Redis clients of any node."}};
+
+struct CloseClient {
+    base::NodeId node = {};
+    std::uint64_t id = 0;
+    Fields fields() { return {{"node", node, "The id of a node."}, {"id", id, "The client's."}}; }
+};
+inline constexpr Operation<CloseClient, Changed> kCloseClient{
+    {"closeClient", "DELETE", "/v1/cluster/nodes/{node}/clients/{id}", Permission::kClusterAdmin,
+     "Closes the connection of a Redis client."}};
+
+// As directory::EventKind.
+enum class EventKind : std::uint8_t { kFailover, kSplit, kNode, kHealth, kChange };
+inline constexpr std::string_view kEventKindNames[] = {"failover", "split", "node", "health",
+                                                       "change"};
+inline Choices choices_of(EventKind /*tag*/) {
+    return kEventKindNames;
+}
+
+struct ListEvents {
+    std::optional<EventKind> kind = {};
+    std::uint64_t limit = 50;
+    Fields fields() {
+        return {in_query({"kind", kind}, "failover"), in_query({"limit", limit}, "50")};
+    }
+};
+
+struct EventInfo {
+    std::string time = {};
+    EventKind kind = EventKind::kChange;
+    std::string user = {};
+    std::string text = {};
+    Fields fields() {
+        return {{"time", time},
+                {"kind", kind},
+                {"user", user, "Empty if the cluster has acted by itself."},
+                {"text", text}};
+    }
+};
+
+struct EventList {
+    std::vector<EventInfo> events = {};
+    std::optional<std::string> warning = {};
+    Fields fields() {
+        return {{"events", events, "Newest first."},
+                maybe({"warning", warning, "Why some may be missing."})};
+    }
+};
+inline constexpr Operation<ListEvents, EventList> kListEvents{
+    {"listEvents", "GET", "/v1/cluster/events", Permission::kMonitor,
+     "Lists the latest failovers, splits, troubles of nodes, and changes with their users."}};
 
 }  // namespace distkv::admin

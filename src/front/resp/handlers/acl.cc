@@ -63,6 +63,9 @@ Task<Result<void>> set_user(Turn& turn) {
     const bool were_rules = done || done.error().code == Errc::kUnknown;
     turn.service.audit().note({AuditEntry::kAct, turn.client.login.user().name, turn.client.peer,
                                "acl|setuser", were_rules ? act : name + " (failed)"});
+    if (done) {  // Rules may name keys, so only the audit log has them.
+        turn.service.note_change(turn.client.login.user().name, "set user: name=" + name);
+    }
     co_return done;
 }
 
@@ -105,8 +108,15 @@ Task<void> acl_deluser(Turn& turn) {
         co_return;
     }
     turn.client.changes_users = true;
+    std::string change = "delete user:";
+    for (const std::string& name : names) {
+        change += " name=" + name;
+    }
     const auto count = co_await turn.service.users().remove(turn.client.login, std::move(names),
                                                             turn.service.budget());
+    if (count.value_or(0) > 0) {
+        turn.service.note_change(turn.client.login.user().name, std::move(change));
+    }
     count ? turn.out.integer(static_cast<std::int64_t>(*count))
           : turn.out.error(error_text(count.error(), true));
     after_change(turn, count.has_value());

@@ -179,6 +179,13 @@ Task<Result<void>> carry_out(Turn& turn) {
             {std::string(model::kNotifiedSetting), changes.events}};
         CO_TRY(co_await cluster.change_settings(std::move(one), budget));
     }
+    if (changes.limit.bytes || changes.limit.eviction || changes.events) {
+        std::string text = "config set: keyspace=" + std::string(turn.client.keyspace_name());
+        for (std::size_t i = 2; i + 1 < turn.words.size(); i += 2) {
+            text.append(" ").append(turn.words[i]).append("=").append(turn.words[i + 1]);
+        }
+        turn.service.note_change(turn.client.login.user().name, std::move(text));
+    }
     turn.service.tell_all(turn.client, [changes](RespService& there) {
         SlowLog& slow = there.statistics().slow;
         slow.slower_than_us = changes.slower_than_us.value_or(slow.slower_than_us);

@@ -1,0 +1,278 @@
+#include "node/vitals/vitals.h"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <ranges>
+
+#include "admin/status/cluster_info.h"
+#include "base/format.h"
+#include "resp/command_table.h"
+#include "resp/session.h"
+
+namespace distkv::node {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kSampleVitalsEvery = 10s;
+constexpr std::size_t kVitalsSamplesMax = 1h / kSampleVitalsEvery;
+constexpr time::Duration kVitalsWithin = 1500ms;
+constexpr std::size_t kListedClientsMax = 200;
+constexpr std::size_t kClientNameBytesMax = 128;
+
+constexpr char kAskVitals = 'v';
+constexpr char kAskSamples = 's';
+constexpr char kAskClients = 'c';
+constexpr char kAskToClose = 'x';
+
+// Three decimals keep the JSON short.
+double rate_of(double amount, time::Duration within) {
+    return std::round(1000 * amount / time::to_seconds(within)) / 1000;
+}
+
+// Fills in the requests that `now` has beyond `before`, and their percentiles.
+void count_requests(const metrics::Histogram& before, const metrics::Histogram& now,
+                    time::Duration within, admin::NodeSample& sample) {
+    std::vector<std::uint64_t> up_to;  // Each bucket with all before it.
+    std::uint64_t all = 0;
+    for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
+        up_to.push_back(all += now.count_in(bucket) - before.count_in(bucket));
+    }
+    const auto percentile = [&](std::uint64_t percent) {
+        const auto found = std::ranges::lower_bound(up_to, ((all * percent) + 99) / 100);
+        return time::to_micros(metrics::Histogram::end_of(found - up_to.begin()));
+    };
+    sample.requests_per_s = rate_of(static_cast<double>(all), within);
+    if (all > 0) {
+        sample.p50_us = percentile(50);
+        sample.p99_us = percentile(99);
+    }
+}
+
+std::vector<admin::ClientInfo> newest_clients(Running& node) {
+    const time::MonoTime now = node.world.mono_now();
+    std::vector<admin::ClientInfo> found;
+    for (const auto& [id, session] : node.service.sessions().by_id | std::views::reverse |
+                                         std::views::take(kListedClientsMax)) {
+        const resp::Connection& client = session->client();
+        const resp::Command* const last = session->watch().last();
+        if (client.outer == nullptr) {  // Else it serves one request over HTTP.
+            found.push_back({id, client.peer, client.name.substr(0, kClientNameBytesMax),
+                             client.login ? client.login.user().name : "",
+                             std::string(client.keyspace_name()), (now - client.since) / 1s,
+                             (now - session->watch().last_began()) / 1s,
+                             std::string(last == nullptr ? "" : last->name)});
+        }
+    }
+    return found;
+}
+
+bool close_client(std::uint64_t id, Running& node) {
+    resp::RespSession* const session = node.service.sessions().find(id);
+    if (session != nullptr) {
+        node.service.sessions().by_id.erase(id);
+        session->cancel();
+    }
+    return session != nullptr;
+}
+
+}  // namespace
+
+Vitals::Vitals(Running& node, const StalenessWatch& staleness, admin::TlsFacts tls)
+    : node_(node), staleness_(staleness), tls_(std::move(tls)) {
+    node.calls.serve(peer::Service::kVitals,
+                     [this](peer::Call&, Bytes question) { return serve(std::move(question)); });
+}
+
+// ---- Samples
+
+Vitals::Reading Vitals::read_reactor() {
+    const service::Counters& resp = node_.service.counters();
+    const service::HttpCounters& http = node_.service.http_counters();
+    Reading reading{resp.reads, resp.errors, resp.connections_open + http.connections_open,
+                    staleness_.worst()};
+    for (const metrics::Histogram* const more : {&resp.writes, &http.reads, &http.writes}) {
+        reading.times.add(*more);
+    }
+    for (const auto& [status, count] : http.answers) {
+        reading.errors += status >= 500 ? count : 0;
+    }
+    return reading;
+}
+
+Task<std::optional<Vitals::Reading>> Vitals::read_node() {
+    const auto each =
+        co_await reactors_.ask_all([](Vitals& there) { return there.read_reactor(); });
+    Reading sum;
+    for (const Reading& one : each) {
+        sum.times.add(one.times);
+        sum.errors += one.errors;
+        sum.connections += one.connections;
+        sum.lag = std::max(sum.lag, one.lag);
+    }
+    co_return each.size() == node_.world.reactor_count() ? std::optional(sum) : std::nullopt;
+}
+
+time::Duration Vitals::cpu_time() const {
+    const service::ProcessFacts process = node_.service.process().value_or(service::ProcessFacts());
+    return process.user_time + process.system_time;
+}
+
+// All nodes take their samples at the same times of day, so a chart can put them side by side.
+Task<void> Vitals::run() {
+    world::World& world = node_.world;
+    Reading before;
+    time::MonoTime began = world.mono_now();
+    time::Duration cpu = cpu_time();
+    while (world.is_first_reactor()) {
+        const time::Duration wall = world.wall_now().time_since_epoch();
+        const time::Duration due = ((wall + 1s) / kSampleVitalsEvery + 1) * kSampleVitalsEvery;
+        co_await world.sleep_for(due - wall);
+        const std::optional<Reading> now = co_await read_node();
+        if (!now) {
+            continue;
+        }
+        const time::Duration took = world.mono_now() - began;
+        const time::Duration busy = cpu_time() - cpu;
+        admin::NodeSample sample{
+            .at_s = static_cast<std::uint64_t>(due / 1s),
+            .errors_per_s = rate_of(static_cast<double>(now->errors - before.errors), took),
+            .lag_us = now->lag.transform([](time::Duration lag) { return time::to_micros(lag); }),
+            .disk_free_bytes = node_.room.free_bytes(),
+            .cpu_cores = rate_of(time::to_seconds(busy), took)};
+        count_requests(before.times, now->times, took, sample);
+        samples_.push_back(sample);
+        if (samples_.size() > kVitalsSamplesMax) {
+            samples_.pop_front();
+        }
+        before = *now;
+        began += took;
+        cpu += busy;
+    }
+}
+
+// ---- Answering other nodes, and this one
+
+Task<admin::NodeVitals> Vitals::own_vitals() {
+    const std::optional<Reading> reading = co_await read_node();
+    const service::ProcessFacts process = node_.service.process().value_or(service::ProcessFacts());
+    const auto* const own = node_.probes.gossip().last_of(node_.world.node());
+    co_return admin::NodeVitals{
+        .up_s = static_cast<std::uint64_t>(node_.service.up_for() / 1s),
+        .threads = node_.world.reactor_count(),
+        .cpu_cores = samples_.empty() ? 0 : samples_.back().cpu_cores,
+        .memory_bytes = process.resident_bytes,
+        .memory_limit_bytes = process.limit_bytes,
+        .disk_used_bytes = own == nullptr ? 0 : own->news.disk.used_bytes,
+        .disk_free_bytes = node_.room.free_bytes(),
+        .open_files = process.open_files(),
+        .open_files_max = process.open_files_max,
+        .connections = reading ? reading->connections : 0,
+        .connections_max = node_.service.http_counters().connections_max,
+        .certificate_expires_in_s = tls_.seconds_left(node_.world.wall_now()),
+        .insecure = tls_.is_insecure,
+        .peer_tls = tls_.with_peers,
+        .client_tls = tls_.with_clients};
+}
+
+Task<admin::ClientList> Vitals::own_clients() {
+    const auto each =
+        co_await node_.reactors.ask_all([](Running& there) { return newest_clients(there); });
+    admin::ClientList list{each | std::views::join | std::ranges::to<std::vector>()};
+    std::ranges::sort(list.clients, std::greater(), &admin::ClientInfo::id);
+    list.clients.resize(std::min(list.clients.size(), kListedClientsMax));
+    co_return list;
+}
+
+Task<Result<Bytes>> Vitals::serve(Bytes question) {
+    if (question.starts_with(kAskVitals)) {
+        co_return admin::to_json(co_await own_vitals()).line();
+    }
+    if (question.starts_with(kAskClients)) {
+        co_return admin::to_json(co_await own_clients()).line();
+    }
+    if (question.starts_with(kAskSamples)) {
+        const auto after_s = CO_TRY(admin::from_json<std::uint64_t>(question.substr(1)));
+        admin::SampleList list;
+        std::ranges::copy_if(
+            samples_, std::back_inserter(list.samples),
+            [after_s](const admin::NodeSample& one) { return one.at_s > after_s; });
+        co_return admin::to_json(list).line();
+    }
+    if (question.starts_with(kAskToClose)) {
+        const auto id = CO_TRY(admin::from_json<std::uint64_t>(question.substr(1)));
+        const bool was_open = CO_TRY(co_await node_.reactors.ask(
+            node_.service.sessions().reactor_of(id), std::bind_front(close_client, id)));
+        co_return admin::to_json(admin::Changed{was_open}).line();
+    }
+    co_return base::fail(Errc::kInvalid, "this node does not know that question; upgrade it");
+}
+
+// ---- For operators
+
+template <class Answer>
+Task<Result<Answer>> Vitals::ask(base::NodeId node, char letter, wire::Json request) {
+    const directory::Member* const member = node_.directory.state().find(node);
+    if (member == nullptr || member->is_removed()) {
+        co_return base::fail(Errc::kInvalid, fmt::format("the cluster has no node {}", node));
+    }
+    if (member->info.feature_level < model::kFeatureLevel2) {
+        co_return base::fail(Errc::kInvalid,
+                             fmt::format("node {} is too old to say that; upgrade it", node));
+    }
+    if (!node_.probes.is_up(node)) {
+        co_return base::fail(Errc::kRetry, fmt::format("node {} is not responding", node));
+    }
+    co_return admin::from_json<Answer>(
+        CO_TRY(co_await node_.calls.ask(world::control_address(node), peer::Service::kVitals,
+                                        letter + request.line(), kVitalsWithin)));
+}
+
+// A node whose full disk keeps its directory out of date answers too: it is needed most then.
+Task<Result<admin::NodeList>> Vitals::list_nodes(admin::Call& call) {
+    if (!node_.directory.state().exists()) {
+        co_return call.fail(http::Problem::kNotReady, "this node does not know its cluster yet");
+    }
+    admin::NodeList list{.answered_by = node_.world.node()};
+    for (const admin::NodeInfo& one :
+         admin::cluster_info(node_.directory.state(), node_.probes).nodes) {
+        list.nodes.push_back({one.node, one.region, one.state, one.up, one.software, one.replicas,
+                              one.leads, std::nullopt, one.clock_is_off});
+        if (one.clock_ahead_us || one.node == list.answered_by) {
+            const auto bounds = one.clock_ahead_us.value_or(std::vector<std::int64_t>{0});
+            list.nodes.back().clock_offset_us = std::midpoint(bounds.front(), bounds.back());
+        }
+    }
+    const auto add_vitals = [this](admin::NodeFacts& facts) -> Task<void> {
+        if (const auto its = co_await ask<admin::NodeVitals>(facts.node, kAskVitals, {})) {
+            facts.vitals = *its;
+        }
+    };
+    world::Scope asking(node_.world.scheduler());
+    for (admin::NodeFacts& facts : list.nodes) {
+        asking.spawn("ask_for_vitals", add_vitals(facts));
+    }
+    co_await asking.join();
+    co_return list;
+}
+
+std::vector<http::HttpRoute> Vitals::routes() {
+    using admin::Call;
+    return {route(admin::kListNodes, this,
+                  [](Vitals* self, admin::NoFields, Call& call) { return self->list_nodes(call); }),
+            route(admin::kListSamples, this,
+                  [](Vitals* self, admin::ListSamples wanted, Call&) {
+                      return self->ask<admin::SampleList>(wanted.node, kAskSamples, wanted.after_s);
+                  }),
+            route(admin::kListClients, this,
+                  [](Vitals* self, admin::NodeRequest wanted, Call&) {
+                      return self->ask<admin::ClientList>(wanted.node, kAskClients, {});
+                  }),
+            route(admin::kCloseClient, this, [](Vitals* self, admin::CloseClient wanted, Call&) {
+                return self->ask<admin::Changed>(wanted.node, kAskToClose, wanted.id);
+            })};
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,49 @@
+// What only a node itself knows: what it uses, what it has served in the last hour, and who its
+// clients are. Any node asks the others for these, so a browser needs to reach only one.
+//
+// A question (peer::Service::kVitals) is one letter and the request in JSON. The answer is JSON too.
+#pragma once
+
+#include <deque>
+
+#include "admin/api/nodes.h"
+#include "node/assembly.h"
+#include "node/staleness.h"
+
+namespace distkv::node {
+
+class Vitals {
+public:
+    // Each reactor has one. Only the first takes samples, and is asked.
+    Vitals(Running& node, const StalenessWatch& staleness, admin::TlsFacts tls);
+
+    Task<void> run();
+    std::vector<http::HttpRoute> routes();
+
+private:
+    // The counters since the start, of one reactor or of all.
+    struct Reading {
+        metrics::Histogram times;
+        std::uint64_t errors = 0;
+        std::uint64_t connections = 0;
+        std::optional<time::Duration> lag = {};
+    };
+    Reading read_reactor();
+    Task<std::optional<Reading>> read_node();  // nullopt: a reactor has not answered.
+    [[nodiscard]] time::Duration cpu_time() const;
+
+    template <class Answer>
+    Task<Result<Answer>> ask(base::NodeId node, char letter, wire::Json request);
+    Task<Result<Bytes>> serve(Bytes question);
+    Task<admin::NodeVitals> own_vitals();
+    Task<admin::ClientList> own_clients();
+    Task<Result<admin::NodeList>> list_nodes(admin::Call& call);
+
+    Running& node_;
+    const StalenessWatch& staleness_;
+    admin::TlsFacts tls_;
+    std::deque<admin::NodeSample> samples_;  // Oldest first.
+    world::Counterparts<Vitals> reactors_{node_.world, *this};
+};
+
+}  // namespace distkv::node
