@@ -14,7 +14,8 @@ export function query(parameters) {
   return given.length > 0 ? `?${new URLSearchParams(given)}` : '';
 }
 
-const noAnswer = () => Promise.reject(new Error('The server is not responding.'));
+const noAnswer = () => Promise.reject(
+    new Error('The node that served this page is not responding.'));
 
 // Returns the answer's JSON and headers. An error has the cluster's words, and its `problem`.
 export async function exchange(path, options = {}) {

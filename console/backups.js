@@ -1,14 +1,18 @@
 // The view "Backups": the age of each keyspace's last backup. Nodes do not know where backups are,
 // so the command line makes and restores them.
-import {withKeyspaces} from './cluster.js';
+import {status, withKeyspaces} from './cluster.js';
 import {h} from './dom.js';
 import {badge, card, hint, table} from './parts.js';
 import {span} from './words.js';
 
-const lateS = 2 * 3600; // As docs/operate/backup.md advises for an alert.
-
-const ageOf = ({backup_age_s: age}) => (age === null ? badge('never', 'warn')
-  : badge(age < 1 ? 'just now' : `${span(age * 1000)} ago`, age > lateS ? 'warn' : 'good'));
+// The status says which are overdue, so this view and the verdict agree.
+function ageOf({name, backup_age_s: age}) {
+  const state = status().data.keyspaces.find((each) => each.name === name)?.backup;
+  const ago = age < 1 ? 'just now' : `${span(age * 1000)} ago`;
+  return age === null ? badge('never', 'warn')
+    : state === 'overdue' ? badge(`overdue: ${ago}`, 'bad')
+    : badge(ago, state === 'current' && 'good');
+}
 
 const waysOf = ({mode, journal}) => (journal !== '0s'
   ? ['the changes since the last', 'any moment since the first run']

@@ -46,6 +46,10 @@ export function copiesIn(region) {
   };
 }
 
+// What is wrong with a node of the status; nothing if it is well.
+export const troubleOf = (node) => (node.disk_hangs ? 'disk hangs' : !node.up ? 'unreachable'
+  : node.disk_is_full ? 'disk full' : node.clock_is_off ? 'clock skew' : null);
+
 export const roleOf = (region) => (hasFault('kill', [region.name]) ? 'dead'
   : !region.healthy ? 'unreachable' : region.home_of.length > 0 ? 'home' : 'copy');
 

@@ -11,7 +11,8 @@ class Described {
 const isShown = (child) => child !== null && child !== undefined && child !== false && child !== '';
 
 // h('td.number', {title: 'reads'}, 7). The props may be left out. `key` names an element among its
-// siblings, so that it is not reused for another thing.
+// siblings, so that it is not reused for another thing. `draw` is a function that fills the element
+// by itself, as a library does.
 export function h(name, ...children) {
   const [tag, ...classes] = name.split('.');
   const props = children[0]?.constructor === Object ? children.shift() : {};
@@ -32,7 +33,7 @@ function setProp(element, name, value) {
     element[name] = value;
   } else if (value === null || value === undefined || value === false) {
     element.removeAttribute(name);
-  } else if (name !== 'key') {
+  } else if (name !== 'key' && name !== 'draw') {
     element.setAttribute(name, value === true ? '' : value);
   }
 }
@@ -44,7 +45,11 @@ function update(node, wanted) {
     }
     return;
   }
-  patch(node, wanted.children); // First, because the value of a select needs its options.
+  if (wanted.props.draw) {
+    wanted.props.draw(node);
+  } else {
+    patch(node, wanted.children); // First, because the value of a select needs its options.
+  }
   for (const name of Object.keys({...node.props, ...wanted.props})) {
     if (wanted.props[name] !== node.props?.[name]) {
       setProp(node, name, wanted.props[name]);

@@ -1,6 +1,8 @@
 // One key: its value in any type, its earlier versions, and its causal trace.
 import {ask, run, url} from './api.js';
 import {h} from './dom.js';
+import {editorOf} from './edit.js';
+import {isJson, jsonBlock} from './json.js';
 import {live} from './live.js';
 import {badge, card, data, empty, facts, form, hint, input, loaded, moment, opener, table}
   from './parts.js';
@@ -38,12 +40,12 @@ async function readString(read, key) {
     if (members !== undefined) {
       return {type: 'HyperLogLog', text: `about ${count(members, 'distinct member')}`};
     }
-    return {size: size(length), text,
+    return {size: size(length), text, whole: length > bytesMax ? undefined : start,
             note: length > bytesMax && `The first ${size(bytesMax)} are shown.`};
   } catch (error) {
     if (error.message.startsWith('SIBLINGS')) {
-      const [{values}] = await read(['SIBLINGS', 'GET', key]);
-      return {size: count(values.length, 'sibling'), columns: ['Concurrent value'],
+      const [{values, context}] = await read(['SIBLINGS', 'GET', key]);
+      return {size: count(values.length, 'sibling'), columns: ['Concurrent value'], context,
               rows: values.map((value) => [value])};
     }
     throw error;
@@ -67,13 +69,20 @@ async function readValue(keyspace, key, at) {
           note: rows.length < length && `${rows.length} of them are shown.`};
 }
 
-const value = ({type, ttlMs, size: amount, text, columns, rows, note}) => (type === 'none'
+function cell(element) {
+  const text = textOf(element);
+  return text.length <= bytesMax && isJson(text) ? jsonBlock(text) : data(text);
+}
+
+// A version of the past has no editor.
+const value = ({type, ttlMs, size: amount, text, columns, rows, note}, editor) => (type === 'none'
   ? empty('The key does not exist.', 'It was never written, was deleted, or has expired.')
-  : [facts([['Type', type], amount && ['Size', amount],
+  : [facts([['Type', isJson(text) ? 'string of JSON' : type], amount && ['Size', amount],
             ['Expires', ttlMs < 0 ? 'never' : `in ${span(ttlMs)}`]]),
-     rows ? table(columns.map((name, i) => [name, (row) => data(textOf(row[i]))]), rows)
-          : h('pre', text),
-     note && hint(note)]);
+     rows ? table([...columns.map((name, i) => [name, (row) => cell(row[i])]),
+                   ...editor?.columns ?? []], rows)
+          : isJson(text) ? jsonBlock(text) : h('pre', text),
+     note && hint(note), editor?.forms]);
 
 function history(keyspace, key, params) {
   if (keyspace.mode === 'active') {
@@ -134,10 +143,13 @@ export function keyDetails(keyspace, key, params) {
   const {name} = keyspace;
   const source = live(JSON.stringify(['value', name, key, params.at]),
                       {everyS: 2, load: () => readValue(name, key, params.at)});
+  const editor = !params.at && source.data && source.data.type !== 'none'
+    ? editorOf(name, key, source.data) : null;
   return h('div.stack.opened',
       card('value', [data(textOf(key)), params.at && [
         badge(['as of ', moment(params.at)], 'warn'),
-        h('a', {href: linkWith({at: null})}, 'Back to now')]], loaded(source, value)),
+        h('a', {href: linkWith({at: null})}, 'Back to now')], editor?.tools],
+           loaded(source, (found) => value(found, editor))),
       card('history', 'History', history(keyspace, key, params)),
       card('trace', 'Causal trace', trace(name, key, params)));
 }

@@ -1,22 +1,21 @@
-// The view "Keys": finds keys by a pattern, opens one, and runs commands.
-import {exchange, run, url} from './api.js';
+// The view "Keys": finds keys by a pattern, a prefix or their size, opens one, and runs commands.
+import {run} from './api.js';
 import {withKeyspaces} from './cluster.js';
 import {h} from './dom.js';
+import {afterWrite, write} from './edit.js';
 import {keyDetails} from './key.js';
 import {live} from './live.js';
-import {badge, card, chosenOf, data, empty, form, input, keyspaceChooser, loaded, opener, table}
+import {badge, card, chosenOf, data, empty, form, input, keyspaceChooser, loaded, opener, table, tabs}
   from './parts.js';
 import {go, linkTo, linkWith} from './route.js';
+import {keysWanted, largest, readLargest, readTree, tree} from './survey.js';
 import {shortened, textOf} from './words.js';
 
 const pageLength = 100;
 const scansMax = 20; // For one page. A rare pattern must not read a whole large keyspace unasked.
-let last = null; // The latest command: {keyspace, line, result, session}.
+let last = null; // The latest command: {keyspace, line, result}.
 
-async function scan(keyspace, match = '*', from = '0') {
-  // With its token, the list has what the latest command wrote, in any region.
-  const options = {headers: last?.session && {'X-DistKV-Session': last.session}};
-  last &&= {...last, session: null};
+async function scan(keyspace, {match = '*', from = '0'}, options) {
   const keys = [];
   let cursor = from;
   for (let scans = 0; scans < scansMax && keys.length < pageLength; scans++) {
@@ -34,12 +33,13 @@ async function scan(keyspace, match = '*', from = '0') {
   return {rows, next: cursor === '0' ? null : cursor};
 }
 
-function list({rows, next}, params) {
-  const openerOf = ({key, text}) => {
-    const named = key.$base64 ? {key64: key.$base64} : {key};
-    return opener(linkWith({key: null, key64: null, at: null, also: null, ...named}),
-                  named.key === params.key && named.key64 === params.key64, data(text));
-  };
+function openerFor(params, {key, text}) {
+  const named = key.$base64 ? {key64: key.$base64} : {key};
+  return opener(linkWith({key: null, key64: null, at: null, also: null, ...named}),
+                named.key === params.key && named.key64 === params.key64, data(text));
+}
+
+function list({rows, next}, params, openerOf) {
   return [
     rows.length > 0 ? table([['Key', openerOf], ['Type', ({type}) => badge(type), 'number']], rows,
                             ({text}) => ({key: text}))
@@ -63,24 +63,29 @@ function wordsOf(line) {
 
 async function runLine(keyspace, line) {
   last = null;
-  const {answer, headers} =
-      await exchange(url`/v1/commands/${keyspace}`, {json: {command: wordsOf(line)}});
-  last = {keyspace, line, result: answer.result, session: headers.get('X-DistKV-Session')};
+  last = {keyspace, line, result: await write(keyspace, wordsOf(line))};
 }
+
+// Each way to browse: what reads the keys, and what shows them.
+const ways = {list: [scan, list], tree: [readTree, tree], largest: [readLargest, largest]};
 
 export const keysView = (params) => withKeyspaces((keyspaces) => {
   const keyspace = chosenOf(keyspaces, params);
   const {name} = keyspace;
-  const page = live(JSON.stringify(['scan', name, params.match, params.from]),
-                    {everyS: Infinity, load: () => scan(name, params.match, params.from)});
+  const by = Object.hasOwn(ways, params.by) ? params.by : 'list';
+  const [read, show] = ways[by];
+  const page = live(
+      JSON.stringify([by, name, params.match, params.from, params.prefix, keysWanted(params)]),
+      {everyS: Infinity, load: () => read(name, params, afterWrite())});
   const key = params.key64 ? {$base64: params.key64} : params.key;
   return h('div.split',
-      card('keys', 'Browse',
-           form(({match}) => go(linkTo('keys', {keyspace: name, match})),
+      card('keys', ['Browse', tabs('by', Object.keys(ways).map((way) => [way]))],
+           form(({match}) => go(linkTo('keys', {keyspace: name, match, by: params.by})),
                 keyspaceChooser('keys', keyspaces, keyspace),
-                input('Pattern', 'match', {value: params.match ?? '', placeholder: 'user:*'}),
-                h('button', 'Find')),
-           loaded(page, (found) => list(found, params))),
+                by !== 'tree' && [
+                  input('Pattern', 'match', {value: params.match ?? '', placeholder: 'user:*'}),
+                  h('button', 'Find')]),
+           loaded(page, (found) => show(found, params, (row) => openerFor(params, row)))),
       h('div.stack',
         card('command', `Run a command in ${name}`,
              form(({line}) => runLine(name, line),
@@ -89,6 +94,6 @@ export const keysView = (params) => withKeyspaces((keyspaces) => {
              last?.keyspace === name &&
                  h('pre', {role: 'status'}, shortened(textOf(last.result), 4000))),
         key ? keyDetails(keyspace, key, params) : card('unopened', 'Key',
-            empty('Choose a key.', 'You see its value, its earlier versions, and who wrote it ' +
-                  'after what.'))));
+            empty('Choose a key.', 'You can change its value, and see its earlier versions ' +
+                  'and who wrote it after what.'))));
 });

@@ -3,9 +3,8 @@ import {isConfirmed} from './actions.js';
 import {ask} from './api.js';
 import {h} from './dom.js';
 import {live} from './live.js';
-import {badge, button, card, data, empty, form, hint, keyLink, loaded, moment, select, table}
+import {badge, button, card, data, empty, form, hint, keyLink, loaded, moment, select, table, tabs}
   from './parts.js';
-import {linkWith} from './route.js';
 import {number, textOr} from './words.js';
 
 const rules = {
@@ -72,10 +71,7 @@ function resolver(orphans) {
 
 export function orphansView(params) {
   const state = params.state === 'open' ? '&state=open' : '';
-  const tabs = h('div.buttons.tools', ['', 'open'].map((each) => h('a.tab',
-      {'href': linkWith({state: each}), 'aria-current': each === (params.state ?? '') && 'true'},
-      each || 'all')));
-  return card('orphans', ['Writes that a failover has lost', tabs],
+  return card('orphans', ['Writes that a failover has lost', tabs('state', [['all'], ['open']])],
       loaded(live(`/v1/orphans?limit=${rowsMax}${state}`, {everyS: 3}), (answer) =>
         [answer.orphans.length === 0
           ? empty(answer.resolved > 0 ? 'All orphans are resolved.' : 'No orphans are listed.',

@@ -1,7 +1,7 @@
 // The parts that views are made of.
 import {act} from './actions.js';
 import {h} from './dom.js';
-import {go, linkTo} from './route.js';
+import {go, linkTo, linkWith, route} from './route.js';
 import {clock, shortened, textOr} from './words.js';
 
 // `title` may be a list: the title, and what stands beside it.
@@ -36,11 +36,18 @@ export const table = (columns, rows, rowProps = () => ({})) => h('div.rows', h('
 export const opener = (href, isOpen, ...label) =>
     h('a.opener', {href, 'aria-current': isOpen && 'true'}, label);
 
+// Links that each set one parameter of the address. A choice is [value, label]; the first is the
+// default.
+export const tabs = (name, choices) => h('div.buttons.tools', choices.map(([value, label], i) =>
+    h('a.tab', {'href': linkWith({[name]: i > 0 && value}),
+                'aria-current': `${value}` === (route().params[name] ?? `${choices[0][0]}`) &&
+                    'true'}, label ?? value)));
+
 export const facts = (pairs) => h('dl', pairs.filter(Boolean).map(([name, value]) =>
     h('div', h('dt', name), h('dd', [value]))));
 
-export const meter = (share) =>
-    h('span.meter', {style: {'--share': `${100 * share}%`}, 'aria-hidden': 'true'});
+export const meter = (share, tone) => h('span.meter',
+    {'class': tone, 'style': {'--share': `${100 * share}%`}, 'aria-hidden': 'true'});
 
 export const keyLink = (keyspace, key, key64) =>
     h('a', {href: linkTo('keys', {keyspace, key, key64})}, data(textOr(key, key64)));

@@ -1,5 +1,5 @@
 // The view "Planet": the map, regions and links with their faults, scenarios and the time line.
-import {copiesIn, faults, hasFault, makeFault, regionList, regionNames, roleOf, status}
+import {copiesIn, faults, hasFault, makeFault, regionList, regionNames, roleOf, status, troubleOf}
   from './cluster.js';
 import {h} from './dom.js';
 import {live} from './live.js';
@@ -48,9 +48,8 @@ function traffic(region) {
 }
 
 function nodeOf(node, role) {
-  const state = role === 'dead' ? 'dead' : !node.up ? 'unreachable'
-    : node.clock_is_off ? 'clock skew' : node.disk_is_full ? 'disk full'
-    : node.disk_hangs ? 'disk hangs' : node.state === 'active' ? 'up' : node.state;
+  const state = role === 'dead' ? 'dead'
+    : troubleOf(node) ?? (node.state === 'active' ? 'up' : node.state);
   return h('li', {class: state === 'up' ? 'up' : 'trouble', title: node.http},
            `node ${node.node}`, state !== 'up' && ` ${state}`);
 }

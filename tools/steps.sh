@@ -373,6 +373,11 @@ step_recovery() { timeout 180 tests/system/try_page.py docs/operate/recovery.md;
 
 step_page() { timeout 300 tests/system/page.py; }
 step_page_deep() { timeout 600 tests/system/page.py --deep; }
+step_page_on_call() {
+    can_mount || { skip "root, and namespaces" && return; }
+    timeout 600 tests/system/page_on_call.py
+}
+step_console_page() { timeout 120 tests/system/try_page.py docs/guide/console.md; }
 step_shell() { timeout 180 tests/system/shell.py; }
 
 step_npm() {

@@ -144,8 +144,8 @@ class Browser:
         path.write_bytes(base64.b64decode(image["data"]))
 
     def has_no_complaints(self, *statuses):
-        """Fails after an exception, or an HTTP error with any other status."""
-        expected = f"status of ({'|'.join(map(str, statuses))})"
+        """Fails after an exception, or an HTTP error with any other status. "ERR_" is no answer."""
+        expected = f"(status of |net::)({'|'.join(map(str, statuses))})"
         others = {each for each in self.complaints if not re.search(expected, each)}
         if others:
             sys.exit("\n".join(others))

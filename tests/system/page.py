@@ -25,8 +25,12 @@ class Console(Browser):
         super().__init__()
         self.at, self.port, self.pictures = at, int(at.rpartition(":")[2]), pictures
         self.show("desk", "light")
-        self.tell("Page.navigate", url=f"http://{at}/")
+        self.open(at)
         self.wait("the page shows regions", is_shown("#regions > li"))
+
+    def open(self, at, view=""):
+        self.tell("Page.navigate", url="about:blank")  # Else only the view might change.
+        self.tell("Page.navigate", url=f"http://{at}/{view}")
 
     def visit(self, view):
         self.click(f"nav [href='#{view}']")
@@ -38,6 +42,9 @@ class Console(Browser):
         must(not self.value(says("body", r"undefined|NaN|\bnull\b|\[object|Invalid Date")),
              f"{name} shows a hole:\n{self.value('document.body.innerText')}")
         must(self.value(count("img", 0)), f"{name} has made an element of a value")
+        if self.pictures:
+            self.show("desk", "dark")
+            self.picture(self.pictures / f"{name}-dark.png")
         for size, theme in ("phone", "dark"), ("desk", "light"):
             self.show(size, theme)
             if self.pictures:
@@ -168,6 +175,79 @@ def browse_keys(page, redis):
     page.has_no_complaints(*USUAL)
 
 
+def edit_keys(page, redis):
+    def open_key(key):
+        page.value(f"location.hash = 'keys?key={key}'")
+        page.until(f"{key} opens", f"{says('#value h2', key)} && {is_shown('#delete')}")
+
+    def save(text):
+        page.fill("#editor", text=text)
+        page.click("#editor .main")
+
+    def becomes(words, wanted):
+        wait(f"{words} gives {wanted}", lambda: redis.ask(words.split()) == wanted)
+        print(f"ok: {words} gives {wanted}", flush=True)
+
+    redis.ask(["set", "doc", '{"id":12345678901234567890,"tags":[],"a":{"b":"x, y"}}', "ex", "900"])
+    open_key("doc")
+    page.wait("JSON is indented, and keeps a large number", json.dumps(
+        '{\n  "id": 12345678901234567890,\n  "tags": [],\n  "a": {\n    "b": "x, y"\n  }\n}') +
+        " === document.querySelector('#value .json').textContent")
+    page.click("#value .edit")
+    page.look("keys-json")
+    redis.ask(["set", "doc", "theirs", "keepttl"])
+    save("mine")
+    page.wait("an edit does not overwrite another's", says("#failed", "changed meanwhile"),
+              says("#value pre", "theirs"))
+    page.click("#editor button", "Cancel")
+    page.click("#value .edit")
+    save("mine")
+    becomes("get doc", "mine")
+    page.click("#expire button", "Never")  # It is there only if the key has kept its lifetime.
+    becomes("ttl doc", ":-1")
+    redis.ask(["rpush", "jobs", "first"])
+    for key, fields, rows, changed, words, wanted in (
+            ("user:1", {"Field": "zip", "Value": "1"}, 3, "Eve", "hmget user:1 age name zip",
+             ["*", "Eve", "Bob", "$-1"]),
+            ("ranks", {"Member": "bob", "Score": "9"}, 2, "2", "zrange ranks 0 -1 withscores",
+             ["*", "ada", "2"]),
+            ("jobs", {"Item": "second"}, 4, "zero", "lrange jobs 0 -1", ["*", "zero", "second", "first"]),
+            ("tags", {"Member": "wine"}, 2, None, "scard tags", ":1"),
+            ("log", {"Field": "level", "Value": "warn"}, 2, None, "xlen log", ":1")):
+        open_key(key)
+        page.fill("#add", **fields)
+        page.click("#add button")
+        page.until(f"{key} has a new element", count("#value tbody tr", rows))
+        page.click("#value tbody tr:last-child .delete")
+        page.confirm()
+        page.until(f"{key} has lost one", count("#value tbody tr", rows - 1))
+        if changed:
+            page.click("#value tbody .edit")
+            page.look(f"keys-{key.partition(':')[0]}")
+            save(changed)
+        becomes(words, wanted)
+    page.click("#delete")
+    page.confirm()
+    becomes("exists log", ":0")
+
+
+def survey_keys(page, redis):
+    redis.ask(["mset", *(word for i in range(4000) for word in (f"cart:{i % 4}:{i}", "x"))])
+    redis.ask(["set", "cart:1:large", "x" * 50_000])
+    page.click("#keys .tab", "tree")
+    page.wait("the tree says that it has read a part", says("#keys", r"cart: \d,\d+\+ .* Only"))
+    page.click("#more")
+    page.wait("and then all", says("#keys", "cart: 4,001 .* All"))
+    page.look("keys-tree")
+    page.click("#keys .opener", "cart:")
+    page.click("#more")
+    page.wait("a prefix opens", says("#keys", "cart:1: 1,001 .*cart:0: 1,000"))
+    page.click("#keys .tab", "largest")
+    page.wait("the largest key comes first", says("#keys tbody tr:first-child", r"cart:1:large 4\d\.\d KiB"))
+    page.look("keys-largest")
+    page.has_no_complaints(*USUAL)
+
+
 def see_heat(page, redis):
     slot = int(redis.ask(["cluster", "keyslot", "stock"])[1:])
     page.visit("partitions")
@@ -186,6 +266,9 @@ def see_heat(page, redis):
     page.wait("the hot partition is that of the hot key",
               says("#partitions dl", f"Slots {slot - slot % 2048} to .* node 1 in us-east"))
     page.look("partitions")
+    page.visit("events")
+    page.wait("the events have the splits, and who asked for them", says(
+        "#events", "has split; it now has 8 .* name=default partitions=8 .*default"))
 
 
 def follow_an_index(page):
@@ -309,7 +392,7 @@ def see_the_failover(page):
 
 def revive(page):
     page.click("li.dead .kill")
-    page.wait("it is revived", count(".dead", 0), count(".nodes .up", 3), count("#heal", 0))
+    page.wait("it is revived", count(".dead", 0), count("ul.nodes .up", 3), count("#heal", 0))
 
 
 def lose_writes(page):
@@ -339,6 +422,7 @@ def lose_writes(page):
 def resolve_orphans(page):
     page.click("#timeline a", "orphans")
     page.wait("the lost writes are listed", count("#orphans .apply", 3))
+    page.wait("the verdict names them", says("#verdict.bad", "orphans"), f"!{says('#verdict', 'Healthy')}")
     page.click("#orphans tr:has([href$='=a']) .apply")
     page.wait("one is applied", says("#orphans .badge", "applied"), count("#orphans .apply", 2))
     page.click("#orphans tr:has([href$='=b']) .discard")
@@ -450,6 +534,8 @@ def use(page, resp, is_deep):
     if is_deep:
         manage_keyspaces(page)
         browse_keys(page, Redis(resp))
+        edit_keys(page, Redis(resp))
+        survey_keys(page, Redis(resp))
         see_heat(page, Redis(resp))
         follow_an_index(page)
         back_up(page)

@@ -35,6 +35,7 @@ make_tree() {
     install -D -m 644 -t "$tree/share/distkv/monitoring" monitoring/*
     cp -r tools/package/debian "$WORK"
     licences_of "${LINKED_IN[@]}" >>"$WORK/debian/copyright"
+    { printf '\n---- uPlot\n\n' && cat console/vendor/uPlot.LICENSE; } >>"$WORK/debian/copyright"
 }
 
 make_debian_package() {

@@ -1,7 +1,7 @@
 # Compiles the files of console/ into the program: routes/console.cc includes this header.
 set(page_header ${CMAKE_CURRENT_BINARY_DIR}/generated/http/console_files.h)
 set(page_files "")
-file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/console/*)
+file(GLOB_RECURSE files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/console/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})
 foreach(file IN LISTS files)
   file(READ ${file} text)

@@ -18,7 +18,8 @@ struct PageFile {
 Bytes type_of(ByteView name) {
     return name.ends_with(".html")  ? "text/html; charset=utf-8"
            : name.ends_with(".css") ? "text/css; charset=utf-8"
-                                    : "text/javascript; charset=utf-8";
+           : name.ends_with(".js") ? "text/javascript; charset=utf-8"
+                                    : "text/plain; charset=utf-8";
 }
 
 constexpr ByteView kPolicy =
@@ -58,7 +59,7 @@ HttpRoute page_files_route() {
             },
             .permission = Permission::kAnyone,
             .name = "getConsoleFile",
-            .answers = {{200, {"Html", "Css", "JavaScript"}}}};
+            .answers = {{200, {"Html", "Css", "JavaScript", "Text"}}}};
 }
 
 }  // namespace distkv::http
