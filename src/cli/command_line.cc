@@ -200,7 +200,7 @@ public:
               add_explain_verbs,     add_txn_verbs,      add_idempotency_verbs, add_lock_verbs,
               add_reservation_verbs, add_id_verbs,       add_saga_verbs,        add_stream_verbs,
               add_view_verbs,        add_index_verbs,    add_migrate_verbs,     add_audit_verbs,
-              add_residency_verb,    advise::add_verbs,  add_debug_verbs}) {
+              add_residency_verb,    add_secrets_verbs,  advise::add_verbs,     add_debug_verbs}) {
             if (find_verb(app_, verb) != nullptr) {
                 return;
             }

@@ -24,6 +24,7 @@
 #include "node/clients/served_regions.h"
 #include "node/explain/requests.h"
 #include "node/hang_watch.h"
+#include "node/joining/invitations.h"
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
@@ -158,6 +159,9 @@ public:
           const AssemblyOptions& options)
         : running_(running),
           notary_(notary),
+          secrets_(
+              {running.world, running.directory, running.probes, running.calls, running.service},
+              options.admission),
           requests_(running, options.distance_share),
           staleness_(running),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes,
@@ -214,6 +218,7 @@ public:
         cluster_.set_connections_max(most);
         http_.set_connections_max(most);
     }
+    [[nodiscard]] SecretsKeeper& secrets() { return secrets_; }
     [[nodiscard]] Requests& requests() { return requests_; }
     [[nodiscard]] Ports ports() const {
         return {.peer = 0, .resp = resp_.port(), .http = http_.port(), .cluster = cluster_.port()};
@@ -223,7 +228,7 @@ private:
     Task<void> write_metrics(admin::RegionWatch& watch, admin::TlsFacts tls,
                              metrics::MetricsText& text) {
         transactions_.write_metrics(text);
-        write_expiry(tls, text);
+        write_secrets(running_, tls, text);
         co_await write_node_metrics(running_, watch, text);
         co_await write_own_metrics(text);
         const auto of_other = [](Front& there) -> Task<Result<metrics::MetricsText>> {
@@ -278,11 +283,10 @@ private:
                                  [&running] { return parked_library(running); }};
         std::ranges::move(admin::routes(parts), std::back_inserter(all));
         std::ranges::move(audit::routes(parts, notary_), std::back_inserter(all));
-        std::ranges::move(join_routes({running.world, running.directory, running.service,
-                                       options.admission, options.tls}),
-                          std::back_inserter(all));
+        all.append_range(join_routes({secrets_, options.tls}));
+        all.append_range(secrets_routes(secrets_));
         all.push_back(requests_.route());
-        all.push_back(meet_route(options.meeting, running.directory));
+        all.push_back(meet_route(options.meeting, secrets_));
         std::ranges::move(view_routes(running, watch), std::back_inserter(all));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
@@ -292,6 +296,7 @@ private:
 
     Running& running_;
     audit::Notary& notary_;
+    SecretsKeeper secrets_;
     Requests requests_;
     StalenessWatch staleness_;
     ServedRegions regions_;
@@ -419,7 +424,8 @@ void enter_cluster(Running& running, world::Scope& actors, Front& front, Assembl
     actors.spawn("announcement",
                  announce(world, [&front] { return front.waits_for(); }, info.endpoints));
     actors.spawn("enrolment", enrol(running, options.enrolment, enrolled));
-    actors.spawn("meeting", find_others(world, running.directory, options.meeting));
+    actors.spawn("meeting", find_others(front.secrets(), options.meeting));
+    actors.spawn("secrets", front.secrets().run());
 }
 
 Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion companion) {

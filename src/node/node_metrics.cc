@@ -4,6 +4,7 @@
 #include <map>
 #include <ranges>
 
+#include "admin/secrets/trust.h"
 #include "admin/status/held_keys.h"
 #include "directory/splits/splits.h"
 #include "orphans/list.h"
@@ -183,7 +184,10 @@ void write_safety(const Running& node, const admin::Safety& safety, admin::Regio
 
 }  // namespace
 
-void write_expiry(const admin::TlsFacts& tls, MetricsText& text) {
+void write_secrets(const Running& node, const admin::TlsFacts& tls, MetricsText& text) {
+    text.one("distkv_secrets_warnings", Kind::kGauge,
+             "What `distkv secrets status` warns of, such as removed nodes that know the secrets.",
+             admin::secrets_warnings(node.directory.state(), node.service, tls).size());
     if (tls.expires) {
         text.one("distkv_certificate_expiry_timestamp_seconds", Kind::kGauge,
                  "When the first of this node's TLS certificates expires, in seconds since 1970.",

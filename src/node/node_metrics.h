@@ -15,6 +15,6 @@ Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch,
 
 void write_client_errors(const Running& node, metrics::MetricsText& text);
 void write_signing(const Running& node, const audit::Notary& notary, metrics::MetricsText& text);
-void write_expiry(const admin::TlsFacts& tls, metrics::MetricsText& text);
+void write_secrets(const Running& node, const admin::TlsFacts& tls, metrics::MetricsText& text);
 
 }  // namespace distkv::node

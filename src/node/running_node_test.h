@@ -28,7 +28,7 @@ inline AssemblyOptions founder(const std::string& secret) {
                                                         .feature_level = model::kFeatureLevelKnown,
                                                         .partitions = 4}};
     options.admission = {.secrets = {.secret = secret}};
-    options.meeting = {.cluster = {7}, .secret = secret, .endpoints = {}};
+    options.meeting = {.cluster = {7}, .endpoints = {}};
     options.contacts = {{.node = {1}, .replica = {}, .endpoint = "node-1:7400"}};
     options.open_engine = [](world::World& world) {
         return []([[maybe_unused]] world::World& its)

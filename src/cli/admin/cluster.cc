@@ -35,6 +35,7 @@ struct ClusterOptions {
     std::string confirm;
     Machine added;
     std::uint64_t hours = 1;
+    std::optional<std::uint64_t> uses;
 };
 
 // A node that others still hear is not gone; only a link is.
@@ -227,7 +228,7 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
                                const Output& output) {
     const Machine machine = CO_TRY(Machine::named(options.added.region, options.added.host));
     const admin::Invitation invited =
-        CO_TRY(co_await client.ask(admin::kInviteNode, {options.hours * 3600}));
+        CO_TRY(co_await client.ask(admin::kInviteNode, {options.hours * 3600, options.uses}));
     const bool is_local = std::ranges::all_of(invited.join, [](const std::string& address) {
         const auto at = world::parse_endpoint(address);
         return at && node::is_loopback(at->host);
@@ -432,6 +433,8 @@ void add_cluster_verbs(AdminVerbs& verbs) {
         .required()
         .option({"--hours", "N"}, options.hours, "The time that it has to join (default 1)",
                 {1, admin::kTokenSecondsMax / 3600})
+        .option({"--uses", "N"}, options.uses, "How many nodes the token admits (default 1)",
+                {1, directory::kNodesMax})
         .help("Save them on the new machine as /etc/distkv/node.toml, and start its node.",
               {"--region eu-west --host 10.0.2.2"});
     add_leaving_verbs(verbs, options);

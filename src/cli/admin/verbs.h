@@ -63,6 +63,7 @@ private:
 
 void add_cluster_verbs(AdminVerbs& verbs);
 void add_heal_verb(AdminVerbs& verbs);  // To the family that add_cluster_verbs() begins.
+void add_secrets_verbs(AdminVerbs& verbs);
 void add_keyspace_verbs(AdminVerbs& verbs);
 void add_delete_keys_verb(AdminVerbs& verbs);  // To the family of add_keyspace_verbs().
 void add_region_verbs(AdminVerbs& verbs);

@@ -60,16 +60,26 @@ std::size_t reactors_wanted(const Settings& settings) {
 
 Task<Result<Identity>> become_member(World& world, const Settings& settings, Identity identity,
                                      std::string token) {
-    node::Admitted admitted = CO_TRY(co_await node::ask_to_join(
-        world, join_endpoints(settings),
-        {.token = std::move(token),
-         .incarnation = identity.incarnation,
-         .region = settings.region,
-         .info = info_of(settings),
-         .peers_speak_tls = settings.peers_speak_tls(),
-         .needs_authority = settings.makes_its_certificate() && settings.tls_ca_key.empty()},
-        time::Budget::starting(world.mono_now(), kJoinsFor)));
-    CO_TRY(save_secrets(settings, admitted.secrets, admitted.member.node));
+    const node::JoinAsk ask{
+        .token = std::move(token),
+        .incarnation = identity.incarnation,
+        .region = settings.region,
+        .info = info_of(settings),
+        .peers_speak_tls = settings.peers_speak_tls(),
+        .needs_authority = settings.makes_its_certificate() && settings.tls_ca_key.empty()};
+    const std::vector<std::string> endpoints = join_endpoints(settings);
+    const time::Budget budget = time::Budget::starting(world.mono_now(), kJoinsFor);
+    node::Admitted admitted = CO_TRY(co_await node::ask_to_join(world, endpoints, ask, budget));
+    const node::ClusterSecrets& secrets = admitted.secrets;
+    CO_TRY(save_secrets(settings, secrets, admitted.member.node));
+    if (settings.makes_its_certificate() && !secrets.authority.empty() &&
+        secrets.authority_key.empty()) {
+        FileKeyring keyring(settings, admitted.member.node);
+        const node::CertificateRequest request = CO_TRY(keyring.request(true));
+        const std::string certificate =
+            CO_TRY(co_await node::ask_for_certificate(world, endpoints, ask, request, budget));
+        CO_TRY(keyring.install(certificate));
+    }
     identity.member = std::move(admitted.member);
     identity.member->is_locked = settings.is_exposed();
     CO_TRY(co_await node::save_identity(world, identity));

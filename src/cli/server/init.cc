@@ -65,15 +65,12 @@ Result<time::WallTime> time_of_this_machine() {
 Folder files_for(const std::vector<Machine>& machines, time::WallTime token_expires) {
     const os::Credentials authority = make_cluster_authority();
     const std::string password = os::random_secret() + "\n";
-    const std::string token =
-        node::JoinToken{os::fingerprint_of(authority.certificate), token_expires}.signed_with(
-            secret_from_authority_key(authority.key));
     Folder files{{"ca.pem", authority.certificate}, {"password", password}};
     for (const Machine& machine : machines) {
         const std::filesystem::path its = machine.host;
         files[its / "ca.pem"] = authority.certificate;
-        files[its / "password"] = password;
         if (&machine == &machines.front()) {
+            files[its / "password"] = password;
             files[its / "ca.key"] = authority.key;
             files[its / "node.toml"] = machine.settings({}, true) +
                                        "password_file = \"/etc/distkv/password\"\n\n[tls]\n"
@@ -87,7 +84,9 @@ Folder files_for(const std::vector<Machine>& machines, time::WallTime token_expi
                 join.push_back(other.http());
             }
         }
-        files[its / "token"] = token + "\n";
+        const node::JoinToken token{os::fingerprint_of(authority.certificate), token_expires, 1,
+                                    os::random_secret().substr(0, 16)};
+        files[its / "token"] = token.signed_with(secret_from_authority_key(authority.key)) + "\n";
         files[its / "node.toml"] =
             machine.settings(join, true) + "token_file = \"/etc/distkv/token\"\n";
     }

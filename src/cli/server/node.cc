@@ -11,6 +11,7 @@
 #include "cli/server/enter.h"
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
+#include "cli/server/reset_password.h"
 #include "cli/server/secrets.h"
 #include "cli/server/self_report.h"
 #include "node/joining/identity.h"
@@ -187,10 +188,10 @@ Result<std::vector<model::SettingChange>> first_settings(const Settings& setting
 
 class ServerNode::Parts {
 public:
-    Parts(ServerOptions options, Identity identity, node::Admission admission)
+    Parts(ServerOptions options, Identity identity, OpenSecrets secrets)
         : options_(std::move(options)),
           identity_(std::move(identity)),
-          admission_(std::move(admission)) {}
+          secrets_(std::move(secrets)) {}
 
     Result<void> start() {
         const Settings& settings = options_.settings;
@@ -234,6 +235,7 @@ public:
                 .with_clients = settings.clients_speak_tls(),
                 .is_insecure = settings.insecure};
         if (tls_.with_peers) {
+            secrets_.keyring->serve(*node_);
             tls_.expires = [node = node_.get()] {
                 return node->certificates_expire().value_or(time::WallTime::max());
             };
@@ -289,10 +291,8 @@ private:
                                      .busy_percent = settings.split_busy_percent};
         assembly.contacts = member.seats;
         assembly.tls = tls_;
-        assembly.admission = admission_;
-        assembly.meeting = {.cluster = member.cluster,
-                            .secret = admission_.secrets.secret,
-                            .endpoints = join_endpoints(settings)};
+        assembly.admission = secrets_.admission;
+        assembly.meeting = {.cluster = member.cluster, .endpoints = join_endpoints(settings)};
         assembly.enrolment.info.reactors = reactors_.wanted;
         share_memory(options_, memory_, its_world, assembly);
         assembly.resp = {.endpoint = tls_.endpoint(settings.listen_resp),
@@ -344,6 +344,7 @@ private:
         const bool is_exposed = options_.settings.is_exposed();
         people.spawn("identity", keep_identity(running, identity_, is_exposed));
         people.spawn("warnings", keep_warning(running, tls_, is_exposed));
+        people.spawn("resets", serve_password_resets(running, identity_.incarnation));
         if (options_.companion) {
             people.spawn("companion", options_.companion(running));
         }
@@ -417,14 +418,8 @@ private:
         if (!options_.settings.peers_speak_tls()) {
             co_return;
         }
-        const auto reloaded = co_await world::off_reactor(
-            world,
-            [node = node_.get(), settings = options_.settings, secrets = admission_.secrets,
-             id = world.node()]() -> Result<void> {
-                Result<void> renewed = renew_certificate(settings, secrets, id);
-                TRY(node->reload_certificates());
-                return renewed;
-            });
+        const auto reload = [keyring = secrets_.keyring] { return keyring->reload(); };
+        const Result<void> reloaded = co_await world::off_reactor(world, reload);
         if (reloaded) {
             world.log().info("certificates_reloaded", {});
         } else {
@@ -446,7 +441,7 @@ private:
 
     ServerOptions options_;
     Identity identity_;
-    node::Admission admission_;
+    OpenSecrets secrets_;
     admin::TlsFacts tls_;
     std::optional<std::vector<model::SettingChange>> first_settings_;  // Only if it founds.
     ReactorCounts reactors_;
@@ -478,9 +473,9 @@ Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     if (!identity) {
         return std::unique_ptr<ServerNode>();
     }
-    node::Admission admission = TRY(open_secrets(options.settings, *identity->member));
+    OpenSecrets secrets = TRY(open_secrets(options.settings, *identity->member));
     auto parts =
-        std::make_unique<Parts>(std::move(options), *std::move(identity), std::move(admission));
+        std::make_unique<Parts>(std::move(options), *std::move(identity), std::move(secrets));
     TRY(parts->start());
     return std::unique_ptr<ServerNode>(new ServerNode(std::move(parts)));
 }

@@ -12,6 +12,7 @@
 #include "cli/options.h"
 #include "cli/server/cert.h"
 #include "cli/server/init.h"
+#include "cli/server/reset_password.h"
 #include "cli/server/router.h"
 #include "cli/server/server.h"
 
@@ -162,6 +163,20 @@ void add_cert_verb(Verb program) {
         .required();
 }
 
+void add_reset_password_verb(Verb program) {
+    auto& into = program.keep<ResetPassword>();
+    program
+        .add("reset-password", "Give a user a new password, on the machine of a running node",
+             "Run it as the node's own system user. It needs no login, and works over no network. "
+             "The user keeps its rights, and loses its other passwords. The audit log notes it.",
+             "Try:\n  sudo -u distkv distkv reset-password --data /var/lib/distkv")
+        .option({"user", "USER"}, into.user, "The name of the user (default `default`)")
+        .option({"--data", "DIR"}, into.data, "The data directory of the node")
+        .required()
+        .json()
+        .runs(run_reset_password, into);
+}
+
 }  // namespace
 
 void add_server_verbs(Verb program) {
@@ -170,6 +185,7 @@ void add_server_verbs(Verb program) {
     add_server_verb(program);
     add_router_verb(program);
     add_cert_verb(program);
+    add_reset_password_verb(program);
 }
 
 }  // namespace distkv::cli

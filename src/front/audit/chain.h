@@ -50,17 +50,26 @@ struct Chain {
     bool operator==(const Chain&) const = default;
 };
 
+// A key that its node has replaced (signing_key.h).
+struct FormerKey {
+    std::string key;
+    std::string signature;
+    admin::Fields fields() { return {{"key", key}, {"signature", signature, "Of the next key."}}; }
+};
+
 // A chain, signed by its node.
 struct Statement {
     base::NodeId node;
     std::string key;
     std::string chain;
     std::string signature;
+    std::optional<std::vector<FormerKey>> former_keys = {};
     admin::Fields fields() {
         return {{"node", node},
                 {"key", key, "The node's public key, Ed25519. All three are in base64."},
                 {"chain", chain},
-                {"signature", signature}};
+                {"signature", signature},
+                admin::maybe({"former_keys", former_keys, "The latest first."})};
     }
 
     static Statement of(const Chain& chain, const wire::Digest& private_key);

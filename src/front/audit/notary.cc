@@ -170,7 +170,7 @@ Task<void> Notary::follow(GroupId group, Followed& one) {
 
 Task<Result<void>> Notary::load(Followed& one) {
     if (!key_) {
-        key_ = wire::digest_of(CO_TRY(co_await world_.disk().read_all(kKeyFile, 1024)));
+        key_ = CO_TRY(co_await SigningKey::read(world_));
     }
     const auto text =
         co_await world_.disk().read_all(file_of(world_, one.chain), kStatementBytesMax);
@@ -239,8 +239,8 @@ Task<Result<void>> Notary::save(Followed& one) {
     const bool has_grown = chain.links.back().hash != one.saved->links.back().hash;
     if (chain.journal_ms != one.saved->journal_ms ||
         (has_grown && world_.mono_now() >= one.save_from)) {
-        CO_TRY(co_await world_.disk().replace(
-            file_of(world_, chain), admin::to_json(Statement::of(chain, *key_)).line() + '\n'));
+        CO_TRY(co_await world_.disk().replace(file_of(world_, chain),
+                                              admin::to_json(key_->sign(chain)).line() + '\n'));
         one.saved = chain;
         one.save_from = world_.mono_now() + kSaveEvery;
     }
@@ -299,6 +299,9 @@ Task<Result<Bytes>> Notary::serve(peer::Call& call, Bytes bytes) {
 }
 
 Task<Result<Statement>> Notary::sign_now(GroupId group) {
+    if (Result<SigningKey> present = co_await SigningKey::read(world_)) {  // It may be replaced.
+        key_ = *std::move(present);
+    }
     const Hlc wanted = std::max(parts_.cluster.now(), newest_of(group));
     for (const auto due = world_.mono_now() + kAnswerWithin;;
          co_await world_.sleep_for(kLookAgainAfter)) {
@@ -309,7 +312,7 @@ Task<Result<Statement>> Notary::sign_now(GroupId group) {
         }
         Followed& one = found->second;
         if (is_due || one.chain.until() >= wanted) {
-            co_return Statement::of(one.chain, *key_);
+            co_return key_->sign(one.chain);
         }
         one.wanted = std::max(one.wanted, wanted);
         one.asked.wake_all();

@@ -1,7 +1,7 @@
 // The part of a node that signs. It follows the journal of each audited replica here, up to the
 // safe time, and keeps its chain. No write waits for it.
 //
-//     signing.key             in the data directory; the program makes it (cli/server/secrets.h)
+//     signing.key             in the data directory (signing_key.h); the program makes it
 //     chains/KEYSPACE-SLOT    the last statement, in JSON; replaced at most once a minute
 //
 // A crash loses no more than work: the chain goes on from the file.
@@ -10,14 +10,12 @@
 #include <map>
 #include <optional>
 
-#include "audit/chain.h"
+#include "audit/signing_key.h"
 #include "control/probes/probes.h"
 #include "partition/read/own_journal.h"
 #include "service/cluster.h"
 
 namespace distkv::audit {
-
-inline constexpr const char* kKeyFile = "signing.key";
 
 Bytes encode(const partition::OwnPage& page);
 Result<partition::OwnPage> decode_own_page(ByteView bytes);
@@ -84,7 +82,7 @@ private:
 
     Parts parts_;
     world::World& world_ = parts_.world;
-    std::optional<wire::Digest> key_;
+    std::optional<SigningKey> key_;
     std::map<base::GroupId, Followed> followed_;
 };
 

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "audit/notary.h"
+#include "audit/signing_key.h"
 #include "base/digits.h"
 #include "base/format.h"
 #include "base/glob.h"
@@ -241,7 +242,8 @@ void add_later(const std::vector<Statement>& later, const Anchor& anchor, Chains
             add_note(verified, fmt::format("Node {} is not in the anchor, so what it signs does "
                                            "not count.",
                                            statement.node));
-        } else if (!chain || known->key != statement.key || !chains.contains(chain->slots.from)) {
+        } else if (!chain || !is_signed_in_line_of(statement, known->key) ||
+                   !chains.contains(chain->slots.from)) {
             add_finding(verified, {Verdict::kTampered,
                                    fmt::format("node {} no longer signs with the key in the anchor",
                                                statement.node)});

@@ -27,6 +27,7 @@
     X(active_keeps_headers, "the header of a deleted key is never collected")                      \
     X(active_logs_no_loser, "a merge hides a value, and leaves no row in the conflict log")        \
     X(active_sells_anothers_rights, "a region sells all that an escrow counter shows")             \
+    X(secrets_forget_absent_members, "a member that has missed a replacement is locked out")       \
     X(backup_omits_hidden_keys, "a backup lacks escrow counters, locks and their kin")             \
     X(snapshot_plays_from_its_end, "a feed skips the changes that were made during its scan")      \
     X(fill_ignores_the_cursor, "a repeated batch of an import is applied again")                   \

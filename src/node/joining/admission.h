@@ -1,16 +1,24 @@
-// What a node needs to let others in. Every member has the same secrets, from the node that let it
-// in. See docs/decisions/0035-safe-by-default.md.
+// What a node needs to let others in. See docs/decisions/0035-safe-by-default.md.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <string>
+#include <string_view>
 
 namespace distkv::node {
 
+class Keyring;
+
+inline constexpr const char* kSecretFile = "secret";  // In the data directory.
+
+// Every member has the same, from the node that let it in.
 struct ClusterSecrets {
     std::string secret;  // Signs tokens (token.h), and proves membership when nodes meet.
-    // The authority that nodes make their certificates with, as PEM. Empty if they have no TLS, or
-    // if their operator brings the certificates.
+    // The authorities that sign the certificates of nodes, as PEM. Empty if they have no TLS, or if
+    // their operator brings the certificates.
     std::string authority = {};
+    // Only below feature level 2: release 1.0 has no signers, and every node signs for itself.
     std::string authority_key = {};
 
     bool operator==(const ClusterSecrets&) const = default;
@@ -18,11 +26,13 @@ struct ClusterSecrets {
 
 struct Admission {
     ClusterSecrets secrets;
-    std::string fingerprint = {};  // For tokens.
+    std::shared_ptr<Keyring> keyring = nullptr;  // Null without TLS.
+    // Returns what nobody can predict. If null, the world's generator is used, as in a simulation.
+    std::function<std::string()> draw_secret = nullptr;
     // New nodes need a certificate from their operator before they can ask to join.
     bool needs_certificate = false;
-    std::string verifies_clients =
-        "off";  // The setting client_tls.verify, which they should share.
+    // The setting client_tls.verify, which they should share.
+    std::string verifies_clients = "off";
 };
 
 }  // namespace distkv::node

@@ -3,14 +3,11 @@
 #include <charconv>
 #include <utility>
 
-#include "admin/api/cluster.h"
-#include "admin/routes/routes.h"
 #include "base/digits.h"
 #include "base/format.h"
 #include "directory/region_names.h"
+#include "node/joining/invitations.h"
 #include "node/joining/meeting.h"
-#include "node/joining/token.h"
-#include "time/duration_text.h"
 
 namespace distkv::node {
 
@@ -22,7 +19,6 @@ namespace {
 constexpr time::Duration kJoinAttemptTimeout = 5s;
 constexpr time::Duration kAskAgainAfter = 500ms;
 constexpr time::Duration kTellAgainAfter = 30s;
-constexpr std::size_t kInvitingNodesMax = 5;
 
 std::string hex(const directory::Incarnation& incarnation) {
     return base::hex(Bytes(incarnation.bytes.begin(), incarnation.bytes.end()));
@@ -90,6 +86,22 @@ constexpr admin::Operation<JoinRequest, JoinAnswer> kJoin{
     {"joinCluster", "POST", "/v1/cluster/join", admin::Permission::kNode,
      "Admits a new node. Only nodes call this."}};
 
+struct CertifyRequest {
+    std::string token;
+    std::string incarnation;
+    CertificateRequest request;
+    admin::Fields fields() {
+        return {{"token", token}, {"incarnation", incarnation}, {"request", request}};
+    }
+};
+struct CertifyAnswer {
+    std::string certificate;
+    admin::Fields fields() { return {{"certificate", certificate}}; }
+};
+constexpr admin::Operation<CertifyRequest, CertifyAnswer> kCertify{
+    {"certifyNode", "POST", "/v1/cluster/certify", admin::Permission::kNode,
+     "Gives a node that was just admitted its first certificate. Only nodes call this."}};
+
 }  // namespace
 
 std::string encode(const JoinAsk& ask) {
@@ -110,29 +122,25 @@ Result<Admitted> decode_admitted(std::string_view json) {
 
 namespace {
 
-Result<void> check_knows_cluster(const Gate& gate) {
-    return gate.directory.state().exists() && gate.service.users().is_known()
-               ? Result<void>()
-               : fail(Errc::kRetry, "this node does not know its cluster yet");
+void note_join(const Gate& gate, const admin::Call& call, service::AuditEntry entry) {
+    entry.peer = call.turn.peer;
+    gate.keeper.parts().service.audit().note(std::move(entry));
 }
 
-Result<void> check_token(const Gate& gate, const std::string& token) {
-    if (token.empty() && !gate.tls.with_clients && gate.service.users().is_open()) {
-        return {};
+Task<Result<void>> check_token(const Gate& gate, std::string token,
+                               directory::Incarnation incarnation, admin::Call& call) {
+    const Result<void> used =
+        co_await use_token(gate, std::move(token), hex(incarnation), call.turn.budget);
+    if (!used && used.error().code == Errc::kInvalid) {
+        note_join(gate, call, {.kind = service::AuditEntry::kRefusal, .what = "join token"});
+        co_return call.fail(http::Problem::kForbidden, used.error().detail);
     }
-    const time::WallTime expires = TRY(verify_join_token(token, gate.admission.secrets.secret));
-    if (const time::Duration ago = gate.world.wall_now() - expires; ago > 0s) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("cluster.token expired {} ago; `distkv cluster add` makes a new one",
-                        time::to_text(ago)));
-    }
-    return {};
+    co_return used;
 }
 
 Result<void> check_same_tls(const Gate& gate, const JoinAsk& ask) {
     const bool lacks_authority =
-        ask.needs_authority && gate.admission.secrets.authority_key.empty();
+        ask.needs_authority && gate.keeper.admission().secrets.authority.empty();
     if (ask.peers_speak_tls == gate.tls.with_peers && !lacks_authority) {
         return {};
     }
@@ -168,57 +176,61 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
 }
 
 Task<Result<JoinAnswer>> admit(const Gate& gate, const JoinRequest& request, admin::Call& call) {
-    const auto note = [&](service::AuditEntry::Kind kind, std::string what, std::string object) {
-        gate.service.audit().note(
-            {kind, {}, std::string(call.turn.peer), std::move(what), std::move(object)});
-    };
+    SecretsKeeper& keeper = gate.keeper;
     JoinAsk ask = CO_TRY(request.decoded());
     CO_TRY(check_knows_cluster(gate));
-    if (const Result<void> valid = check_token(gate, ask.token); !valid) {
-        note(service::AuditEntry::kRefusal, "join token", "");
-        co_return call.fail(http::Problem::kForbidden, valid.error().detail);
-    }
     CO_TRY(check_same_tls(gate, ask));
-    const ClusterSecrets& all = gate.admission.secrets;
-    ClusterSecrets secrets = ask.needs_authority ? all : ClusterSecrets{.secret = all.secret};
-    Membership member = CO_TRY(co_await let_in(gate.directory, std::move(ask), call.turn.budget));
-    note(service::AuditEntry::kAct, "join", "node " + to_string(member.node));
+    CO_TRY(co_await check_token(gate, ask.token, ask.incarnation, call));
+    ClusterSecrets secrets{.secret = keeper.secret()};
+    if (keeper.may_record()) {
+        secrets.authority = admin::SecretsState(keeper.settings()).trust.all_authorities();
+    } else if (ask.needs_authority) {
+        secrets = keeper.admission().secrets;
+    }
+    // Those who are members when the authority is recorded count as its signers.
+    if (secrets.authority.empty() && keeper.may_record() &&
+        !keeper.admission().secrets.authority.empty()) {
+        co_return fail(Errc::kRetry, "the cluster has not recorded its authority yet");
+    }
+    Membership member =
+        CO_TRY(co_await let_in(keeper.parts().directory, std::move(ask), call.turn.budget));
+    note_join(gate, call, {.what = "join", .object = "node " + to_string(member.node)});
     co_return JoinAnswer{std::move(member), std::move(secrets)};
 }
 
-Task<Result<admin::Invitation>> invite(const Gate& gate, admin::InviteNode request,
-                                       admin::Call& call) {
+// The key is recorded before the node has its certificate, so that a removal can revoke it.
+Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyRequest& asked,
+                                           admin::Call& call) {
+    SecretsKeeper& keeper = gate.keeper;
+    const directory::Incarnation incarnation = CO_TRY(incarnation_in(asked.incarnation));
     CO_TRY(check_knows_cluster(gate));
-    if (request.seconds == 0 || request.seconds > admin::kTokenSecondsMax) {
-        co_return fail(Errc::kInvalid,
-                       fmt::format("seconds: must be from 1 to {}", admin::kTokenSecondsMax));
-    }
-    static_cast<void>(CO_TRY(co_await admin::confirm_caller(gate.directory, gate.service, call)));
-    const JoinToken token{gate.admission.fingerprint,
-                          gate.world.wall_now() + std::chrono::seconds(request.seconds)};
-    admin::Invitation invitation{.token = token.signed_with(gate.admission.secrets.secret),
-                                 .tls = gate.tls.with_clients,
-                                 .needs_certificate = gate.admission.needs_certificate,
-                                 .verify = gate.admission.verifies_clients};
-    std::vector<std::string>& join = invitation.join;
-    for (const auto& [node, member] : gate.directory.state().contents().members) {
-        if (!member.is_removed() && !member.info.endpoints.http.empty()) {
-            join.insert(node == gate.world.node() ? join.begin() : join.end(),
-                        member.info.endpoints.http);
+    CO_TRY(co_await check_token(gate, asked.token, incarnation, call));
+    const base::NodeId node = asked.request.node;
+    const auto check_joins = [&]() -> Result<SecretsKeeper::Changes> {
+        const directory::Member* const member = keeper.parts().directory.state().find(node);
+        if (keeper.admission().keyring == nullptr || member == nullptr ||
+            member->incarnation != incarnation ||
+            member->state != directory::MemberState::kJoining) {
+            return fail(Errc::kInvalid, "only a node that is joining gets a certificate this way");
         }
-    }
-    join.resize(std::min(join.size(), kInvitingNodesMax));
-    co_return invitation;
+        return {};
+    };
+    CO_TRY(co_await keeper.change(check_joins, call.turn.budget));
+    std::string certificate = CO_TRY(co_await keeper.certify(asked.request));
+    const Keyring::Certificate made = CO_TRY(keeper.admission().keyring->describe(certificate));
+    const auto record = [&]() -> Result<SecretsKeeper::Changes> {
+        static_cast<void>(TRY(check_joins()));
+        return SecretsKeeper::Changes{admin::SecretsState::store_report(
+            node, {.key = made.key, .expires = made.expires.word})};
+    };
+    CO_TRY(co_await keeper.change(record, call.turn.budget));
+    co_return CertifyAnswer{std::move(certificate)};
 }
 
-}  // namespace
-
-std::vector<http::HttpRoute> join_routes(const Gate& gate) {
-    return {admin::route(admin::kInviteNode, gate, invite), admin::route(kJoin, gate, admit)};
-}
-
-Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
-                                   JoinAsk ask, time::Budget budget) {
+// Tries the endpoints in turn. Returns the body of the first answer.
+Task<Result<std::string>> ask_until_answered(world::World& world,
+                                             std::vector<std::string> endpoints,
+                                             admin::HttpQuestion question, time::Budget budget) {
     base::Error last{Errc::kRetry, "no node was asked"};
     std::string why;  // For this round: each endpoint, and what was wrong there.
     std::string told;
@@ -227,11 +239,11 @@ Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string>
         const std::string& endpoint = endpoints[n % endpoints.size()];
         const time::Duration patience =
             std::min(kJoinAttemptTimeout, budget.left(world.mono_now()));
-        const auto said =
-            co_await admin::http_call(world, admin::question_for(kJoin, {ask}, endpoint),
-                                      time::Budget::starting(world.mono_now(), patience));
+        question.endpoint = endpoint;
+        const auto said = co_await admin::http_call(
+            world, question, time::Budget::starting(world.mono_now(), patience));
         if (said && said->status == 200) {
-            co_return decode_admitted(said->body);
+            co_return said->body;
         }
         if (said && said->status >= 400 && said->status < 500) {
             co_return fail(Errc::kInvalid, endpoint + " refuses this node: " + said->problem());
@@ -249,6 +261,33 @@ Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string>
         }
     }
     co_return std::unexpected(std::move(last));
+}
+
+}  // namespace
+
+std::vector<http::HttpRoute> join_routes(const Gate& gate) {
+    std::vector<http::HttpRoute> all = token_routes(gate);
+    all.push_back(admin::route(kJoin, gate, admit));
+    all.push_back(admin::route(kCertify, gate, certify_joiner));
+    return all;
+}
+
+Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
+                                   JoinAsk ask, time::Budget budget) {
+    const admin::HttpQuestion question = admin::question_for(kJoin, {std::move(ask)}, "");
+    const std::string body =
+        CO_TRY(co_await ask_until_answered(world, endpoints, question, budget));
+    co_return decode_admitted(body);
+}
+
+Task<Result<std::string>> ask_for_certificate(world::World& world,
+                                              std::vector<std::string> endpoints, JoinAsk ask,
+                                              CertificateRequest request, time::Budget budget) {
+    const admin::HttpQuestion question =
+        admin::question_for(kCertify, {ask.token, hex(ask.incarnation), std::move(request)}, "");
+    const std::string body =
+        CO_TRY(co_await ask_until_answered(world, endpoints, question, budget));
+    co_return CO_TRY(admin::from_json<CertifyAnswer>(body)).certificate;
 }
 
 }  // namespace distkv::node

@@ -9,12 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/tls_facts.h"
-#include "control/directory_client.h"
 #include "http/route.h"
 #include "node/joining/admission.h"
 #include "node/joining/identity.h"
-#include "service/service.h"
+#include "node/secrets/keyring.h"
 
 namespace distkv::node {
 
@@ -41,18 +39,17 @@ Result<JoinAsk> decode_join_ask(std::string_view json);
 std::string encode(const Admitted& admitted);
 Result<Admitted> decode_admitted(std::string_view json);
 
-// The routes that make tokens and admit nodes. The references must outlive them.
-struct Gate {
-    world::World& world;
-    control::DirectoryClient& directory;
-    service::Service& service;
-    Admission admission;
-    admin::TlsFacts tls;
-};
+// The routes that admit nodes, and those of invitations.h.
+struct Gate;
 std::vector<http::HttpRoute> join_routes(const Gate& gate);
 
 // Tries the endpoints in turn until one answers. Returns kInvalid if the cluster refuses the node.
 Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
                                    JoinAsk ask, time::Budget budget);
+// The next step for a node that was admitted, makes its own certificate, and was not given the
+// authority's key. Returns the certificate with its chain.
+Task<Result<std::string>> ask_for_certificate(world::World& world,
+                                              std::vector<std::string> endpoints, JoinAsk ask,
+                                              CertificateRequest request, time::Budget budget);
 
 }  // namespace distkv::node

@@ -4,6 +4,7 @@
 
 #include "admin/api/operation.h"
 #include "base/format.h"
+#include "node/secrets/keeper.h"
 #include "wire/digest.h"
 #include "world/endpoint.h"
 
@@ -32,9 +33,11 @@ constexpr admin::Operation<MeetRequest, MeetAnswer> kMeet{
      "Exchanges the addresses of nodes after they have moved. Only nodes call this.", "",
      std::size_t{64} << 10}};
 
-Task<Result<void>> meet_at(world::World& world, control::DirectoryClient& directory,
-                           const Meeting& meeting, std::string endpoint) {
-    const MeetRequest request{to_string(meeting.cluster), meeting.secret,
+Task<Result<void>> meet_at(const SecretsKeeper& keeper, const Meeting& meeting,
+                           std::string endpoint) {
+    world::World& world = keeper.parts().world;
+    control::DirectoryClient& directory = keeper.parts().directory;
+    const MeetRequest request{to_string(meeting.cluster), keeper.secret(),
                               seat_infos(directory.addresses().seats())};
     const admin::HttpCallResult said =
         CO_TRY(co_await admin::http_call(world, admin::question_for(kMeet, request, endpoint),
@@ -77,13 +80,14 @@ Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos) 
     return seats;
 }
 
-http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
-    const auto meet = [&directory](const Meeting& ours, const MeetRequest& request,
-                                   admin::Call&) -> Task<Result<MeetAnswer>> {
+http::HttpRoute meet_route(Meeting meeting, const SecretsKeeper& keeper) {
+    control::DirectoryClient& directory = keeper.parts().directory;
+    const auto meet = [&directory, &keeper](const Meeting& ours, const MeetRequest& request,
+                                            admin::Call&) -> Task<Result<MeetAnswer>> {
         if (request.cluster != to_string(ours.cluster)) {
             co_return fail(Errc::kInvalid, "this node belongs to another cluster");
         }
-        if (!wire::same_digest(wire::digest_of(request.secret), wire::digest_of(ours.secret))) {
+        if (!wire::same_digest(wire::digest_of(request.secret), wire::digest_of(keeper.secret()))) {
             co_return fail(Errc::kInvalid,
                            "wrong secret; the file `secret` must be the same in the data "
                            "directories of all nodes");
@@ -95,12 +99,13 @@ http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory)
     return admin::route(kMeet, std::move(meeting), meet);
 }
 
-Task<void> find_others(world::World& world, control::DirectoryClient& directory, Meeting meeting) {
+Task<void> find_others(const SecretsKeeper& keeper, Meeting meeting) {
+    world::World& world = keeper.parts().world;
     std::string told;
-    while (!directory.is_fresh() && !meeting.endpoints.empty()) {
+    while (!keeper.parts().directory.is_fresh() && !meeting.endpoints.empty()) {
         std::string why;
         for (const std::string& endpoint : meeting.endpoints) {
-            if (const auto met = co_await meet_at(world, directory, meeting, endpoint); !met) {
+            if (const auto met = co_await meet_at(keeper, meeting, endpoint); !met) {
                 why += (why.empty() ? "" : "; ") + met.error().detail;
             }
         }

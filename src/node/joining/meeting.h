@@ -29,16 +29,17 @@ struct SeatInfo {
 std::vector<SeatInfo> seat_infos(const std::vector<control::Seat>& seats);
 Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos);
 
+class SecretsKeeper;
+
 struct Meeting {
     base::ClusterId cluster;
-    std::string secret;                  // ClusterSecrets::secret.
     std::vector<std::string> endpoints;  // The nodes to ask; may be empty.
 };
 
-// `directory` must outlive the route.
-http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory);
+// Both sides show the cluster's secret. The keeper has that, and must outlive the route.
+http::HttpRoute meet_route(Meeting meeting, const SecretsKeeper& keeper);
 
 // Keeps asking the endpoints until this node has caught up with the directory.
-Task<void> find_others(world::World& world, control::DirectoryClient& directory, Meeting meeting);
+Task<void> find_others(const SecretsKeeper& keeper, Meeting meeting);
 
 }  // namespace distkv::node

@@ -1,13 +1,24 @@
 #include "node/joining/token.h"
 
+#include <sstream>
+
+#include "access/passwords.h"
 #include "access/tokens.h"
 #include "base/digits.h"
+#include "base/format.h"
+#include "wire/digest.h"
 
 namespace distkv::node {
 namespace {
 
+constexpr std::size_t kTokenIdBytes = 6;
+
 model::SharedSettings keyed_by(std::string_view secret) {
     return {.texts = {{std::string(access::kKeySetting), std::string(secret)}}};
+}
+
+std::string_view signed_part_of(std::string_view token) {
+    return token.substr(token.contains('.') ? token.find('.') + 1 : 0);
 }
 
 }  // namespace
@@ -15,26 +26,38 @@ model::SharedSettings keyed_by(std::string_view secret) {
 // A token names no cluster id: `distkv init` does not know it, and a recovery changes it.
 std::string JoinToken::signed_with(std::string_view secret) const {
     const model::SharedSettings key = keyed_by(secret);
+    const std::string body = std::to_string(expires.time_since_epoch().count()) +
+                             (serial.empty() ? "" : fmt::format(" {} {}", uses, serial));
     return (fingerprint.empty() ? "" : fingerprint + ".") +
-           access::Signer({}, key).sign(access::Purpose::kJoin,
-                                        std::to_string(expires.time_since_epoch().count()));
+           access::Signer({}, key).sign(access::Purpose::kJoin, body);
 }
 
 std::string fingerprint_in(std::string_view token) {
     return std::string(token.contains('.') ? token.substr(0, token.find('.')) : "");
 }
 
-Result<time::WallTime> verify_join_token(std::string_view token, std::string_view secret) {
+std::string id_of_token(std::string_view token) {
+    const wire::Digest digest = wire::digest_of(signed_part_of(token));
+    return base::hex(Bytes(digest.begin(), digest.begin() + kTokenIdBytes));
+}
+
+bool is_token_id(std::string_view text) {
+    return access::is_hex(text, 2 * kTokenIdBytes);
+}
+
+Result<JoinToken> verify_join_token(std::string_view token, std::string_view secret) {
     const model::SharedSettings key = keyed_by(secret);
-    token.remove_prefix(token.contains('.') ? token.find('.') + 1 : 0);
-    const auto body = access::Signer({}, key).verify(access::Purpose::kJoin, token);
-    const auto expires = base::to_number<std::int64_t>(body.value_or(""));
-    if (!expires || secret.empty()) {
+    std::istringstream body(
+        access::Signer({}, key).verify(access::Purpose::kJoin, signed_part_of(token)).value_or(""));
+    std::int64_t expires = 0;
+    if (!(body >> expires) || secret.empty()) {
         return base::fail(Errc::kInvalid,
-                          "cluster.token is missing, is damaged, or belongs to another cluster; "
-                          "`distkv cluster add` makes one");
+                          "cluster.token is missing, is damaged, belongs to another cluster, or is "
+                          "older than this one's secrets; `distkv cluster add` makes one");
     }
-    return time::WallTime(time::Duration(*expires));
+    JoinToken said{fingerprint_in(token), time::WallTime(time::Duration(expires))};
+    body >> said.uses >> said.serial;  // At the end of the text this changes nothing.
+    return said;
 }
 
 }  // namespace distkv::node

@@ -217,12 +217,15 @@ inline constexpr Operation<NoFields, RebalancePlan> kRebalancePlan{
     {"planRebalance", "GET", "/v1/cluster/plan", Permission::kMonitor,
      "Shows which replicas and leaders the cluster would move, and why."}};
 
-// A week. A token cannot be revoked.
 inline constexpr std::uint64_t kTokenSecondsMax = std::uint64_t{7} * 24 * 3600;
 
 struct InviteNode {
     std::uint64_t seconds = 3600;
-    Fields fields() { return {{"seconds", seconds, "Until the token expires; at most a week."}}; }
+    std::optional<std::uint64_t> uses = {};
+    Fields fields() {
+        return {{"seconds", seconds, "Until the token expires; at most a week."},
+                maybe({"uses", uses, "How many nodes it admits. Default: 1."})};
+    }
 };
 
 struct Invitation {
@@ -231,17 +234,19 @@ struct Invitation {
     bool tls = false;
     bool needs_certificate = false;
     std::string verify;
+    std::optional<std::string> id = {};
     Fields fields() {
         return {{"token", token, "For cluster.token."},
                 {"join", join, "For cluster.join."},
                 {"tls", tls, "The ports for clients speak TLS."},
                 {"needs_certificate", needs_certificate, "The new node needs files in [tls]."},
-                {"verify", verify, "For client_tls.verify."}};
+                {"verify", verify, "For client_tls.verify."},
+                maybe({"id", id, "Below feature level 2 it has none, and admits any number."})};
     }
 };
 inline constexpr Operation<InviteNode, Invitation> kInviteNode{
     {"inviteNode", "POST", "/v1/cluster/tokens", Permission::kClusterAdmin,
-     "Makes a token with which new nodes can join.", R"({"seconds":3600})"}};
+     "Makes a token with which a new node can join.", R"({"seconds":3600})"}};
 
 struct NodeRequest {
     base::NodeId node;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "admin/routes/handlers.h"
+#include "admin/secrets/trust.h"
 #include "admin/status/cluster_info.h"
 #include "base/format.h"
 #include "directory/branch.h"
@@ -46,6 +47,9 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     if (const std::string warning = parts.tls.warning(parts.world.wall_now()); !warning.empty()) {
         info.verdict += " A " + warning + ".";
     }
+    for (const std::string& warning : secrets_warnings(parts.state(), parts.service, parts.tls)) {
+        info.verdict += " " + warning;
+    }
     if (info.healthy) {  // An unhealthy cluster would keep this waiting.
         info.verdict += co_await verdict_on_parked(parts, call);
     }
@@ -80,6 +84,13 @@ Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
             fmt::format("node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
                         "them away first; if it is lost for good, distkv cluster remove {0} --dead",
                         node, holds));
+    }
+    if (!forced && SecretsState(parts.state().contents().settings).holders(parts.state()) ==
+                       std::vector{node}) {
+        return fail(Errc::kInvalid,
+                    fmt::format("only node {} holds the key of the authority, and no node could "
+                                "join without it; name another with `distkv secrets signers N`",
+                                node));
     }
     return Commands{directory::Remove{.node = node, .forced = forced}};
 }

@@ -1,0 +1,302 @@
+#include "cli/server/keyring.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <ranges>
+#include <set>
+
+#include "cli/read_file.h"
+#include "cli/server/private_file.h"
+#include "cli/server/secrets.h"
+#include "world/endpoint.h"
+
+namespace distkv::cli {
+
+using node::Settings;
+
+namespace {
+
+constexpr unsigned kAuthorityDays = 3650;
+constexpr unsigned kOwnCertificateDays = 820;  // Apple's systems refuse more than 825.
+// A client's ca.pem lasts through one replacement fewer than this.
+constexpr std::size_t kChainMax = 5;
+
+constexpr std::string_view kTrustedFile = "ca.pem";
+constexpr std::string_view kOwnFile = "node.pem";
+constexpr std::string_view kHeldKeyFile = "ca.key";
+constexpr std::string_view kNextKeyFile = "next.key";
+
+// All have one name. A certificate that one gives to the next then counts as a change of keys
+// (RFC 5280, "self-issued"), which a limit on the length of chains does not forbid.
+os::CertificateWish wish_of_authority() {
+    return {.name = "DistKV nodes", .days = kAuthorityDays, .is_for_authority = true};
+}
+
+std::string key_id_of(const std::string& certificate) {
+    return os::describe_certificate(certificate).value_or(os::CertificateFacts()).key;
+}
+
+// Returns the first certificate of the text that fits; empty if none does.
+std::string find_certificate(const std::string& text, auto fits) {
+    const std::vector<std::string> all = os::certificates_in(text);
+    const auto found = std::ranges::find_if(all, fits);
+    return found == all.end() ? "" : *found;
+}
+
+std::string concatenated(auto&& texts) {
+    return {std::from_range, texts | std::views::join};
+}
+
+// The key is the last part of node.pem.
+std::string key_in(const std::string& own) {
+    return own.substr(std::min(own.rfind("-----BEGIN"), own.size()));
+}
+
+}  // namespace
+
+os::Credentials make_cluster_authority(const std::string& key) {
+    return os::make_authority(wish_of_authority(), key);
+}
+
+std::optional<os::TlsOptions> tls_with_peers(const Settings& settings) {
+    if (!settings.peers_speak_tls()) {
+        return std::nullopt;
+    }
+    const std::filesystem::path own = std::filesystem::path(settings.data) / "tls";
+    return settings.makes_its_certificate()
+               ? os::TlsOptions{own / kTrustedFile, own / kOwnFile, own / kOwnFile}
+               : os::TlsOptions{settings.tls_ca, settings.tls_certificate, settings.tls_key};
+}
+
+std::optional<os::TlsOptions> tls_with_clients(const Settings& settings) {
+    std::optional<os::TlsOptions> tls = tls_with_peers(settings);
+    if (!tls || !settings.clients_speak_tls()) {
+        return std::nullopt;
+    }
+    if (!settings.client_tls_certificate.empty()) {
+        tls->certificate_file = settings.client_tls_certificate;
+        tls->key_file = settings.client_tls_key;
+    }
+    if (!settings.client_tls_ca.empty()) {
+        tls->ca_file = settings.client_tls_ca;
+    }
+    using enum os::ClientCertificates;
+    const std::string& verify = settings.client_tls_verify;
+    tls->client_certificates = verify == "off"        ? kOff
+                               : verify == "optional" ? kOptional
+                                                      : kRequired;
+    return tls;
+}
+
+os::CertificateWish wish_of_node(const Settings& settings, base::NodeId node) {
+    std::set<std::string> hosts{"localhost", "127.0.0.1", "::1"};
+    const directory::Endpoints all = node::advertised(settings, {1, 1, 1, 1});
+    for (const std::string& address : {all.peer, all.resp, all.http, all.cluster}) {
+        if (const auto at = world::parse_endpoint(address)) {
+            hosts.insert(at->host);
+        }
+    }
+    return {"node-" + to_string(node), kOwnCertificateDays, {hosts.begin(), hosts.end()}};
+}
+
+std::string FileKeyring::path_of(std::string_view name) const {
+    return std::filesystem::path(settings_.data) / "tls" / name;
+}
+
+std::string FileKeyring::read(std::string_view name) const {
+    return read_config_file(path_of(name)).value_or("");
+}
+
+// An empty text removes the file.
+Result<void> FileKeyring::write(std::string_view name, const std::string& text) const {
+    std::error_code error;
+    if (text.empty()) {
+        std::filesystem::remove(path_of(name), error);
+    } else if (read(name) != text) {
+        return replace_private(path_of(name), text);
+    }
+    return error ? base::fail(Errc::kInvalid, path_of(name) + ": " + error.message())
+                 : Result<void>();
+}
+
+std::string FileKeyring::issuer() const {
+    return find_certificate(read(kTrustedFile), std::bind_back(os::has_signed, read(kOwnFile)));
+}
+
+Result<void> FileKeyring::begin(const os::Credentials& authority) {
+    TRY(make_private_folder(path_of("")));
+    TRY(write(kOwnFile, ""));
+    TRY(write(kTrustedFile, authority.certificate));
+    TRY(write(kHeldKeyFile, authority.key));
+    return sign_own();
+}
+
+bool FileKeyring::has_begun() const {
+    return !read(kOwnFile).empty() || !read(kHeldKeyFile).empty();
+}
+
+os::Credentials FileKeyring::authority() const {
+    return {read(kTrustedFile), read(kHeldKeyFile)};
+}
+
+// It keeps its key, by which the others know it, and stays with its authority.
+Result<void> FileKeyring::sign_own() {
+    const std::string own = read(kOwnFile);
+    const os::Credentials held{own.empty() ? read(kTrustedFile) : issuer(), read(kHeldKeyFile)};
+    if (!os::belong_together(held)) {
+        return {};
+    }
+    const std::string key = own.empty() ? os::make_key() : key_in(own);
+    const std::string made =
+        TRY(os::certify(held, wish_of_node(settings_, id_), os::public_part_of(key)));
+    return write(kOwnFile,
+                 made + concatenated(os::certificates_in(own) | std::views::drop(1)) + key);
+}
+
+Result<void> FileKeyring::reload() {
+    const std::lock_guard lock(files_);
+    const Result<void> renewed = settings_.makes_its_certificate() ? sign_own() : Result<void>();
+    if (node_ != nullptr) {
+        TRY(node_->reload_certificates());
+    }
+    ++reloads_;
+    return renewed;
+}
+
+// Also has all open connections judged again.
+Result<void> FileKeyring::put_in_force() {
+    if (!is_in_force_ && node_ != nullptr) {
+        TRY(node_->reload_certificates());
+        const std::lock_guard lock(exceptions_mutex_);
+        node_->set_tls_exceptions(exceptions_);
+    }
+    is_in_force_ = true;
+    return {};
+}
+
+// An operator who brings the certificates decides alone which are valid.
+void FileKeyring::set_exceptions(std::set<std::string> revoked, std::set<std::string> members) {
+    if (!settings_.makes_its_certificate()) {
+        members.clear();
+    }
+    const std::lock_guard lock(exceptions_mutex_);
+    if (revoked != exceptions_.revoked || members != exceptions_.members) {
+        exceptions_ = {std::move(revoked), std::move(members)};
+        node_->set_tls_exceptions(exceptions_);
+    }
+}
+
+Result<node::Keyring::Certificate> FileKeyring::describe(const std::string& text) const {
+    const os::CertificateFacts it = TRY(os::describe_certificate(text));
+    return Certificate{it.name, it.key, time::Hlc::at(it.expires), it.is_authority};
+}
+
+Result<node::Keyring::Facts> FileKeyring::facts() {
+    const std::lock_guard lock(files_);
+    const os::TlsOptions files = *tls_with_peers(settings_);
+    const std::string own = TRY(read_config_file(files.certificate_file));
+    const std::string trusted = TRY(read_config_file(files.ca_file));
+    Facts facts{.own = TRY(describe(own)),
+                .brings_certificate = !settings_.makes_its_certificate(),
+                .fingerprint = os::fingerprint_of(trusted),
+                .password = read_secret(first_password_file(settings_)).value_or("")};
+    if (facts.brings_certificate) {
+        return facts;
+    }
+    const std::vector<std::string> shown = os::certificates_in(own);
+    facts.fingerprint = os::fingerprint_of(shown.size() > 1 ? shown[1] : issuer());
+    facts.authorities = trusted;
+    facts.issuer = key_id_of(issuer());
+    facts.signs_for = key_id_of(find_certificate(trusted, [&](const std::string& each) {
+        return os::belong_together({each, read(kHeldKeyFile)});
+    }));
+    const auto is_named = std::bind_front(os::names_host, own);
+    const os::CertificateFacts life = TRY(os::describe_certificate(own));
+    facts.renew_at = std::ranges::all_of(wish_of_node(settings_, id_).hosts, is_named)
+                         ? time::Hlc::at(life.begins + ((life.expires - life.begins) / 2))
+                         : time::Hlc{};
+    facts.admits_users = settings_.client_tls_verify != "off" && settings_.client_tls_ca.empty();
+    return facts;
+}
+
+// A node cannot start unless it trusts its own certificate, so that one's issuer stays for now.
+Result<void> FileKeyring::trust(const std::vector<admin::Authority>& authorities) {
+    const std::lock_guard lock(files_);
+    std::string all =
+        concatenated(authorities | std::views::transform(&admin::Authority::certificate));
+    if (find_certificate(all, std::bind_back(os::has_signed, read(kOwnFile))).empty()) {
+        all += issuer();
+    }
+    is_in_force_ = is_in_force_ && all == read(kTrustedFile);
+    TRY(write(kTrustedFile, all));
+    if (const std::string next = read(kNextKeyFile); os::belong_together({all, next})) {
+        TRY(hold(next));
+    }
+    return put_in_force();
+}
+
+Result<node::CertificateRequest> FileKeyring::request(bool with_new_key) {
+    const std::lock_guard lock(files_);
+    requested_key_ = with_new_key ? os::make_key() : key_in(read(kOwnFile));
+    return node::CertificateRequest{id_, os::public_part_of(requested_key_),
+                                    wish_of_node(settings_, id_).hosts};
+}
+
+Result<void> FileKeyring::install(const std::string& certificate) {
+    const std::lock_guard lock(files_);
+    if (!os::belong_together({certificate, requested_key_}) ||
+        find_certificate(read(kTrustedFile), std::bind_back(os::has_signed, certificate)).empty()) {
+        return base::fail(Errc::kRetry,
+                          "a signer has answered with a certificate that is not ours");
+    }
+    TRY(write(kOwnFile, certificate + requested_key_));
+    is_in_force_ = false;
+    return put_in_force();
+}
+
+Result<admin::Authority> FileKeyring::make_authority(const std::vector<admin::Authority>& former) {
+    const std::lock_guard lock(files_);
+    const std::string key = read(kNextKeyFile).empty() ? os::make_key() : read(kNextKeyFile);
+    TRY(write(kNextKeyFile, key));
+    admin::Authority made{.certificate = make_cluster_authority(key).certificate};
+    made.key = key_id_of(made.certificate);
+    for (const admin::Authority& old : former) {
+        const os::Credentials held{old.certificate, read(kHeldKeyFile)};
+        if (os::belong_together(held)) {
+            const std::string chain =
+                TRY(os::certify(held, wish_of_authority(), os::public_part_of(key))) +
+                (old.chain.empty() ? old.certificate : old.chain);
+            made.chain = concatenated(os::certificates_in(chain) | std::views::take(kChainMax));
+            // Release 1.0 has made authorities with a limit, which not all clients waive as above.
+            made.is_vouched_for =
+                TRY(os::describe_certificate(old.certificate)).may_sign_authorities &&
+                (&old == &former.back() || old.is_vouched_for);
+        }
+    }
+    return made;
+}
+
+Result<std::string> FileKeyring::authority_key(const admin::Authority& authority) {
+    const std::lock_guard lock(files_);
+    const os::Credentials held{authority.certificate, read(kHeldKeyFile)};
+    if (!os::belong_together(held)) {
+        return base::fail(Errc::kRetry, "this node does not hold the key of that authority");
+    }
+    return held.key;
+}
+
+Result<std::string> FileKeyring::sign(const admin::Authority& authority,
+                                      const node::CertificateRequest& request) {
+    const os::Credentials held{authority.certificate, TRY(authority_key(authority))};
+    os::CertificateWish wish = wish_of_node(settings_, request.node);
+    wish.hosts = request.hosts;
+    return TRY(os::certify(held, wish, request.public_key)) + authority.chain;
+}
+
+Result<void> FileKeyring::hold(const std::string& key) {
+    const std::lock_guard lock(files_);
+    TRY(write(kHeldKeyFile, key));
+    return write(kNextKeyFile, "");
+}
+
+}  // namespace distkv::cli

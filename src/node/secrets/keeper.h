@@ -1,0 +1,93 @@
+// Keeps a node's secrets as the directory wants them (admin/secrets/trust.h), and reports that.
+// On the directory's leader it also takes a replacement from step to step, and revokes the
+// certificates of removed nodes.
+//
+// A node never replays steps. It compares what it has with what the present step asks for, so one
+// that was away catches up in one go, and a crash at any point does no harm. It can always reach
+// the others for that: they know its old key, and its old authority has signed their new one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/secrets/trust.h"
+#include "control/directory_client.h"
+#include "control/probes/probes.h"
+#include "node/joining/admission.h"
+#include "node/secrets/keyring.h"
+#include "service/service.h"
+#include "world/off_reactor.h"
+
+namespace distkv::node {
+
+class SecretsKeeper {
+public:
+    struct Parts {
+        world::World& world;
+        control::DirectoryClient& directory;
+        control::Probes& probes;
+        peer::Calls& calls;
+        service::Service& service;
+    };
+    SecretsKeeper(const Parts& parts, Admission admission);
+
+    // Only on the first reactor.
+    Task<void> run();
+
+    [[nodiscard]] const Parts& parts() const { return parts_; }
+    [[nodiscard]] const Admission& admission() const { return admission_; }
+    [[nodiscard]] const std::string& secret() const { return admission_.secrets.secret; }
+    // The settings of access as this node knows them. They are valid until the caller waits.
+    [[nodiscard]] const model::SharedSettings& settings() const;
+    // Whether the cluster's feature level allows the records of trust.h.
+    [[nodiscard]] bool may_record() const;
+    [[nodiscard]] bool is_away(base::NodeId node) const;
+    [[nodiscard]] std::string draw_secret() const;
+
+    // All are empty for a node without TLS.
+    Task<Result<Keyring::Facts>> facts();
+    // Asks the signers, and returns the certificate with its chain.
+    Task<Result<std::string>> certify(CertificateRequest request);
+
+    // Submits what `decide` returns for the present settings, and decides again if they have changed
+    // meanwhile. With no changes it does nothing.
+    using Changes = std::vector<model::SettingChange>;
+    Task<Result<void>> change(std::function<Result<Changes>()> decide, time::Budget budget);
+
+private:
+    struct Question;
+
+    Task<Result<void>> look();
+    void apply_exceptions(const admin::SecretsState& state);
+    Task<Result<void>> follow(admin::SecretsState& state);
+    Task<Result<void>> follow_authority(admin::SecretsState& state);
+    Task<Result<void>> follow_signers(admin::SecretsState& state, Keyring::Facts facts);
+    Task<Result<void>> report(const admin::SecretsState& state, Result<void> followed);
+    Task<std::string> id_of(std::string password);
+    [[nodiscard]] Changes tidy(const admin::SecretsState& state) const;
+    [[nodiscard]] Changes advance(admin::SecretsState& state) const;
+    Task<Result<void>> submit(Changes changes);
+
+    Task<Result<std::string>> ask_signers(std::optional<CertificateRequest> request);
+    Task<Result<Bytes>> serve(base::NodeId from, Bytes bytes);
+
+    // Calls `work` with the keyring, on a thread that may block.
+    template <class Work>
+    auto with_keyring(Work work) {
+        return world::off_reactor(
+            parts_.world,
+            [keyring = admission_.keyring, work = std::move(work)] { return work(*keyring); });
+    }
+
+    Parts parts_;
+    Admission admission_;
+    bool is_replacing_ = false;
+    bool has_saved_secret_ = true;
+    // The last question of id_of(), and its answer. Hashing a password is slow.
+    std::pair<std::vector<std::string>, std::string> password_id_;
+};
+
+// The routes of admin/api/secrets.h, but for those of join tokens. The keeper must outlive them.
+std::vector<http::HttpRoute> secrets_routes(SecretsKeeper& keeper);
+
+}  // namespace distkv::node
