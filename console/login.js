@@ -42,7 +42,13 @@ async function logIn(user, password) {
   location.reload(); // Nothing that an earlier user has seen stays on the page.
 }
 
-export function logOut() {
+export async function logOut() {
+  // If the cluster cannot end the token now, this browser still forgets it.
+  await fetch('/v1/logout', {
+    method: 'POST',
+    headers: {...ownRequest, Authorization: `Bearer ${sessionStorage.getItem('token')}`},
+    signal: AbortSignal.timeout(timeoutMs),
+  }).catch(() => {});
   sessionStorage.clear();
   location.reload();
 }

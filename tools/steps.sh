@@ -287,9 +287,12 @@ step_release_1_0() {
     mv "$RELEASE_1_0.part" "$RELEASE_1_0"
     rm -r build/1.0.0
 }
+step_secrets_from_1_0() { timeout 600 tests/system/replacing.py --from "$RELEASE_1_0"; }
 step_upgrade_from_1_0() { timeout 900 tests/system/upgrade.py "$RELEASE_1_0"; }
 
 step_tls() { timeout 240 tests/system/tls.py; }
+step_replacing() { timeout 600 tests/system/replacing.py; }
+step_secrets_page() { timeout 120 tests/system/try_page.py docs/operate/secrets.md; }
 step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
 step_ipv6() {
     local alone=(unshare --net)

@@ -117,8 +117,13 @@ Task<Result<void>> secrets_replace(const AdminClient& client, const SecretsOptio
         co_return base::fail(Errc::kRetry, "the replacement waits for you. " + status.clients_need);
     }
     CO_TRY(show(status, print_secrets, output));
-    output.err << "\nOld login tokens and join tokens have ended. A node that is away catches up "
-                  "when it returns.\n";
+    output.err << "\nOld login tokens and join tokens have ended.\n";
+    if (!std::ranges::all_of(status.nodes, &admin::NodeSecrets::current)) {
+        output.err << (status.vouched_for || status.authority.empty()
+                           ? "A node that is away catches up when it returns.\n"
+                           : "Before a node that is away returns, append what `distkv secrets "
+                             "authority` prints to its tls/ca.pem.\n");
+    }
     if (!status.authority.empty()) {
         output.err << "Give your clients the new ca.pem, which `distkv secrets authority` prints: "
                       "until then, a thief\nof the old key can pose as a node to them.\n";

@@ -154,7 +154,6 @@ Result<void> FileKeyring::sign_own() {
 }
 
 Result<void> FileKeyring::reload() {
-    const std::lock_guard lock(files_);
     const Result<void> renewed = settings_.makes_its_certificate() ? sign_own() : Result<void>();
     if (node_ != nullptr) {
         TRY(node_->reload_certificates());
@@ -163,12 +162,10 @@ Result<void> FileKeyring::reload() {
     return renewed;
 }
 
-// Also has all open connections judged again.
 Result<void> FileKeyring::put_in_force() {
     if (!is_in_force_ && node_ != nullptr) {
         TRY(node_->reload_certificates());
-        const std::lock_guard lock(exceptions_mutex_);
-        node_->set_tls_exceptions(exceptions_);
+        has_news_ = true;
     }
     is_in_force_ = true;
     return {};
@@ -179,8 +176,8 @@ void FileKeyring::set_exceptions(std::set<std::string> revoked, std::set<std::st
     if (!settings_.makes_its_certificate()) {
         members.clear();
     }
-    const std::lock_guard lock(exceptions_mutex_);
-    if (revoked != exceptions_.revoked || members != exceptions_.members) {
+    if (has_news_.exchange(false) || revoked != exceptions_.revoked ||
+        members != exceptions_.members) {
         exceptions_ = {std::move(revoked), std::move(members)};
         node_->set_tls_exceptions(exceptions_);
     }
@@ -192,7 +189,6 @@ Result<node::Keyring::Certificate> FileKeyring::describe(const std::string& text
 }
 
 Result<node::Keyring::Facts> FileKeyring::facts() {
-    const std::lock_guard lock(files_);
     const os::TlsOptions files = *tls_with_peers(settings_);
     const std::string own = TRY(read_config_file(files.certificate_file));
     const std::string trusted = TRY(read_config_file(files.ca_file));
@@ -221,7 +217,6 @@ Result<node::Keyring::Facts> FileKeyring::facts() {
 
 // A node cannot start unless it trusts its own certificate, so that one's issuer stays for now.
 Result<void> FileKeyring::trust(const std::vector<admin::Authority>& authorities) {
-    const std::lock_guard lock(files_);
     std::string all =
         concatenated(authorities | std::views::transform(&admin::Authority::certificate));
     if (find_certificate(all, std::bind_back(os::has_signed, read(kOwnFile))).empty()) {
@@ -236,14 +231,12 @@ Result<void> FileKeyring::trust(const std::vector<admin::Authority>& authorities
 }
 
 Result<node::CertificateRequest> FileKeyring::request(bool with_new_key) {
-    const std::lock_guard lock(files_);
     requested_key_ = with_new_key ? os::make_key() : key_in(read(kOwnFile));
     return node::CertificateRequest{id_, os::public_part_of(requested_key_),
                                     wish_of_node(settings_, id_).hosts};
 }
 
 Result<void> FileKeyring::install(const std::string& certificate) {
-    const std::lock_guard lock(files_);
     if (!os::belong_together({certificate, requested_key_}) ||
         find_certificate(read(kTrustedFile), std::bind_back(os::has_signed, certificate)).empty()) {
         return base::fail(Errc::kRetry,
@@ -255,7 +248,6 @@ Result<void> FileKeyring::install(const std::string& certificate) {
 }
 
 Result<admin::Authority> FileKeyring::make_authority(const std::vector<admin::Authority>& former) {
-    const std::lock_guard lock(files_);
     const std::string key = read(kNextKeyFile).empty() ? os::make_key() : read(kNextKeyFile);
     TRY(write(kNextKeyFile, key));
     admin::Authority made{.certificate = make_cluster_authority(key).certificate};
@@ -277,7 +269,6 @@ Result<admin::Authority> FileKeyring::make_authority(const std::vector<admin::Au
 }
 
 Result<std::string> FileKeyring::authority_key(const admin::Authority& authority) {
-    const std::lock_guard lock(files_);
     const os::Credentials held{authority.certificate, read(kHeldKeyFile)};
     if (!os::belong_together(held)) {
         return base::fail(Errc::kRetry, "this node does not hold the key of that authority");
@@ -294,7 +285,6 @@ Result<std::string> FileKeyring::sign(const admin::Authority& authority,
 }
 
 Result<void> FileKeyring::hold(const std::string& key) {
-    const std::lock_guard lock(files_);
     TRY(write(kHeldKeyFile, key));
     return write(kNextKeyFile, "");
 }

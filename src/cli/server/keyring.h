@@ -9,7 +9,6 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 
 #include "node/secrets/keyring.h"
 #include "node/settings/settings.h"
@@ -32,7 +31,7 @@ public:
     FileKeyring(node::Settings settings, base::NodeId node)
         : settings_(std::move(settings)), id_(node) {}
 
-    // From now on this node learns of each change. It must end before the keyring is used no more.
+    // From now on that node reads the files whenever they change.
     void serve(os::Node& node) { node_ = &node; }
 
     // For a node that is no member yet. Without the authority's key it then needs install().
@@ -68,11 +67,11 @@ private:
     const node::Settings settings_;
     const base::NodeId id_;
     os::Node* node_ = nullptr;
-    std::recursive_mutex files_;  // Guards the files, `requested_key_` and `is_in_force_`.
+    // These two belong to the thread that may block, the next to the reactor.
     std::string requested_key_;
-    bool is_in_force_ = true;      // The node has read the files since they last changed.
-    std::mutex exceptions_mutex_;  // The reactor takes this one, so it is never held for long.
+    bool is_in_force_ = true;  // The node has read the files since they last changed.
     os::TlsExceptions exceptions_;
+    std::atomic<bool> has_news_ = false;  // Open connections were judged by older files.
     std::atomic<std::uint64_t> reloads_ = 0;
 };
 

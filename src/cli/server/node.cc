@@ -418,7 +418,7 @@ private:
         if (!options_.settings.peers_speak_tls()) {
             co_return;
         }
-        const auto reload = [keyring = secrets_.keyring] { return keyring->reload(); };
+        const auto reload = [keyring = secrets_.keyring.get()] { return keyring->reload(); };
         const Result<void> reloaded = co_await world::off_reactor(world, reload);
         if (reloaded) {
             world.log().info("certificates_reloaded", {});

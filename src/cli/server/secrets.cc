@@ -107,7 +107,7 @@ Result<OpenSecrets> open_secrets(const Settings& settings, const node::Membershi
     if (!settings.peers_speak_tls()) {
         return OpenSecrets{admission, nullptr};
     }
-    const auto keyring = std::make_shared<FileKeyring>(settings, member.node);
+    auto keyring = std::make_unique<FileKeyring>(settings, member.node);
     if (settings.makes_its_certificate()) {
         if (!keyring->has_begun()) {
             TRY(keyring->begin(TRY(first_authority(settings, member))));
@@ -118,11 +118,11 @@ Result<OpenSecrets> open_secrets(const Settings& settings, const node::Membershi
         admission.secrets.authority_key = keyring->authority().key;
     }
     TRY(TRY(os::TlsContext::load(*tls_with_peers(settings)))->check_speaks_for(member.node));
-    admission.keyring = keyring;
+    admission.keyring = keyring.get();
     admission.needs_certificate =
         !settings.makes_its_certificate() || settings.client_tls_verify == "required";
     admission.verifies_clients = settings.client_tls_verify;
-    return OpenSecrets{admission, keyring};
+    return OpenSecrets{admission, std::move(keyring)};
 }
 
 Result<std::string> join_token(const Settings& settings) {

@@ -31,7 +31,7 @@ Result<void> save_secrets(const node::Settings& settings, const node::ClusterSec
 
 struct OpenSecrets {
     node::Admission admission;
-    std::shared_ptr<FileKeyring> keyring;  // The same as in `admission`.
+    std::unique_ptr<FileKeyring> keyring;  // The same as in `admission`.
 };
 // Leaves a member with all the files that it needs to listen.
 Result<OpenSecrets> open_secrets(const node::Settings& settings, const node::Membership& member);

@@ -40,5 +40,24 @@ TEST(Tokens, HoldOnlyForTheirKeyClusterAndPurpose) {
     EXPECT_FALSE(Signer({7}, other).verify(Purpose::kLogin, token));
 }
 
+TEST(Tokens, AllHoldUnderTheNextKeyAndOnlySessionsUnderAFormerOne) {
+    const auto keys = [](const char* key, const char* next, const char* former) {
+        return model::SharedSettings{.texts = {{Bytes(kKeySetting), key},
+                                               {Bytes(kNextKeySetting), next},
+                                               {Bytes(kFormerKeysSetting), former}}};
+    };
+    const model::SharedSettings signing = keys("b", "", "");
+    const model::SharedSettings before = keys("a", "b", "");
+    const model::SharedSettings after = keys("d", "", "c b a ");
+    const model::SharedSettings none = keys("", "", "");
+    for (const Purpose purpose : {Purpose::kSession, Purpose::kLogin}) {
+        const std::string token = Signer({7}, signing).sign(purpose, "body");
+        EXPECT_EQ(Signer({7}, before).verify(purpose, token), "body");
+        EXPECT_EQ(Signer({7}, after).verify(purpose, token).has_value(),
+                  purpose == Purpose::kSession);
+        EXPECT_FALSE(Signer({7}, after).verify(purpose, Signer({7}, none).sign(purpose, "body")));
+    }
+}
+
 }  // namespace
 }  // namespace distkv::access

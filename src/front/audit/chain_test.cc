@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "audit/signing_key.h"
 #include "base/digits.h"
 #include "wire/base64.h"
 #include "wire/signature.h"
@@ -92,6 +93,18 @@ TEST(Statement, KeepsItsBytes) {
     EXPECT_EQ(base::hex(wire::from_base64(statement.signature).value()),
               "f0ba8bf2eb5b0f6e64f50f6515adb0bff2b383af7330429d320b27575d8ffa76"
               "63b7a2b2cbf6f98be708f318551ca2cc0c3e7bc3c8bb1b93d7f957e0797e2e03");
+}
+
+TEST(SigningKey, OnlyAnUnbrokenLineOfKeysLeadsToAnAnchor) {
+    const Chain chain{.slots = {{0}, {1}}};
+    const SigningKey first{"first"};
+    const SigningKey third = first.replaced_by("second", 1).replaced_by("third", 2);
+    const std::string anchored = first.sign(chain).key;
+    EXPECT_NE(third.sign(chain).key, anchored);
+    EXPECT_TRUE(is_signed_in_line_of(third.sign(chain), anchored));
+    EXPECT_FALSE(is_signed_in_line_of(first.sign(chain), third.sign(chain).key));
+    const SigningKey forged{"forged", 2, third.former};
+    EXPECT_FALSE(is_signed_in_line_of(forged.sign(chain), anchored));
 }
 
 }  // namespace

@@ -14,6 +14,15 @@ bool has_old_disks(const ClusterRun& run) {
     return run.disasters && !run.active && !has_wanderers(run);
 }
 
+bool has_anchors(const ClusterRun& run) {
+    return run.feeds && run.seed % 4 == 2;
+}
+
+// With anchors, a node that has lost its disk gets its first key for the audit back.
+bool replaces_secrets(const ClusterRun& run) {
+    return run.is_mixed && !has_anchors(run) && base::Rng(run.seed).fork("secrets").below(3) == 0;
+}
+
 // A region of one node has nowhere to put its replicas.
 bool heals(const ClusterRun& run) {
     return run.is_mixed && run.nodes > std::max<std::size_t>(1, run.regions.size()) &&
@@ -76,7 +85,8 @@ bool heals(const ClusterRun& run) {
     X(leftovers, has_commits(run))                                               \
     X(feeds, run.feeds)                                                          \
     X(restores, run.feeds)                                                       \
-    X(anchors, run.feeds&& run.seed % 4 == 2)                                    \
+    X(anchors, has_anchors(run))                                                 \
+    X(secrets, replaces_secrets(run))                                            \
     X(event_streams, run.event_streams)                                          \
     X(lifetimes, run.lifetimes)                                                  \
     X(stalls, run.reactors > 1 && !is_calm_run(run))                             \

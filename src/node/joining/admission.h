@@ -2,9 +2,7 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
-#include <string_view>
 
 namespace distkv::node {
 
@@ -26,7 +24,7 @@ struct ClusterSecrets {
 
 struct Admission {
     ClusterSecrets secrets;
-    std::shared_ptr<Keyring> keyring = nullptr;  // Null without TLS.
+    Keyring* keyring = nullptr;  // Null without TLS. It must outlive the node's threads.
     // Returns what nobody can predict. If null, the world's generator is used, as in a simulation.
     std::function<std::string()> draw_secret = nullptr;
     // New nodes need a certificate from their operator before they can ask to join.

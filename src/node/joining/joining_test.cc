@@ -96,6 +96,61 @@ TEST(Joining, AWrongTokenOrTlsSettingIsRefused) {
     });
 }
 
+template <class Request, class Answer>
+Task<Result<Answer>> ask_node(World& world, admin::Operation<Request, Answer> operation,
+                              std::type_identity_t<Request> request) {
+    const admin::HttpQuestion question = admin::question_for(operation, request, test::kHttp);
+    const admin::HttpCallResult said =
+        CO_TRY(co_await admin::http_call(world, question, budget(world)));
+    co_return admin::answer_in(operation, said);
+}
+
+TEST(Joining, ATokenAdmitsAsManyNodesAsItSaysUntilItIsRevoked) {
+    test::beside_a_node("ours", [](World& world) -> Task<void> {
+        const auto joins = [&world](std::uint8_t node, std::string token) {
+            return refusal_of(world, ask_of(node, std::move(token)));
+        };
+        const auto one = co_await ask_node(world, admin::kInviteNode, {});
+        const auto two = co_await ask_node(world, admin::kInviteNode, {.uses = 2});
+        EXPECT_EQ(co_await joins(2, one->token), "no refusal");
+        EXPECT_EQ(co_await joins(2, one->token), "no refusal") << "a retry uses nothing up";
+        EXPECT_TRUE((co_await joins(3, one->token)).contains("as many nodes as it may"));
+        EXPECT_EQ(co_await joins(3, two->token), "no refusal");
+        const admin::RevokeJoinToken second{*two->id};
+        EXPECT_TRUE((co_await ask_node(world, admin::kRevokeJoinToken, second))->changed);
+        EXPECT_TRUE((co_await joins(4, two->token)).contains("revoked"));
+
+        const std::string of_init =
+            JoinToken{"", world.wall_now() + 1h, 1, "a"}.signed_with("ours");
+        admin::RevokeJoinToken unused{id_of_token(of_init)};
+        EXPECT_FALSE(co_await ask_node(world, admin::kRevokeJoinToken, unused));
+        unused.unlisted = true;
+        EXPECT_TRUE(co_await ask_node(world, admin::kRevokeJoinToken, unused));
+        EXPECT_TRUE((co_await joins(4, of_init)).contains("revoked"));
+        const std::string of_1_0 = JoinToken{"", world.wall_now() + 1h}.signed_with("ours");
+        EXPECT_EQ(co_await joins(4, of_1_0), "no refusal");
+        EXPECT_TRUE((co_await joins(5, of_1_0)).contains("as many nodes as it may"));
+        EXPECT_EQ((co_await ask_node(world, admin::kListJoinTokens, {}))->tokens.size(), 4U);
+    });
+}
+
+TEST(Joining, AReplacementOfSecretsEndsAllTokens) {
+    test::beside_a_node("ours", [](World& world) -> Task<void> {
+        const auto before = co_await ask_node(world, admin::kInviteNode, {});
+        EXPECT_TRUE(co_await ask_node(world, admin::kReplaceSecrets, {}));
+        co_await world.sleep_for(5s);
+        EXPECT_EQ((co_await ask_node(world, admin::kSecretsStatus, {}))->step,
+                  admin::SecretsStep::kDone);
+        EXPECT_TRUE((co_await refusal_of(world, ask_of(2, before->token))).contains("older than"));
+        const auto after = co_await ask_node(world, admin::kInviteNode, {});
+        const JoinAsk ask = ask_of(2, after->token);
+        const std::vector<std::string> endpoints{test::kHttp};
+        const auto admitted = co_await ask_to_join(world, endpoints, ask, budget(world));
+        EXPECT_EQ((co_await world.disk().read_all(kSecretFile, 100)).value(),
+                  admitted->secrets.secret + "\n");
+    });
+}
+
 TEST(Joining, ATokenExpires) {
     test::beside_a_node("ours", [](World& world) -> Task<void> {
         const auto said = co_await admin::http_call(

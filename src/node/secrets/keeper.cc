@@ -70,7 +70,7 @@ std::string SecretsKeeper::draw_secret() const {
 // It wakes together with other timers, and does more than compare only if something has changed.
 Task<void> SecretsKeeper::run() {
     world::World& world = parts_.world;
-    const std::shared_ptr<Keyring> keyring = admission_.keyring;
+    Keyring* const keyring = admission_.keyring;
     const auto inputs = [&] {
         return std::tuple(settings().version, admin::count_removals(parts_.directory.state()),
                           may_record(), parts_.directory.is_fresh(),
@@ -110,6 +110,7 @@ Task<Result<void>> SecretsKeeper::look() {
         co_return Result<void>();
     }
     const Result<void> followed = co_await follow(state);
+    apply_exceptions(SecretsState(settings()));
     CO_TRY(co_await report(state, followed));
     if (parts_.directory.leads_in_term() != 0) {
         state = SecretsState(settings());
@@ -124,7 +125,7 @@ void SecretsKeeper::apply_exceptions(const SecretsState& state) {
     std::set<std::string> members;
     for (const auto& [node, its] : state.reports) {
         if (!MUTANT(secrets_forget_absent_members)) {
-            members.insert(its.key);
+            members.insert({its.key, its.next_key});
         }
     }
     if (admission_.keyring != nullptr) {
@@ -192,6 +193,15 @@ Task<Result<void>> SecretsKeeper::follow_authority(SecretsState& state) {
         const auto ask = [is_outdated](Keyring& ring) { return ring.request(is_outdated); };
         CertificateRequest request = CO_TRY(co_await with_keyring(ask));
         const std::string certificate = CO_TRY(co_await certify(std::move(request)));
+        // The others must know the new key before this node depends on it.
+        SecretsReport announced = state.reports[parts_.world.node()];
+        const Keyring::Certificate made = CO_TRY(admission_.keyring->describe(certificate));
+        announced.key = here.own.key;
+        announced.next_key = made.key;
+        announced.expires = std::max(made.expires, here.own.expires).word;
+        state.reports[parts_.world.node()] = announced;
+        Changes changes{SecretsState::store_report(parts_.world.node(), announced)};
+        CO_TRY(co_await submit(std::move(changes)));
         const auto install = [certificate](Keyring& ring) { return ring.install(certificate); };
         CO_TRY(co_await with_keyring(install));
         CO_TRY(co_await with_keyring(trust_them));
@@ -285,13 +295,15 @@ SecretsKeeper::Changes SecretsKeeper::tidy(const SecretsState& state) const {
             continue;
         }
         SecretsReport left{.password = state.is_password(its.password) ? its.password : ""};
-        if (!its.key.empty() && state.member_with(directory, its.key) != directory::kNoNode) {
-            left.key = its.key;
-            left.expires = its.expires;
-        } else if (!its.key.empty()) {
-            const admin::Expiring revoked{{its.expires}, fmt::format("node-{}", node)};
-            changes.push_back(
-                {admin::expiring_name(admin::kRevokedKey, its.key), revoked.setting()});
+        for (const std::string& key : {its.key, its.next_key}) {
+            if (!key.empty() && state.member_with(directory, key) != directory::kNoNode) {
+                left.key = key;
+                left.expires = its.expires;
+            } else if (!key.empty()) {
+                const admin::Expiring revoked{{its.expires}, fmt::format("node-{}", node)};
+                changes.push_back(
+                    {admin::expiring_name(admin::kRevokedKey, key), revoked.setting()});
+            }
         }
         if (left != its) {
             changes.push_back(SecretsState::store_report(node, left));

@@ -1,7 +1,8 @@
 // The certificates and private keys of a node with TLS. They are files that OpenSSL reads, so the
 // program implements this (cli/server/keyring.h), and a test that needs no real TLS can too.
 //
-// Any thread may call the functions. Those that return a Result may block, except describe().
+// The functions that return a Result may block, except describe(). They are called on the first
+// reactor's thread for such work (world::off_reactor), and so one at a time; the rest on that reactor.
 #pragma once
 
 #include <set>
@@ -48,6 +49,7 @@ public:
     // Grows when an operator has had the files read again.
     [[nodiscard]] virtual std::uint64_t reloads() const = 0;
 
+    // Open connections are judged again if these, or the files, have changed since the last call.
     // See os::TlsExceptions, and os::TlsContext::take_revocation().
     virtual void set_exceptions(std::set<std::string> revoked, std::set<std::string> members) = 0;
     virtual bool take_revocation() = 0;

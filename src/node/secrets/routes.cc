@@ -32,11 +32,13 @@ SecretsStatus status_of(const SecretsKeeper& keeper) {
     SecretsState state(keeper.settings());
     const admin::Trust& trust = state.trust;
     const std::vector<NodeId> holders = state.holders(directory);
-    SecretsStatus status{.replacements = trust.generation,
-                         .step = trust.step,
-                         .authority = trust.all_authorities(),
-                         .signers = trust.signers,
-                         .warnings = state.warnings(directory)};
+    SecretsStatus status{
+        .replacements = trust.generation,
+        .step = trust.step,
+        .authority = trust.all_authorities(),
+        .vouched_for = !trust.authorities.empty() && !trust.authorities[0].chain.empty(),
+        .signers = trust.signers,
+        .warnings = state.warnings(directory)};
     for (const NodeId node : std::views::keys(directory.contents().members)) {
         if (admin::is_member(directory, node)) {
             const admin::SecretsReport& its = state.reports[node];
@@ -119,10 +121,9 @@ Result<void> choose_signers(const SecretsKeeper& keeper, SecretsState& state,
                                         : "too many replacements were begun; let this one end");
     }
     for (const NodeId node : std::views::keys(directory.contents().members)) {
-        if (admin::is_member(directory, node) && keeper.is_away(node) &&
-            state.reports[node].key.empty()) {
+        if (admin::is_member(directory, node) && state.reports[node].key.empty()) {
             return fail(Errc::kInvalid,
-                        fmt::format("node {} has never told its key, so it could not return "
+                        fmt::format("node {} has not told its key yet, so it might be locked out "
                                     "afterwards; start or remove it first",
                                     node));
         }

@@ -10,8 +10,9 @@ const Ajv = require('ajv/dist/2020');
 
 const base = `http://${process.argv[2]}`;
 const PATIENCE_MS = 60_000;
-// These need a spare node, or a lost directory. Only their refusals are checked.
-const NEVER_SUCCEED = ['joinCluster', 'meetNodes', 'moveReplica', 'removeNode', 'takeRecovery'];
+// These need a spare node, TLS, or a lost directory. Only their refusals are checked.
+const NEVER_SUCCEED = ['joinCluster', 'certifyNode', 'meetNodes', 'moveReplica', 'removeNode',
+                       'revokeCertificate', 'setSigners', 'takeRecovery'];
 // HTTP itself and browsers deal with these.
 const PLAIN_HEADERS = ['cache-control', 'connection', 'content-length', 'content-security-policy',
                        'content-type', 'date', 'referrer-policy', 'x-content-type-options'];
@@ -318,6 +319,8 @@ async function users() {
   const asReader = {keyspace: 'default', authorization: `Bearer ${body.token}`};
   await call('runCommands', {...asReader, body: {command: ['GET', 'a']}});
   await call('runCommands', {...asReader, body: {command: ['DEL', 'a']}}, 403);
+  await call('logOut', {authorization: asReader.authorization}, 204);
+  await call('runCommands', {...asReader, body: {command: ['GET', 'a']}}, 401);
 }
 
 async function changes() {
@@ -339,7 +342,9 @@ async function changes() {
   await call('setHealing');
   await call('resolveOrphans');
   await call('addRegion');
-  await call('inviteNode');
+  await call('revokeJoinToken', {id: (await call('inviteNode')).body.id});
+  await call('listJoinTokens');
+  await call('replaceSecrets');
   for (const name of NEVER_SUCCEED) {
     await call(name, name === 'removeNode' ? {node: 1} : {body: Buffer.from('{}')}, 400);
   }

@@ -59,6 +59,7 @@ struct SecretsStatus {
     SecretsStep step = SecretsStep::kDone;
     std::string clients_need;
     std::string authority;
+    bool vouched_for = false;
     std::vector<base::NodeId> signers;
     std::vector<NodeSecrets> nodes;
     std::vector<RevokedCertificate> revoked;
@@ -68,6 +69,7 @@ struct SecretsStatus {
                 {"step", step},
                 {"clients_need", clients_need, "If not empty, the replacement waits for this."},
                 {"authority", authority, "What clients should trust, as PEM."},
+                {"vouched_for", vouched_for, "The former authority has signed the present one."},
                 {"signers", signers, "The nodes that shall hold the key of the authority."},
                 {"nodes", nodes},
                 {"revoked", revoked},

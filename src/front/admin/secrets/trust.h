@@ -71,8 +71,9 @@ struct Trust {
 struct SecretsReport {
     std::uint64_t progress = 0;  // It has done all that Trust asked for at this progress.
     std::string key;             // Of its certificate.
-    std::uint64_t expires = 0;   // When that does, as a stamp's word.
-    std::string signs_for;       // The authority whose private key it holds.
+    std::string next_key;       // It is about to use this one, and may be away before it says more.
+    std::uint64_t expires = 0;  // When its certificate does, as a stamp's word.
+    std::string signs_for;      // The authority whose private key it holds.
     bool brings_certificate = false;
     bool admits_users = false;  // By certificates of the cluster's authority.
     std::string password;       // The id of a password of `default` that is in one of its files.
@@ -82,6 +83,7 @@ struct SecretsReport {
     Fields fields() {
         return {{"progress", progress},
                 {"key", key},
+                {"next_key", next_key},
                 {"expires", expires},
                 {"signs_for", signs_for},
                 {"brings_certificate", brings_certificate},

@@ -125,9 +125,17 @@ private:
             state_.is_revoked = true;
         }
         const bool is_plain = reason == SSL_R_WRONG_VERSION_NUMBER;
-        return base::fail(Errc::kRetry,
-                          why_tls_failed(session_.get(), "the peer") +
-                              (is_plain ? "; set [tls] on all nodes, or on none" : ""));
+        const long flaw = ::SSL_get_verify_result(session_.get());
+        const bool is_unknown = ::SSL_is_server(session_.get()) == 0 &&
+                                (flaw == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+                                 flaw == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY);
+        const std::string advice =
+            is_plain     ? "; set [tls] on all nodes, or on none"
+            : is_unknown ? "; if the authority was replaced while this node was away, append what "
+                           "`distkv secrets authority` prints to " +
+                               state_.options.ca_file + ", and restart"
+                         : "";
+        return base::fail(Errc::kRetry, why_tls_failed(session_.get(), "the peer") + advice);
     }
 
     TlsContext::State& state_;

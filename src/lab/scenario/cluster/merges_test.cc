@@ -81,6 +81,11 @@ TEST(PlantedBugs, AReleaseThatMakesUnitsIsNoticed) {
     expect_caught("crdt_release_makes_units", "after a release", kActiveSeedsMax, mix_everywhere);
 }
 
+TEST(PlantedBugs, AMemberThatIsLockedOutIsNoticed) {
+    expect_caught("secrets_forget_absent_members", "locks out", kActiveSeedsMax,
+                  [](std::uint64_t seed) { return run_cluster({.seed = seed, .is_mixed = true}); });
+}
+
 TEST(PlantedBugs, AComparisonThatLacksARegionIsNoticed) {
     expect_caught("replication_omits_its_own_sum", "does not say 'equal'", kActiveSeedsMax,
                   mix_everywhere);
