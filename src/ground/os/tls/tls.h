@@ -58,8 +58,8 @@ public:
     // Any thread. Each open connection is judged again before its next read or write, by these and
     // by the files as last read.
     void set_exceptions(TlsExceptions exceptions);
-    // Any thread. Whether a peer that we have verified has refused our certificate as revoked, since
-    // the last call.
+    // Any thread. Whether a peer that we have verified has refused our certificate as revoked,
+    // since the last call.
     bool take_revocation();
 
     // Any thread. Returns when our certificate expires, or one of those above it.
