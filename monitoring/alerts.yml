@@ -181,3 +181,11 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires within 30 days."
           runbook: docs/operate/monitoring.md#distkvcertificateexpires
+
+      - alert: DistKVSecretsExposed
+        expr: max by (job) (distkv_secrets_warnings) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster's secrets need to be replaced."
+          runbook: docs/operate/monitoring.md#distkvsecretsexposed

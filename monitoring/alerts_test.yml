@@ -269,3 +269,17 @@ tests:
             exp_annotations:
               summary: A certificate of a expires within 30 days.
               runbook: docs/operate/monitoring.md#distkvcertificateexpires
+
+  - name: a node was removed, and nobody replaces the secrets
+    interval: 1m
+    input_series:
+      - {series: 'distkv_secrets_warnings{job="kv", instance="a"}', values: 0x4 1x70}
+    alert_rule_test:
+      - {alertname: DistKVSecretsExposed, eval_time: 60m}
+      - alertname: DistKVSecretsExposed
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kv}
+            exp_annotations:
+              summary: The cluster's secrets need to be replaced.
+              runbook: docs/operate/monitoring.md#distkvsecretsexposed

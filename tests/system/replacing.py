@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Replaces all secrets of three real regions under load, and then tries the whole disk of a removed node.
 
-Each way in is first shown to work for the thief, so that its failure afterwards means something. One region is
-away during the replacement, and its driver is killed in the middle. Then the only signer dies for good.
+Each way in is first shown to work for the thief, so that its failure afterwards means something. One region
+is away during the replacement, and its driver is killed in the middle. Then the only signer dies for good.
 With `--from PROGRAM` the cluster is founded by release 1.0 and upgraded first. Exit code 1 on failure.
 
 It runs on Debian's Python, which has redis-py.
@@ -115,9 +115,11 @@ class Cluster:
             context.load_cert_chain(*certificate)
         basic = "Basic " + base64.b64encode(f"default:{self.password}".encode()).decode()
         headers = {} if certificate else {"Authorization": login or basic}
-        link = http.client.HTTPSConnection("localhost", (at or self.at).http, context=context, timeout=PATIENCE)
+        link = http.client.HTTPSConnection("localhost", (at or self.at).http, context=context,
+                                           timeout=PATIENCE)
         try:
-            link.request(method, path, body and json.dumps(body), headers | {"Content-Type": "application/json"})
+            link.request(method, path, body and json.dumps(body),
+                         headers | {"Content-Type": "application/json"})
             answer = link.getresponse()
             return answer.status, json.loads(answer.read() or "null")
         except OSError as error:
@@ -200,7 +202,8 @@ class Thief:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         context.load_cert_chain(self.tls / certificate, self.tls / key)
         try:
-            with context.wrap_socket(socket.create_connection(("127.0.0.1", node.peer), timeout=PATIENCE)) as link:
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", node.peer),
+                                                              timeout=PATIENCE)) as link:
                 link.sendall(b"no hello" * 64)  # A node that has let us in hangs up, without an alert.
                 link.recv(1)
         except ssl.SSLError as error:
@@ -266,7 +269,8 @@ def check_logins(cluster):
     one, other = (f"Bearer {cluster.call('POST', '/v1/login')[1]['token']}" for _ in range(2))
     expect("logging out", cluster.call("POST", "/v1/logout", login=one)[0] == 204)
     far = cluster.nodes[4]
-    wait("it ends the token everywhere", lambda: cluster.call("GET", "/v1/cluster", login=one, at=far)[0] == 401)
+    wait("it ends the token everywhere",
+         lambda: cluster.call("GET", "/v1/cluster", login=one, at=far)[0] == 401)
     expect("and no other", cluster.call("GET", "/v1/cluster", login=other, at=far)[0] == 200)
     tls = cluster.nodes[0].tls
     run(PROGRAM, "cert", "client", "app", "--out", tls)
@@ -284,7 +288,8 @@ def check_logins(cluster):
     expect("and new ones, and the token", fails(cluster.redis(far, certificate).ping)
            and cluster.call("GET", "/v1/keyspaces", login=token)[0] == 401)
     expect("but not the user", cluster.redis(far).ping())
-    expect("a member's is kept", "the cluster needs it" in cluster.says("secrets", "revoke", far.tls / "node.pem"))
+    expect("a member's is kept",
+           "the cluster needs it" in cluster.says("secrets", "revoke", far.tls / "node.pem"))
 
 
 def remove_founder(cluster):
@@ -309,7 +314,8 @@ def replace_under_load(cluster, thief):
     backups, anchor = cluster.folder / "backups", cluster.folder / "anchor"
     cluster.does("keyspace", "create", "shop", "partitions=1", "journal=1d", "audit=on", "--wait")
     cluster.does("cli", "--keyspace", "shop", "set", "before", 1)
-    cursor = json.loads(cluster.does("feed", "--keyspace", "shop", "--from", "-1h", "--limit", 1, "--json"))["cursor"]
+    cursor = json.loads(cluster.does("feed", "--keyspace", "shop", "--from", "-1h", "--limit", 1,
+                                     "--json"))["cursor"]
     cluster.does("audit", "anchor", "shop", anchor)
     cluster.does("backup", "run", backups, "--keyspace", "shop")
     session = cluster.redis(cluster.at).execute_command("SESSION")
@@ -317,19 +323,22 @@ def replace_under_load(cluster, thief):
     before = [node.files() for node in members]
     inside = cluster.redis(members[3], thief.user).connection_pool.get_connection("ping")
     away.kill()
-    wait("the cluster goes on without a region", lambda: not fails(lambda: cluster.redis(cluster.at).set("a", 1)))
+    wait("the cluster goes on without a region",
+         lambda: not fails(lambda: cluster.redis(cluster.at).set("a", 1)))
     loads = [Load(cluster, [members[0], members[3]]), Load(cluster, [members[1], members[2]])]
 
     said = cluster.says("secrets", "replace", "--signers", 3, 5)
     expect("it waits for the users' new certificates", "on node 3" in said and "--clients-ready" in said)
-    cluster.ca.write_text(cluster.ca.read_text() + (cluster.does("secrets", "authority") if "ca.pem" in said else ""))
+    if "ca.pem" in said:  # Only for an authority of release 1.0.
+        cluster.ca.write_text(cluster.does("secrets", "authority"))
     run(PROGRAM, "cert", "client", "app", "--out", members[1].tls)
     watcher = subprocess.Popen(cluster.words(["secrets", "replace", "--clients-ready"]))
     wait("it goes on", lambda: cluster.secrets()["step"] != "trusting")
     watcher.kill()
     watcher.wait()
     wait("it needs no watcher", lambda: cluster.secrets()["step"] == "done")
-    expect("status names the region that was away", re.search(r"6 +old; it is away", cluster.does("secrets", "status")))
+    expect("status names the region that was away",
+           re.search(r"6 +old; it is away", cluster.does("secrets", "status")))
     away.start().logs(" ready ")
     wait("it catches up", lambda: all(each["current"] for each in cluster.secrets()["nodes"]))
     for load in loads:
@@ -339,7 +348,8 @@ def replace_under_load(cluster, thief):
         old[name] != text for old, node in zip(before, members) for name, text in node.files().items()))
     wait("only the signers have the authority's key",
          lambda: [node.number for node in members if (node.tls / "ca.key").exists()] == [3, 5])
-    expect("the thief's connection has ended", fails(lambda: (inside.send_command("PING"), inside.read_response())))
+    expect("the thief's connection has ended",
+           fails(lambda: (inside.send_command("PING"), inside.read_response())))
     expect("only the password is left, and status says so", thief.ways_in(cluster.at) == {"the password"}
            and "removed node 1" in cluster.verdict() and "secrets replace" not in cluster.verdict())
     cluster.acl("default", "resetpass", ">sesame")
@@ -350,9 +360,11 @@ def replace_under_load(cluster, thief):
     expect("a new certificate of a user works",
            cluster.redis(away, (members[1].tls / "app.pem", members[1].tls / "app.key")).ping())
     expect("an old login token has ended", cluster.call("GET", "/v1/cluster", login=login)[0] == 401)
-    expect("an old session token is valid", not fails(lambda: cluster.redis(away).execute_command("SESSION", session)))
+    expect("an old session token is valid",
+           not fails(lambda: cluster.redis(away).execute_command("SESSION", session)))
     cluster.does("cli", "--keyspace", "shop", "set", "after", 2)
-    expect("so is a cursor", "after" in cluster.does("feed", "--keyspace", "shop", "--from", cursor, "--limit", 1))
+    expect("so is a cursor",
+           "after" in cluster.does("feed", "--keyspace", "shop", "--from", cursor, "--limit", 1))
     verified = json.loads(cluster.does("audit", "verify", "shop", "--anchor", anchor, "--json"))
     expect(f"and an anchor: {verified}", verified["verdict"] == "intact" and verified["changes"] == 2)
     cluster.does("restore", backups, "--keyspace", "shop", "--as", "again")
@@ -360,7 +372,7 @@ def replace_under_load(cluster, thief):
 
 
 def lose_the_signer(cluster):
-    """Without the old key nothing vouches for the new authority, so a node that was away needs its operator."""
+    """Nothing vouches for the new authority then, so a node that was away needs its operator."""
     signer, away = cluster.nodes[2], cluster.nodes[5]
     cluster.does("secrets", "signers", 3)
     signer.kill()
@@ -368,12 +380,14 @@ def lose_the_signer(cluster):
     wait("it is removed", lambda: "removed" in cluster.says("cluster", "remove", 3, "--dead"))
     joiner.kill()
     cluster.does("cluster", "remove", joiner.number, "--dead")
-    wait("the voters are settled", lambda: cluster.call("GET", "/v1/regions/us-east/failover")[1]["voters_settled"])
+    wait("the voters are settled",
+         lambda: cluster.call("GET", "/v1/regions/us-east/failover")[1]["voters_settled"])
     away.kill()
     expect("a replacement asks who shall sign", "--signers" in cluster.says("secrets", "replace"))
     expect("and for a new ca.pem", "ca.pem" in cluster.says("secrets", "replace", "--signers", 2))
     cluster.ca.write_text(cluster.does("secrets", "authority"))
-    expect("the node that is away is told how", "append" in cluster.says("secrets", "replace", "--clients-ready"))
+    expect("the node that is away is told how",
+           "append" in cluster.says("secrets", "replace", "--clients-ready"))
     away.start().logs("append")
     with open(away.tls / "ca.pem", "a") as file:
         file.write(cluster.does("secrets", "authority"))
@@ -386,20 +400,23 @@ def lose_the_signer(cluster):
 def reset_password(cluster):
     data = cluster.nodes[4].data
     old = cluster.password
-    expect("a wrong user is told the right ones", " app " in run(PROGRAM, "reset-password", "root", "--data", data))
+    expect("a wrong user is told the right ones",
+           " app " in run(PROGRAM, "reset-password", "root", "--data", data))
     cluster.password = subprocess.check_output([PROGRAM, "reset-password", "--data", data], text=True).strip()
     wait("the new password works", lambda: cluster.call("GET", "/v1/cluster")[0] == 200)
-    expect("the old one does not", cluster.call(
-        "GET", "/v1/cluster", login="Basic " + base64.b64encode(f"default:{old}".encode()).decode())[0] == 401)
-    audit = json.dumps(cluster.call("GET", "/v1/cluster/audit", at=cluster.nodes[4])[1])
+    login = "Basic " + base64.b64encode(f"default:{old}".encode()).decode()
+    expect("the old one does not", cluster.call("GET", "/v1/cluster", login=login)[0] == 401)
+    audit = json.dumps(cluster.call("GET", "/v1/audit", at=cluster.nodes[4])[1])
     expect("the audit log has it", "reset-password" in audit and cluster.password not in audit)
     if os.geteuid() == 0:
         names = re.findall(r"@(distkv-[0-9a-f]{32})", pathlib.Path("/proc/net/unix").read_text())
         attack = ("import socket\nlink = socket.socket(socket.AF_UNIX)\n"
                   f"link.connect('\\0{names[0]}')\nprint('connected')\n"
                   "link.sendall(b'default')\nlink.shutdown(socket.SHUT_WR)\nprint(link.recv(999))")
-        said = subprocess.run([sys.executable, "-c", attack], user=65534, capture_output=True, text=True, cwd="/")
-        expect("another system user gets nothing", "connected" in said.stdout and "password" not in said.stdout
+        said = subprocess.run([sys.executable, "-c", attack], user=65534, capture_output=True, text=True,
+                              cwd="/")
+        expect("another system user gets nothing",
+               "connected" in said.stdout and "password" not in said.stdout
                and cluster.call("GET", "/v1/cluster")[0] == 200)
 
 
