@@ -43,8 +43,8 @@ std::string find_certificate(const std::string& text, auto fits) {
     return found == all.end() ? "" : *found;
 }
 
-std::string concatenated(auto&& texts) {
-    return {std::from_range, texts | std::views::join};
+std::string concatenated(auto texts) {
+    return {std::from_range, std::views::join(std::move(texts))};
 }
 
 // The key is the last part of node.pem.
