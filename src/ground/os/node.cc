@@ -6,13 +6,13 @@
 
 #include <algorithm>
 #include <csignal>
-#include <fstream>
 #include <utility>
 
 #include "base/check.h"
 #include "base/format.h"
 #include "base/limits.h"
 #include "base/rng.h"
+#include "os/cpu_quota.h"
 #include "os/log_sink.h"
 
 namespace distkv::os {
@@ -37,13 +37,9 @@ std::uint64_t system_random() {
 
 std::size_t usable_cores() {
     cpu_set_t allowed{};
-    const std::size_t cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
+    return cores_within_quota(::sched_getaffinity(0, sizeof allowed, &allowed) == 0
                                   ? static_cast<std::size_t>(CPU_COUNT(&allowed))
-                                  : std::thread::hardware_concurrency();
-    std::size_t quota = 0;
-    std::size_t period = 0;
-    std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period;  // Without a quota it says "max".
-    return std::max<std::size_t>(1, period == 0 ? cores : std::min(cores, quota / period));
+                                  : std::thread::hardware_concurrency());
 }
 
 Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
