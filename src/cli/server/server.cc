@@ -1,5 +1,6 @@
 #include "cli/server/server.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <string_view>
@@ -8,6 +9,7 @@
 #include "cli/login.h"
 #include "cli/read_file.h"
 #include "cli/server/node.h"
+#include "cli/server/private_file.h"
 #include "control/knows_more.h"
 
 namespace distkv::cli {
@@ -79,6 +81,10 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
     if (*node == nullptr) {
         return Exit::kFine;  // It was asked to stop, and has.
     }
+    // Only now is it certain that the folder is a node's, and not a mistake in the settings.
+    if (const auto closed = close_to_others(settings->data); !closed) {
+        output.err << "distkv: " << closed.error().detail << "\n";
+    }
     const Result<void> ended = (*node)->join();
     return ended ? Exit::kFine : complain_of_failure(output, ended.error());
 }
@@ -86,6 +92,7 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
 }  // namespace
 
 Exit run_server(const Server& options, const Output& output) {
+    ::umask(S_IRWXG | S_IRWXO);  // RocksDB has no other way to be told that its files are private.
     for (;;) {
         bool again = false;
         const Exit exit = serve_once(options, output, again);

@@ -19,8 +19,8 @@
 namespace distkv::os {
 namespace {
 
-constexpr mode_t kFileMode = 0640;
-constexpr mode_t kFolderMode = 0750;
+constexpr mode_t kFileMode = 0600;
+constexpr mode_t kFolderMode = 0700;
 
 // `otherwise` is the code for an errno that has no specific one.
 std::unexpected<base::Error> failed(std::string_view what, const std::string& path, int error,
