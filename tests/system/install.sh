@@ -23,6 +23,8 @@ tests/system/try_page.py install.md
 
 main_pid() { systemctl show --value --property MainPID distkv; }
 [[ $(stat -c %U "/proc/$(main_pid)") == distkv ]]
+[[ $(grep Seccomp: "/proc/$(main_pid)/status") == *2 && -z $(find /var/lib/distkv -perm /077) ]]
+timeout 60 redis-benchmark -q -t set,get -n 20000 -r 20000 -d 1000 -P 16
 [[ $(distkv region status) == *us-east* ]]
 [[ $(man distkv) == *'distkv keyspace create'* ]]
 [[ $(fish -c 'complete -C "distkv keyspace dr"') == drop* ]]

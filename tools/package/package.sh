@@ -9,8 +9,9 @@ OUT=$PWD/build/package
 WORK=$OUT/work
 # Between releases, the time of the commit orders the versions.
 VERSION=$("$PROGRAM" --version | cut -d ' ' -f 2)+$(TZ=UTC git log -1 --format=%cd.%h --date=format-local:%Y%m%d%H%M)
-# The Debian packages whose code is inside the program. Keep it in step with the CMakeLists.txt.
-LINKED_IN=(librocksdb-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libnghttp2-dev libcli11-dev)
+# The Debian packages whose code is inside the program. The step `packages` compares it with the build.
+LINKED_IN=(librocksdb-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libnghttp2-dev libsodium-dev
+    libcli11-dev)
 
 # Prints the licences of Debian packages.
 licences_of() {
@@ -20,6 +21,9 @@ licences_of() {
         cat "/usr/share/doc/$package/copyright"
     done
 }
+
+# versions_of HOW PACKAGE...: prints a line for the source of each Debian package, with its version.
+versions_of() { dpkg-query --show --showformat "\${source:Package} \${source:Version} $1\n" "${@:2}" | sort -u; }
 
 # What both forms have, as it stands below a prefix.
 make_tree() {
@@ -33,6 +37,11 @@ make_tree() {
     "$PROGRAM" completions fish >"$tree/share/fish/vendor_completions.d/distkv.fish"
     cp -r docs/{concepts,guide,operate,reference,examples,faq.md,glossary.md,limits.md} "$tree/share/doc/distkv"
     install -D -m 644 -t "$tree/share/distkv/monitoring" monitoring/*
+    {
+        echo "# The libraries that come with this program, and that updates of the system do not reach."
+        versions_of static "${LINKED_IN[@]}"
+        echo "gcc $(g++ -dumpfullversion) bundled"
+    } >"$tree/share/doc/distkv/libraries.txt"
     cp -r tools/package/debian "$WORK"
     licences_of "${LINKED_IN[@]}" >>"$WORK/debian/copyright"
 }
@@ -45,6 +54,7 @@ distkv ($VERSION) unstable; urgency=medium
 
  -- $(sed -n 's/^Maintainer: //p' tools/package/debian/control)  $(git log -1 --format=%cD)
 END
+    versions_of "" "${LINKED_IN[@]}" | sed -E 's/ (\S+) $/ (= \1)/' | paste -sd , >"$WORK/built-using"
     (cd "$WORK" && DEB_BUILD_OPTIONS=noautodbgsym dpkg-buildpackage --build=binary --no-sign) \
         >"$OUT/log.txt" 2>&1 || { tail -n 20 "$OUT/log.txt" && exit 1; }
     rm "$OUT"/*.{buildinfo,changes}
@@ -63,6 +73,7 @@ make_tarball() {
     done
     { cat ../debian/copyright && licences_of $(printf '%s\n' "${packages[@]}" | sort -u); } \
         >share/doc/distkv/copyright
+    versions_of bundled "${packages[@]}" >>share/doc/distkv/libraries.txt
     install -D -m 644 ../debian/distkv.sysusers lib/sysusers.d/distkv.conf
     mkdir -p lib/systemd/system
     for unit in distkv.service distkv.distkv-backup.{service,timer}; do
