@@ -12,7 +12,7 @@ import subprocess
 
 RECORDS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "distkv/passed")
 DEEP_PASSED = pathlib.Path("build/deep-passed")
-NO_CODE = ("clients/", "docs/", "examples/", "monitoring/", "tests/",
+NO_CODE = ("charts/", "clients/", "docs/", "examples/", "monitoring/", "tests/",
            "tools/bench/", "tools/compose/", "tools/faults/", "tools/package/", "tools/site/")
 # Whether a step that reads `code`, `tests` or `all` reads a path. The table of steps only says when a
 # step runs, so it counts for none.

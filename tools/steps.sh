@@ -203,8 +203,7 @@ with_newer_servers() {
     command -v micromamba >/dev/null || { skip "micromamba, which fetches Redis and Valkey" && return; }
     local name
     for name in redis-server valkey-server; do
-        [[ -x build/servers/$name/bin/$name ]] ||
-            micromamba create -q -y -p "$PWD/build/servers/$name" -c conda-forge "$name"
+        from_conda_forge "$name" "$name"
         "$@" "build/servers/$name/bin/$name"
     done
 }
@@ -239,6 +238,19 @@ step_exporter() {
     timeout 120 tests/system/exporter.py
 }
 
+# Installing HAProxy would start a service.
+step_haproxy() {
+    command -v haproxy >/dev/null || [[ -x build/servers/usr/sbin/haproxy ]] || unpack haproxy
+    PATH=$PATH:$PWD/build/servers/usr/sbin timeout 300 tests/system/try_page.py docs/operate/haproxy.md
+}
+
+# `./dev kubernetes` runs the chart. This only renders it.
+step_chart() {
+    command -v micromamba >/dev/null || { skip "micromamba, which fetches Helm" && return; }
+    from_conda_forge helm kubernetes-helm
+    PATH=$PWD/build/servers/helm/bin:$PATH timeout 120 tests/system/chart_templates.py
+}
+
 step_regions() { timeout 300 tests/system/try_page.py docs/operate/regions.md; }
 
 step_failover() { timeout 300 tests/system/try_page.py docs/operate/failover.md; }
@@ -246,6 +258,7 @@ step_failover() { timeout 300 tests/system/try_page.py docs/operate/failover.md;
 step_packages() {
     tools/package/package.sh
     lintian --fail-on error,warning build/package/*.deb
+    timeout 300 tests/system/package.py
     echo "1 0 2" >"$COUNTS"  # The others are skipped where no container can be started.
     if can_mount; then
         timeout 900 tests/system/install.sh bookworm --without "Other distributions"
@@ -289,6 +302,7 @@ step_release_1_0() {
 }
 step_upgrade_from_1_0() { timeout 900 tests/system/upgrade.py "$RELEASE_1_0"; }
 
+step_private_files() { timeout 120 tests/system/private_files.py; }
 step_tls() { timeout 240 tests/system/tls.py; }
 step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
 step_ipv6() {
