@@ -44,6 +44,7 @@ make_tree() {
     } >"$tree/share/doc/distkv/libraries.txt"
     cp -r tools/package/debian "$WORK"
     licences_of "${LINKED_IN[@]}" >>"$WORK/debian/copyright"
+    { printf '\n---- uPlot\n\n' && cat console/vendor/uPlot.LICENSE; } >>"$WORK/debian/copyright"
 }
 
 make_debian_package() {

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "admin/routes/handlers.h"
+#include "admin/secrets/trust.h"
+#include "admin/status/backups_due.h"
 #include "admin/status/cluster_info.h"
 #include "base/format.h"
 #include "directory/branch.h"
@@ -20,6 +22,29 @@ using base::fail;
 
 namespace {
 
+// What waits for an operator while all nodes serve. /health must not know of it: a load balancer
+// would take every node out.
+void add_chores(const Parts& parts, ClusterInfo& info) {
+    std::string chores;
+    if (std::ranges::any_of(info.nodes, [&parts](const NodeInfo& each) {
+            return parts.probes.reports(each.node, control::Condition::kOpenOrphans);
+        })) {
+        chores += " Lost writes wait for your decision: distkv orphans list.";
+    }
+    const auto late =
+        std::ranges::find(info.keyspaces, BackupState::kOverdue, &KeyspaceHealth::backup);
+    if (late != info.keyspaces.end()) {
+        chores += fmt::format(
+            " The backup of keyspace '{}' is overdue: run `distkv backup run`, with --every if you "
+            "make them less often.",
+            late->name);
+    }
+    if (!chores.empty() && std::exchange(info.healthy, false)) {
+        info.verdict.replace(0, info.verdict.find(':'), "Degraded");
+    }
+    info.verdict += chores;
+}
+
 Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
     const bool is_left_behind =
         parts.state().exists() && parts.probes.is_left_behind(parts.state());
@@ -33,9 +58,12 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
         const bool has_more = !info.healthy && !parts.probes.is_removed();
         info.verdict = "Not healthy: " + why + "." + (has_more ? " " + info.verdict : "");
         info.healthy = false;
+        info.writable = false;
     }
     for (KeyspaceHealth& each : info.keyspaces) {
         each.backup_age_s = backup_age_s(parts, each.keyspace);
+        each.backup = backup_state(parts.service.cluster().settings(), each.keyspace,
+                                   *parts.state().find(each.keyspace), parts.world.wall_now());
     }
     info.cluster.users = parts.service.users().all().size();
     info.cluster.is_open = parts.service.users().is_open();
@@ -46,9 +74,13 @@ Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/,
     if (const std::string warning = parts.tls.warning(parts.world.wall_now()); !warning.empty()) {
         info.verdict += " A " + warning + ".";
     }
+    for (const std::string& warning : secrets_warnings(parts.state(), parts.service, parts.tls)) {
+        info.verdict += " " + warning;
+    }
     if (info.healthy) {  // An unhealthy cluster would keep this waiting.
         info.verdict += co_await verdict_on_parked(parts, call);
     }
+    add_chores(parts, info);
     co_return info;
 }
 
@@ -80,6 +112,13 @@ Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
             fmt::format("node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
                         "them away first; if it is lost for good, distkv cluster remove {0} --dead",
                         node, holds));
+    }
+    if (!forced && SecretsState(parts.state().contents().settings).holders(parts.state()) ==
+                       std::vector{node}) {
+        return fail(Errc::kInvalid,
+                    fmt::format("only node {} holds the key of the authority, and no node could "
+                                "join without it; name another with `distkv secrets signers N`",
+                                node));
     }
     return Commands{directory::Remove{.node = node, .forced = forced}};
 }
