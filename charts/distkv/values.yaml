@@ -10,6 +10,10 @@ region: ""
 # The number of nodes. Change it only with `helm upgrade`, which drains the nodes that go.
 replicas: 3
 
+# The first so many pods hold the key of the cluster's authority. A node can join, or renew its
+# certificate, only while one such node runs, in any region.
+signers: 2
+
 # The HTTP addresses of other regions, such as us-east.distkv.svc.cluster.local:8009. A release that
 # has any never founds a cluster.
 join: []

@@ -114,6 +114,11 @@ class Region:
         wait(f"the cluster is healthy, and {count} nodes have their share", is_settled)
         return {each["peer"].partition(".")[0]: each["node"] for each in status["nodes"]}
 
+    def has_signers(self, *pods):
+        nodes = {each["node"]: each["peer"].partition(".")[0] for each in self.status().get("nodes", [])}
+        said = json.loads(self.distkv("secrets status --json"))
+        return {nodes.get(each["node"]) for each in said["nodes"] if each["signs"]} == set(pods)
+
     def client(self):
         return redis.Redis(self.host, password=PASSWORD, ssl=True, ssl_ca_certs="ca.pem",
                            ssl_check_hostname=True, socket_timeout=40, socket_connect_timeout=2)
@@ -217,6 +222,7 @@ def scenario_install(home, _):
            status["memory"]["limit_bytes"] == 768 << 20)
     expect("only pod 0 is given the authority's key",
            [kubectl(f"exec {pod} -- ls /secrets/authority") for pod in home.pods()] == ["ca.key\n", "", ""])
+    expect("two nodes hold it", home.has_signers("us-east-0", "us-east-1"))
     wait("one pod may be disrupted", lambda: get(f"pdb {home.name}")["status"]["disruptionsAllowed"] == 1)
     eviction = {"apiVersion": "policy/v1", "kind": "Eviction"}
     said = [kubectl(f"create --raw /api/v1/namespaces/{NAMESPACE}/pods/{pod}/eviction --filename -",
@@ -301,6 +307,7 @@ def scenario_empty_volume(home, load):
         after = home.settle(3)
         expect("pod 0 is a new node, and its former one is removed",
                after.pop("us-east-0") > max(before.values()) and after.items() < before.items())
+        wait("it holds the authority's key again", lambda: home.has_signers("us-east-0", "us-east-1"))
         expect("it is in the same cluster",
                cluster in kubectl("exec us-east-0 -- distkv cluster status --json"))
         load.goes_on()
@@ -354,11 +361,13 @@ def scenario_monitoring(home, _):
 
 def scenario_regions(home, load):
     """three releases are three regions; that of the home is deleted, and installed again"""
-    others = [Region(name, join=[f"{home.host}:8009"]) for name in ("eu-west", "asia-pac")]
+    others = [Region(name, join=[f"{home.host}:8009"], signers=signers)
+              for name, signers in (("eu-west", 1), ("asia-pac", 0))]
     for region in others:
         region.apply()
     home.apply(join=[f"{region.host}:8009" for region in others])
     nodes = home.settle(9)
+    expect("each region has its signers", home.has_signers("us-east-0", "us-east-1", "eu-west-0"))
     wait("the cluster would survive the loss of its home", lambda: all(
         sign in home.distkv("failover plan us-east --json")
         for sign in ('"keeps_majority":true', '"voters_settled":true')) and

@@ -188,7 +188,7 @@ pack_image() {
     install -D "$PROGRAM" $root/usr/local/bin/distkv
     strip --strip-debug $root/usr/local/bin/distkv
     install -D -m 644 "$SOURCE/docs/examples/node.toml" $root/etc/distkv/node.toml
-    install -D -t $root/usr/bin /usr/bin/{bash,cat,curl,cut,getent,grep,ls,paste,rm,sed,sha256sum,sleep}
+    install -D -t $root/usr/bin /usr/bin/{bash,cat,curl,cut,getent,grep,ls,paste,rm,sed,sha256sum,sleep,sort,tr}
     for file in $(ldd "$PROGRAM" $root/usr/bin/* | grep -oP '\s\K/\S+(?= \()' | sort -u); do
         [[ $file == */ld-linux* ]] && install -D "$file" "$root$file" || install -D -t $root/usr/lib "$file"
     done

@@ -27,6 +27,18 @@ members() {
     grep -oP '"node":\d+,"state":.*?"peer":".*?"' <<<"$status" | sed -nE "s/$pattern.*/\3 \1 \2/p"
 }
 
-# SIGNERS: a new node needs a running member that holds the authority's key. This is called before a pod
-# joins, when its former member has been removed, and after each install and upgrade.
-keep_signers() { :; }
+# A new node needs a running signer, which is a member that holds the authority's key. This makes the
+# nodes of the first $1 pods the signers of this release, and leaves those of other releases as they are.
+name_signers() {
+    local all status named wanted node
+    all=$(members) && status=$(distkv secrets status --json) || return 1
+    named=$(grep -oP '"signers":\[\K[\d,]*' <<<"$status" | tr , '\n' | sort)
+    wanted=$(for node in $(grep -oP '"node":\K\d+' <<<"$status"); do
+        if pod=$(grep -oP "^\d+(?= $node )" <<<"$all"); then
+            ((pod >= $1)) || echo "$node"
+        else
+            grep -x "$node" <<<"$named" || true
+        fi
+    done | sort)
+    [[ -z $wanted || $wanted == "$named" ]] || distkv secrets signers $wanted
+}

@@ -25,7 +25,6 @@ prepare_to_join() {
     for former in $(grep "^$POD " <<<"$all" | cut -d ' ' -f 2); do
         distkv cluster remove "$former" --dead || return 1
     done
-    keep_signers || return 1
     distkv cluster add --region "$DISTKV_NODE_REGION" --host "$(host_of "$POD")" 2>/tmp/said |
         grep -oP '^token = "\K[^"]+' >/tmp/token || { cat /tmp/said && return 1; }
 }
@@ -50,5 +49,8 @@ if ! grep -qs '^node ' "$DISTKV_NODE_DATA/identity" && [[ ! -e $DISTKV_NODE_DATA
         sleep 2
     done
     kill $! && wait $! || true
+    # If the former node was a signer, this one takes its place.
+    ((POD >= $(</release/signers))) ||
+        (until ask_one_of "$(host_of "$POD"):8009" && name_signers "$(</release/signers)"; do sleep 5; done) &
 fi
 exec distkv server --config /etc/distkv/node.toml

@@ -27,4 +27,5 @@ spec:
           env:
             {{- include "distkv.environment" . | nindent 12 }}
             - {name: REPLICAS, value: {{ quote .Values.replicas }}}
+            - {name: SIGNERS, value: {{ quote .Values.signers }}}
           resources: {requests: {cpu: 10m}, limits: {memory: 256Mi}}

@@ -110,6 +110,7 @@ metadata:
   labels: {{- include "distkv.labels" . | nindent 4 }}
 data:
   replicas: {{ quote .Values.replicas }}
+  signers: {{ quote .Values.signers }}
   join: {{ join "\n" .Values.join | quote }}
 ---
 apiVersion: policy/v1

@@ -11,8 +11,8 @@ namespace distkv::cli {
 // Makes the folder and those above it. One that exists keeps its permissions.
 Result<void> make_private_folder(const std::filesystem::path& folder);
 
-// Takes all rights of the group and of others from a folder and from all in it, but follows no link.
-// It goes on after a failure, and returns the first.
+// Takes all rights of the group and of others from a folder and from all in it, but follows no
+// link. It goes on after a failure, and returns the first.
 Result<void> close_to_others(const std::filesystem::path& folder);
 
 // Fails if the file exists.
