@@ -105,6 +105,7 @@ mixed_swarm() {
 step_mixed_swarm() {
     mixed_swarm "$MIXED_SEEDS"
     has_counted mixed "keyspaces renamed"
+    has_counted mixed "secrets replaced"
 }
 step_feature_swarm() {
     swarm lone-active "$PLANET_SEEDS" cluster --active --regions 3 --nodes-per-region 1

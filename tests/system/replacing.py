@@ -131,6 +131,10 @@ class Cluster:
         return redis.Redis("localhost", node.resp, ssl=True, ssl_ca_certs=self.ca, ssl_check_hostname=True,
                            socket_timeout=PATIENCE, decode_responses=True, **login)
 
+    def within(self, keyspace, *words):
+        return self.redis(self.at).pipeline(transaction=False).execute_command(
+            "SELECT", keyspace).execute_command(*words).execute()[1]
+
     def acl(self, *words):
         redis.Redis("localhost", self.at.resp, ssl=True, ssl_ca_certs=self.ca,
                     password=self.password).execute_command("ACL", "SETUSER", *words)
@@ -143,6 +147,7 @@ class Load(threading.Thread):
         super().__init__(daemon=True)
         self.cluster, self.nodes, self.key = cluster, nodes, f"count:{nodes[0].number}"
         self.count, self.refusals, self.failures, self.ends = 0, 0, [], threading.Event()
+        self.slowest = 0
         self.start()
 
     def run(self):
@@ -153,8 +158,10 @@ class Load(threading.Thread):
                 with contextlib.closing(self.cluster.redis(self.nodes[0])) as client:
                     if token:
                         client.execute_command("SESSION", token)
-                    for _ in range(20):
+                    for _ in range(200):
+                        began = time.monotonic()
                         self.count, expected = client.incr(self.key), self.count + 1
+                        self.slowest = max(self.slowest, time.monotonic() - began)
                         if self.count != expected:
                             self.failures.append(f"{self.count} instead of {expected}")
                     token = client.execute_command("SESSION")
@@ -165,6 +172,7 @@ class Load(threading.Thread):
     def end(self):
         self.ends.set()
         self.join()
+        print(f"the slowest write took {self.slowest:.2f} s")
         expect(f"{self.count} writes, {self.refusals} refusals, no failure: {self.failures[:3]}",
                self.count > 100 and not self.failures)
 
@@ -201,16 +209,16 @@ class Thief:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         context.load_cert_chain(self.tls / certificate, self.tls / key)
-        try:
-            with context.wrap_socket(socket.create_connection(("127.0.0.1", node.peer),
-                                                              timeout=PATIENCE)) as link:
-                link.sendall(b"no hello" * 64)  # A node that has let us in hangs up, without an alert.
-                link.recv(1)
-        except ssl.SSLError as error:
-            return "ALERT" not in error.reason
-        except ConnectionError:
-            return "certificate is refused" not in node.log.read_text().splitlines()[-1]
-        return True
+        with socket.create_connection(("127.0.0.1", node.peer), timeout=PATIENCE) as link:
+            try:
+                with context.wrap_socket(link) as secure:
+                    secure.settimeout(3)
+                    secure.recv(1)
+            except TimeoutError:
+                return True  # It waits for a hello.
+            except (ssl.SSLError, ConnectionError):
+                pass
+        return False
 
     def ways_in(self, node):
         """Returns the names of those that work at this node."""
@@ -299,7 +307,8 @@ def remove_founder(cluster):
     cluster.does("cluster", "drain", 1)
     expect("the last signer stays", "distkv secrets signers" in cluster.says("cluster", "remove", 1))
     thief = Thief(cluster, founder)
-    expect(f"its disk opens all: {thief.ways_in(cluster.at)}", len(thief.ways_in(cluster.at)) == 7)
+    ways = thief.ways_in(cluster.at)
+    expect(f"its disk opens all: {ways}", len(ways) == 7)
     cluster.does("secrets", "signers", 2)
     cluster.does("cluster", "remove", 1)
     expect("status warns", "removed nodes know" in cluster.verdict() and "password" in cluster.verdict())
@@ -313,7 +322,7 @@ def replace_under_load(cluster, thief):
     members, away = cluster.nodes[1:6], cluster.nodes[5]
     backups, anchor = cluster.folder / "backups", cluster.folder / "anchor"
     cluster.does("keyspace", "create", "shop", "partitions=1", "journal=1d", "audit=on", "--wait")
-    cluster.does("cli", "--keyspace", "shop", "set", "before", 1)
+    cluster.within("shop", "SET", "before", 1)
     cursor = json.loads(cluster.does("feed", "--keyspace", "shop", "--from", "-1h", "--limit", 1,
                                      "--json"))["cursor"]
     cluster.does("audit", "anchor", "shop", anchor)
@@ -362,13 +371,13 @@ def replace_under_load(cluster, thief):
     expect("an old login token has ended", cluster.call("GET", "/v1/cluster", login=login)[0] == 401)
     expect("an old session token is valid",
            not fails(lambda: cluster.redis(away).execute_command("SESSION", session)))
-    cluster.does("cli", "--keyspace", "shop", "set", "after", 2)
+    cluster.within("shop", "SET", "after", 2)
     expect("so is a cursor",
            "after" in cluster.does("feed", "--keyspace", "shop", "--from", cursor, "--limit", 1))
     verified = json.loads(cluster.does("audit", "verify", "shop", "--anchor", anchor, "--json"))
     expect(f"and an anchor: {verified}", verified["verdict"] == "intact" and verified["changes"] == 2)
     cluster.does("restore", backups, "--keyspace", "shop", "--as", "again")
-    expect("and a backup", "1" in cluster.does("cli", "--keyspace", "again", "get", "before"))
+    expect("and a backup", cluster.within("again", "GET", "before") == "1")
 
 
 def lose_the_signer(cluster):
@@ -435,8 +444,9 @@ def main():
             reset_password(cluster)
         except BaseException:
             for node in cluster.nodes:
-                lines = [line for line in node.log.read_text().splitlines() if " INFO " not in line.upper()]
-                print(f"---- node {node.number}", *lines[-8:], sep="\n")
+                lines = [line for line in node.log.read_text().splitlines()
+                         if not re.search(" info |certificate revoked", line)]
+                print(f"---- node {node.number}", *lines[-5:], sep="\n")
             raise
 
 
