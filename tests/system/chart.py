@@ -92,8 +92,8 @@ class Region:
              lambda: list(map(is_ready, self.pods().values())) == [True] * count)
 
     def distkv(self, words, **how):
-        return call("distkv", *words.split(), "--at", f"https://{self.host}:8009", "--ca", "ca.pem",
-                    "--password-file", "password", **how)
+        return call("env", f"DISTKV_AT=https://{self.host}:8009", "DISTKV_CA=ca.pem",
+                    "DISTKV_PASSWORD_FILE=password", "distkv", *words.split(), **how)
 
     def status(self):
         with contextlib.suppress(ValueError):

@@ -53,4 +53,7 @@ if ! grep -qs '^node ' "$DISTKV_NODE_DATA/identity" && [[ ! -e $DISTKV_NODE_DATA
     ((POD >= $(</release/signers))) ||
         (until ask_one_of "$(host_of "$POD"):8009" && name_signers "$(</release/signers)"; do sleep 5; done) &
 fi
+# A founder needs the first password until its identity lists the members, even if it restarts meanwhile.
+[[ ${DISTKV_CLUSTER_TOKEN_FILE:-} ]] || grep -qs '^seat ' "$DISTKV_NODE_DATA/identity" ||
+    export DISTKV_CLUSTER_PASSWORD_FILE=$DISTKV_PASSWORD_FILE
 exec distkv server --config /etc/distkv/node.toml

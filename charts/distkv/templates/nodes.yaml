@@ -52,7 +52,6 @@ spec:
             - {name: DISTKV_NODE_REGION, value: {{ include "distkv.region" . | quote }}}
             - name: DISTKV_NODE_RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-            - {name: DISTKV_CLUSTER_PASSWORD_FILE, value: /secrets/cluster/password}
             - {name: DISTKV_LISTEN_PEER, value: "0.0.0.0:7400"}
             - {name: DISTKV_LISTEN_RESP, value: "0.0.0.0:6379"}
             - {name: DISTKV_LISTEN_HTTP, value: "0.0.0.0:8009"}
