@@ -6,6 +6,7 @@
 #include <ranges>
 
 #include "base/codec.h"
+#include "base/digits.h"
 #include "base/fields.h"
 
 namespace distkv::access {
@@ -36,6 +37,16 @@ Bytes from_base64url(ByteView text) {
                           text.size(), nullptr, &size, nullptr, kBase64Url) == 0;
     bytes.resize(is_whole ? size : 0);
     return bytes;
+}
+
+// A key that has replaced another ends in a dot and the number of that replacement, and so do its
+// session tokens. A node that has missed it can then tell such a token from a wrong one.
+ByteView generation_in(ByteView text) {
+    return text.substr(std::min(text.find('.'), text.size()));
+}
+
+std::uint64_t number_of_generation(ByteView text) {
+    return base::to_number<std::uint64_t>(text.substr(text.find('.') + 1)).value_or(0);
 }
 
 constexpr auto kSessionFields = [](auto& f, auto& session) {
@@ -70,7 +81,8 @@ Bytes Signer::digest(Purpose purpose, ByteView bytes) const {
 }
 
 std::string Signer::sign(Purpose purpose, ByteView body) const {
-    return to_base64url(static_cast<char>(purpose) + Bytes(body) + digest(purpose, body));
+    return to_base64url(static_cast<char>(purpose) + Bytes(body) + digest(purpose, body)) +
+           Bytes(purpose == Purpose::kSession ? generation_in(key_) : "");
 }
 
 std::optional<Bytes> Signer::verify(Purpose purpose, ByteView text) const {
@@ -93,6 +105,10 @@ Signer Signer::of(Purpose purpose, ByteView text) const {
 }
 
 std::optional<Bytes> Signer::verify_by_own_key(Purpose purpose, ByteView text) const {
+    if (generation_in(text) != (purpose == Purpose::kSession ? generation_in(key_) : "")) {
+        return std::nullopt;
+    }
+    text.remove_suffix(generation_in(text).size());
     const Bytes all = text.size() > kTokenBytesMax ? Bytes() : from_base64url(text);
     if (all.size() <= kSignatureBytes || all.front() != static_cast<char>(purpose)) {
         return std::nullopt;
@@ -109,6 +125,12 @@ std::string to_token(const Signer& signer, const model::SessionToken& session) {
 
 Result<model::SessionToken> parse_token(const Signer& signer, ByteView text) {
     const std::optional<Bytes> body = signer.verify(Purpose::kSession, text);
+    if (!body && number_of_generation(generation_in(text)) >
+                     number_of_generation(generation_in(signer.sign(Purpose::kSession, "")))) {
+        return base::fail(Errc::kRetry,
+                          "this node has not heard yet that the cluster's secrets were replaced, "
+                          "or the session token belongs to another cluster");
+    }
     if (!body) {
         return base::fail(
             Errc::kInvalid,

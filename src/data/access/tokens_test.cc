@@ -40,6 +40,18 @@ TEST(Tokens, HoldOnlyForTheirKeyClusterAndPurpose) {
     EXPECT_FALSE(Signer({7}, other).verify(Purpose::kLogin, token));
 }
 
+TEST(Tokens, ANodeThatHasMissedAReplacementAsksToTryAgain) {
+    const auto keyed = [](const char* key) {
+        return model::SharedSettings{.texts = {{Bytes(kKeySetting), key}}};
+    };
+    const std::string token = to_token(Signer({7}, keyed("b.2")), {});
+    EXPECT_TRUE(parse_token(Signer({7}, keyed("b.2")), token));
+    EXPECT_FALSE(parse_token(Signer({7}, keyed("b.2")), token + "0"));
+    EXPECT_EQ(parse_token(Signer({7}, keyed("a")), token).error().code, Errc::kRetry);
+    EXPECT_EQ(parse_token(Signer({7}, keyed("a.1")), token).error().code, Errc::kRetry);
+    EXPECT_EQ(parse_token(Signer({7}, keyed("c.2")), token).error().code, Errc::kInvalid);
+}
+
 TEST(Tokens, AllHoldUnderTheNextKeyAndOnlySessionsUnderAFormerOne) {
     const auto keys = [](const char* key, const char* next, const char* former) {
         return model::SharedSettings{.texts = {{Bytes(kKeySetting), key},

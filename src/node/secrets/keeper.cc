@@ -342,7 +342,8 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
     } else if (trust.step == kDrawing) {
         trust.secret = draw_secret();
         trust.secret_generation = trust.generation;
-        changes.push_back({Bytes(access::kNextKeySetting), draw_secret()});
+        changes.push_back({Bytes(access::kNextKeySetting),
+                           fmt::format("{}.{}", draw_secret(), trust.generation)});
         for (const auto& [id, token] : admin::all_expiring(all, kJoinTokenKind)) {
             changes.push_back({admin::expiring_name(kJoinTokenKind, id)});
         }
