@@ -108,16 +108,21 @@ class Cluster:
     def verdict(self):
         return self.call("GET", "/v1/cluster")[1]["verdict"]
 
-    def call(self, method, path, body=None, login=None, certificate=None, at=None):
-        """Returns the status and the JSON, or 0 and the reason why there was no answer."""
+    def connect(self, certificate=None, at=None):
         context = ssl.create_default_context(cafile=self.ca)
         if certificate:
             context.load_cert_chain(*certificate)
-        basic = "Basic " + base64.b64encode(f"default:{self.password}".encode()).decode()
-        headers = {} if certificate else {"Authorization": login or basic}
         link = http.client.HTTPSConnection("localhost", (at or self.at).http, context=context,
                                            timeout=PATIENCE)
+        link.connect()
+        return link
+
+    def call(self, method, path, body=None, login=None, certificate=None, at=None):
+        """Returns the status and the JSON, or 0 and the reason why there was no answer."""
+        basic = "Basic " + base64.b64encode(f"default:{self.password}".encode()).decode()
+        headers = {} if certificate else {"Authorization": login or basic}
         try:
+            link = self.connect(certificate, at)
             link.request(method, path, body and json.dumps(body),
                          headers | {"Content-Type": "application/json"})
             answer = link.getresponse()
@@ -291,11 +296,20 @@ def check_logins(cluster):
         client.read_response()
     expect("a certificate and its token work",
            not fails(ping) and cluster.call("GET", "/v1/keyspaces", login=token)[0] == 200)
+    parked = cluster.redis(far, certificate).connection_pool.get_connection("blpop")
+    parked.send_packed_command(parked.pack_commands([("BLPOP", "jobs", 0), ("SET", "planted", 1)]))
+    wait("a command waits", lambda: cluster.redis(far).info("clients")["blocked_clients"] == 1)
+    racer = cluster.connect(certificate)
     cluster.does("secrets", "revoke", certificate[0])
+    expect("it cannot fetch a last token",
+           fails(lambda: (racer.request("POST", "/v1/login"), racer.getresponse())))
     wait("a revocation ends the open connection", lambda: fails(ping))
     expect("and new ones, and the token", fails(cluster.redis(far, certificate).ping)
            and cluster.call("GET", "/v1/keyspaces", login=token)[0] == 401)
     expect("but not the user", cluster.redis(far).ping())
+    cluster.redis(far).rpush("jobs", "one")
+    expect("commands that have waited do not run", fails(parked.read_response)
+           and cluster.redis(far).llen("jobs") == 1 and cluster.redis(far).get("planted") is None)
     expect("a member's is kept",
            "the cluster needs it" in cluster.says("secrets", "revoke", far.tls / "node.pem"))
 
@@ -329,6 +343,10 @@ def replace_under_load(cluster, thief):
     cluster.does("backup", "run", backups, "--keyspace", "shop")
     session = cluster.redis(cluster.at).execute_command("SESSION")
     login = "Bearer " + cluster.call("POST", "/v1/login")[1]["token"]
+    feed = cluster.connect()
+    feed.request("GET", "/v1/feeds/shop", headers={"Authorization": login, "Accept": "text/event-stream"})
+    feed = feed.getresponse()
+    expect("a feed is open", feed.status == 200)
     before = [node.files() for node in members]
     inside = cluster.redis(members[3], thief.user).connection_pool.get_connection("ping")
     away.kill()
@@ -348,10 +366,18 @@ def replace_under_load(cluster, thief):
     wait("it needs no watcher", lambda: cluster.secrets()["step"] == "done")
     expect("status names the region that was away",
            re.search(r"6 +old; it is away", cluster.does("secrets", "status")))
-    away.start().logs(" ready ")
-    wait("it catches up", lambda: all(each["current"] for each in cluster.secrets()["nodes"]))
+    expect("and so does the verdict", "still have old secrets: 6" in cluster.verdict())
     for load in loads:
         load.end()
+    cluster.does("secrets", "signers", 3)
+    members[1].kill()
+    away.start()
+    wait("it hears of it", lambda: "secrets_not_current" in away.log.read_text())
+    expect("without a signer it keeps its certificate, but lets no thief in",
+           thief.ways_in(away) == {"the password"})
+    members[1].start().logs(" ready ")
+    cluster.does("secrets", "signers", 3, 5)
+    wait("it catches up", lambda: all(each["current"] for each in cluster.secrets()["nodes"]))
 
     expect("each node has new secrets", all(
         old[name] != text for old, node in zip(before, members) for name, text in node.files().items()))
@@ -372,7 +398,8 @@ def replace_under_load(cluster, thief):
     expect("an old session token is valid",
            not fails(lambda: cluster.redis(away).execute_command("SESSION", session)))
     cluster.within("shop", "SET", "after", 2)
-    expect("so is a cursor",
+    expect("but the old token's feed has ended", b"after" not in feed.read())
+    expect("an old cursor is valid",
            "after" in cluster.does("feed", "--keyspace", "shop", "--from", cursor, "--limit", 1))
     verified = json.loads(cluster.does("audit", "verify", "shop", "--anchor", anchor, "--json"))
     expect(f"and an anchor: {verified}", verified["verdict"] == "intact" and verified["changes"] == 2)

@@ -119,10 +119,11 @@ Task<Result<void>> secrets_replace(const AdminClient& client, const SecretsOptio
     CO_TRY(show(status, print_secrets, output));
     output.err << "\nOld login tokens and join tokens have ended.\n";
     if (!std::ranges::all_of(status.nodes, &admin::NodeSecrets::current)) {
-        output.err << (status.vouched_for || status.authority.empty()
-                           ? "A node that is away catches up when it returns.\n"
-                           : "Before a node that is away returns, append what `distkv secrets "
-                             "authority` prints to its tls/ca.pem.\n");
+        output.err
+            << (status.vouched_for || status.authority.empty()
+                    ? "A node that is away catches up when it returns, or logs what it needs.\n"
+                    : "Before a node that is away returns, append what `distkv secrets "
+                      "authority` prints to its tls/ca.pem.\n");
     }
     if (!status.authority.empty()) {
         output.err << "Give your clients the new ca.pem, which `distkv secrets authority` prints: "
@@ -167,7 +168,7 @@ Task<Result<void>> secrets_revoke(const AdminClient& client, const SecretsOption
     co_return report(
         admin::to_json(done),
         fmt::format("The certificate of {} is revoked, and so is any other with its key.",
-                    shown(done.name)),
+                    shown(done.name.empty() ? options.subject : done.name)),
         output);
 }
 

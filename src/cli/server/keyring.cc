@@ -171,11 +171,7 @@ Result<void> FileKeyring::put_in_force() {
     return {};
 }
 
-// An operator who brings the certificates decides alone which are valid.
 void FileKeyring::set_exceptions(std::set<std::string> revoked, std::set<std::string> members) {
-    if (!settings_.makes_its_certificate()) {
-        members.clear();
-    }
     if (has_news_.exchange(false) || revoked != exceptions_.revoked ||
         members != exceptions_.members) {
         exceptions_ = {std::move(revoked), std::move(members)};
@@ -211,11 +207,17 @@ Result<node::Keyring::Facts> FileKeyring::facts() {
     facts.renew_at = std::ranges::all_of(wish_of_node(settings_, id_).hosts, is_named)
                          ? time::Hlc::at(life.begins + ((life.expires - life.begins) / 2))
                          : time::Hlc{};
-    facts.admits_users = settings_.client_tls_verify != "off" && settings_.client_tls_ca.empty();
+    facts.admits_users =
+        settings_.client_tls_verify != "off" &&
+        !find_certificate(
+             read_config_file(tls_with_clients(settings_).value_or(files).ca_file).value_or(""),
+             [&trusted](const std::string& each) { return trusted.contains(each); })
+             .empty();
     return facts;
 }
 
 // A node cannot start unless it trusts its own certificate, so that one's issuer stays for now.
+// It is revoked, and so admits nobody else.
 Result<void> FileKeyring::trust(const std::vector<admin::Authority>& authorities) {
     std::string all =
         concatenated(authorities | std::views::transform(&admin::Authority::certificate));

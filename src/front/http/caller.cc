@@ -114,8 +114,10 @@ Task<std::optional<HttpReply>> HttpCaller::admit(const wire::HttpRequest& head,
     if (route.permission != Permission::kNode) {
         const ByteView authorization = wire::find_field(head.fields, "Authorization").value_or("");
         service_.users().follow();
-        // A token is checked each time, because it expires.
-        if (!login_ || !login_.is_valid() || has_token_ || authorization != authorization_) {
+        // A token is checked each time, because it expires. A certificate may have been revoked.
+        if (!login_ || !login_.is_valid() || has_token_ || authorization != authorization_ ||
+            (login_.proof() == service::Account::kCertificate &&
+             stream_.certified_name().empty())) {
             if (const Result<void> known = co_await identify(authorization); !known) {
                 co_return known.error().code == Errc::kNotFound
                     ? ask_for_credentials(head, known.error().detail)

@@ -174,6 +174,30 @@ Task<bool> HttpSession::take_in(const HttpRequest& head) {
     co_return co_await send();
 }
 
+namespace {
+
+// Ends a streamed body when its token has expired or was ended. A check counts as a login, so it
+// is made only when the settings have changed, and else every few seconds.
+auto while_token_holds(service::Service& service, Bytes token, Bytes peer,
+                       decltype(HttpReply::more) more) {
+    constexpr time::Duration kCheckTokenEvery = std::chrono::seconds(10);
+    using Moment = std::pair<std::uint64_t, std::int64_t>;
+    return [=, &service, checked = Moment()]() mutable -> Task<std::optional<Bytes>> {
+        std::optional<Bytes> piece = co_await more();
+        const Moment now(service.users().known().settings.version,
+                         service.world().mono_now().time_since_epoch() / kCheckTokenEvery);
+        if (std::exchange(checked, now) != now) {
+            const Result<service::Login> login = service.logins().by_token(token, peer);
+            if (!login && login.error().code == Errc::kNotFound) {
+                piece.reset();
+            }
+        }
+        co_return piece;
+    };
+}
+
+}  // namespace
+
 // Returns false if that was the last answer.
 Task<bool> HttpSession::answer(const HttpRequest& request) {
     ++service_.http_counters().commands;
@@ -210,6 +234,11 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     HttpManner manner = request.manner;
     manner.keep_alive = manner.keep_alive && !leaving_;
     if (reply->more && !manner.head_only) {
+        if (caller_.has_token()) {
+            const ByteView said = wire::find_field(request.fields, "Authorization").value_or("");
+            reply->more = while_token_holds(service_, Bytes(said.substr(said.rfind(' ') + 1)),
+                                            peer_, std::move(reply->more));
+        }
         co_await stream(*std::move(reply), manner);
         co_return false;
     }

@@ -6,6 +6,7 @@
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
+#include "resp/certified.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"
 #include "resp/session.h"
@@ -140,8 +141,12 @@ Task<void> RespSession::block(Turn& turn) {
             }
             has_timeout_ = wait.timeout_ms > 0;
             const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
-            if (co_await await_keys(waiter, began + std::chrono::milliseconds(ms))) {
-                continue;
+            const time::MonoTime due = began + std::chrono::milliseconds(ms);
+            if (co_await await_keys(waiter, due)) {
+                if (!has_lost_certificate(client_, stream_)) {
+                    continue;
+                }
+                client_.closing = true;
             }
         } else if (answer != nullptr) {
             waiter.served(!model::is_wide(op) && done->reply.version == model::Version());

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "model/slot.h"
 #include "resp/answer.h"
+#include "resp/certified.h"
 #include "resp/command_table.h"
 #include "resp/error_text.h"
 #include "resp/handlers/guards.h"
@@ -194,6 +195,9 @@ Task<bool> RespSession::answer_all() {
             continue;
         }
         if (has_rate_ && must_slow_down() && !co_await slow_down()) {
+            co_return false;
+        }
+        if (has_lost_certificate(client_, stream_)) {
             co_return false;
         }
         Result<const Command*> command = admit(service_, client_, words);

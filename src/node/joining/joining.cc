@@ -220,8 +220,24 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
     const Keyring::Certificate made = CO_TRY(keeper.admission().keyring->describe(certificate));
     const auto record = [&]() -> Result<SecretsKeeper::Changes> {
         static_cast<void>(TRY(check_joins()));
-        return SecretsKeeper::Changes{admin::SecretsState::store_report(
-            node, {.key = made.key, .expires = made.expires.word})};
+        admin::SecretsState state(keeper.settings());
+        const model::SettingChange report = admin::SecretsState::store_report(
+            node, {.key = made.key, .expires = made.expires.word});
+        SecretsKeeper::Changes changes{
+            admin::change_from(keeper.settings(), report.name, report.text)};
+        // A node that has crashed asks again with another key. Only the last one may count.
+        const admin::SecretsReport former = state.reports[node];
+        const base::NodeId owner = state.member_with(keeper.parts().directory.state(), made.key);
+        if ((!former.key.empty() && state.revoked.size() >= kRevokedMax) ||
+            state.revoked.contains(made.key) || (owner != directory::kNoNode && owner != node)) {
+            return fail(Errc::kInvalid, "that key is not new, or too many have been revoked");
+        }
+        if (!former.key.empty() && former.key != made.key) {
+            changes.push_back(
+                {admin::expiring_name(admin::kRevokedKey, former.key),
+                 admin::Expiring{{former.expires}, "node-" + to_string(node)}.setting()});
+        }
+        return changes;
     };
     CO_TRY(co_await keeper.change(record, call.turn.budget));
     co_return CertifyAnswer{std::move(certificate)};

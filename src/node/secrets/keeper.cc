@@ -77,6 +77,17 @@ Task<void> SecretsKeeper::run() {
                           parts_.directory.leads_in_term(), keyring ? keyring->reloads() : 0,
                           world.mono_now().time_since_epoch() / kLookAtSecretsAnyway);
     };
+    // A revocation must hold before any request sees the settings that have it. Otherwise its
+    // certificate could still fetch a token that the revocation does not end.
+    struct Restore {
+        std::function<void()>& hook;
+        std::function<void()> former = hook;
+        ~Restore() { hook = former; }
+    } const restore{parts_.service.users().on_change};
+    restore.hook = [this, &restore] {
+        apply_exceptions(SecretsState(parts_.service.users().known().settings));
+        restore.former();
+    };
     std::optional<decltype(inputs())> settled;
     for (std::string told;; co_await world.sleep_aligned(is_replacing_ ? 250ms : 1000ms)) {
         // A cluster that was recovered without this node says so too, although the node's own
@@ -124,7 +135,8 @@ Task<Result<void>> SecretsKeeper::look() {
 void SecretsKeeper::apply_exceptions(const SecretsState& state) {
     std::set<std::string> members;
     for (const auto& [node, its] : state.reports) {
-        if (!MUTANT(secrets_forget_absent_members)) {
+        // An operator who brings all certificates decides alone which are valid.
+        if (!state.trust.authorities.empty() && !MUTANT(secrets_forget_absent_members)) {
             members.insert({its.key, its.next_key});
         }
     }
@@ -337,7 +349,20 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
                      : kDrawing;
     Changes changes;
     const model::SharedSettings& all = settings();
+    if (trust.step == kDistrusting && admission_.keyring == nullptr) {
+        return {};  // All nodes have TLS, or none. This one is being started without.
+    }
     if (trust.step == kDistrusting) {
+        // A node's files may go on naming them: its own certificate needs one until it has a new
+        // one, and the operator's settings are not ours to change.
+        for (const Authority& old : trust.authorities | std::views::drop(1)) {
+            const time::Hlc until = admission_.keyring->describe(old.certificate)
+                                        .value_or(Keyring::Certificate{.expires = time::kHlcMax})
+                                        .expires;
+            const admin::Expiring revoked{until, "a former authority"};
+            changes.push_back(
+                {admin::expiring_name(admin::kRevokedKey, old.key), revoked.setting()});
+        }
         trust.authorities.resize(1);
     } else if (trust.step == kDrawing) {
         trust.secret = draw_secret();
@@ -420,8 +445,8 @@ Task<Result<std::string>> SecretsKeeper::ask_signers(std::optional<CertificateRe
             co_return answer;
         }
         why = fmt::format(
-            "no node that holds the key of the authority can serve now ({}); start one, or remove "
-            "them and run `distkv secrets replace --signers N`",
+            "no node that holds the key of the authority has answered ({}); if all are lost for "
+            "good, remove them and run `distkv secrets replace --signers N`",
             admin::plain_text(admin::to_json(holders)));
     }
     co_return base::fail(Errc::kRetry, why);

@@ -20,6 +20,9 @@
 
 namespace distkv::node {
 
+// Beyond this, only removals and replacements revoke more keys.
+inline constexpr std::size_t kRevokedMax = 1000;
+
 class SecretsKeeper {
 public:
     struct Parts {

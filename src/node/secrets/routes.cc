@@ -21,7 +21,6 @@ namespace {
 
 // Each replacement that is begun anew adds an authority that all nodes must trust.
 constexpr std::size_t kAuthoritiesMax = 8;
-constexpr std::size_t kRevokedMax = 1000;
 
 std::string date_of(time::Hlc stamp) {
     return time::to_string(stamp.physical()).substr(0, std::size("2027-01-09") - 1);

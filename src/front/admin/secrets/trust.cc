@@ -85,10 +85,8 @@ SecretsState::SecretsState(const model::SharedSettings& all)
     }
     const std::string_view first_user =
         all.text_of(fmt::format("{}{}", access::kUserSetting, access::kDefaultUser));
-    if (const access::User user = access::user_from_setting(access::kDefaultUser, first_user);
-        user.is_enabled) {
-        passwords_.insert_range(user.passwords | std::views::transform(id_of_password));
-    }
+    const access::User user = access::user_from_setting(access::kDefaultUser, first_user);
+    passwords_.insert_range(user.passwords | std::views::transform(id_of_password));
 }
 
 SettingChange SecretsState::store_trust() const {
@@ -153,6 +151,20 @@ std::vector<std::string> SecretsState::warnings(const directory::State& state) c
         all.emplace_back(
             "Every node holds the key of the authority; `distkv secrets replace --signers N` makes "
             "one that only node N has.");
+    }
+    std::vector<NodeId> behind;
+    for (const auto& [node, member] : state.contents().members) {
+        const auto report = reports.find(node);
+        if (trust.step == SecretsStep::kDone && !member.is_removed() &&
+            member.state != directory::MemberState::kJoining &&
+            (report == reports.end() ? 0 : report->second.progress) < trust.progress()) {
+            behind.push_back(node);
+        }
+    }
+    if (!behind.empty()) {
+        all.push_back(
+            fmt::format("These nodes still have old secrets: {}; `distkv secrets status` says why.",
+                        plain_text(to_json(behind))));
     }
     for (const auto& [node, report] : reports) {
         if (is_member(state, node)) {

@@ -63,17 +63,30 @@ int verify_with_exceptions(X509_STORE_CTX* check, void* context) {
     auto& state = *static_cast<TlsContext::State*>(context);
     X509* const certificate = ::X509_STORE_CTX_get0_cert(check);
     const std::string key = key_of(certificate);
-    {
+    const auto is_in = [&state](const std::set<std::string>& keys, const std::string& one) {
         const std::lock_guard lock(state.mutex);
-        if (state.exceptions.revoked.contains(key)) {
-            ::X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+        return keys.contains(one);
+    };
+    if (is_in(state.exceptions.revoked, key)) {
+        ::X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+        return 0;
+    }
+    if (is_in(state.exceptions.members, key) && is_of_node(certificate)) {
+        return 1;
+    }
+    if (::X509_verify_cert(check) != 1) {
+        return 0;
+    }
+    // A file may still name an authority that has been replaced. The error is not "revoked",
+    // which tells a node that it was removed.
+    const STACK_OF(X509)* const chain = ::X509_STORE_CTX_get0_chain(check);
+    for (int i = 1; i < sk_X509_num(chain); ++i) {
+        if (is_in(state.exceptions.revoked, key_of(sk_X509_value(chain, i)))) {
+            ::X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REJECTED);
             return 0;
         }
-        if (state.exceptions.members.contains(key) && is_of_node(certificate)) {
-            return 1;
-        }
     }
-    return ::X509_verify_cert(check);
+    return 1;
 }
 
 // Also refuses, when the node starts, a certificate that its peers would refuse.

@@ -81,15 +81,23 @@ public:
     Task<Result<void>> write(Bytes bytes) override;
     Task<Result<void>> finish() override;
     [[nodiscard]] std::string peer() const override { return plain_->peer(); }
-    [[nodiscard]] std::string certified_name() const override { return user_of(session_.get()); }
+    // Empty once the certificate is no longer trusted. Sessions ask again for each request.
+    [[nodiscard]] std::string certified_name() const override {
+        check_still();
+        return broken_.empty() ? user_ : "";
+    }
 
 private:
     Bytes open_records(std::size_t bytes_max);
     // Only a listener judges again. Our own calls to ports for clients are short.
-    Result<void> check_still() {
-        return ::SSL_is_server(session_.get()) == 1
-                   ? streaming_.client_tls->state().check_still(session_.get(), judged_)
-                   : Result<void>();
+    void check_still() const {
+        if (!is_server_) {
+            return;
+        }
+        TlsContext::State& state = streaming_.client_tls->state();
+        if (const Result<void> trusted = state.check_still(session_.get(), judged_); !trusted) {
+            broken_ = trusted.error().detail;
+        }
     }
     [[nodiscard]] std::string why_failed() const {
         return why_tls_failed(session_.get(),
@@ -100,8 +108,10 @@ private:
     std::unique_ptr<world::Stream> plain_;
     Ciphertext text_;
     Session session_;
-    std::uint64_t judged_ = streaming_.client_tls->state().version;
-    std::string broken_;
+    bool is_server_ = false;  // These two are set when the handshake ends.
+    std::string user_;
+    mutable std::uint64_t judged_ = streaming_.client_tls->state().version;
+    mutable std::string broken_;
     bool ended_ = false;
 };
 
@@ -123,6 +133,8 @@ Task<Result<void>> TlsStream::shake_hands(Session session, Bytes first) {
             co_return base::fail(Errc::kInvalid, broken_);
         }
         if (status == 1) {
+            is_server_ = ::SSL_is_server(session_.get()) == 1;
+            user_ = user_of(session_.get());
             co_return Result<void>();
         }
         text_.in = CO_TRY(co_await plain_->read(kRecordBytes));
@@ -166,9 +178,7 @@ Bytes TlsStream::open_records(std::size_t bytes_max) {
 Task<Result<Bytes>> TlsStream::read(std::size_t bytes_max) {
     CHECK(bytes_max > 0);
     for (;;) {
-        if (const Result<void> trusted = check_still(); !trusted) {
-            broken_ = trusted.error().detail;
-        }
+        check_still();
         if (text_.has_input() || ::SSL_pending(session_.get()) > 0) {
             if (Bytes bytes = open_records(bytes_max); !bytes.empty()) {
                 co_return bytes;
@@ -188,9 +198,7 @@ Task<Result<Bytes>> TlsStream::read(std::size_t bytes_max) {
 }
 
 Task<Result<void>> TlsStream::write(Bytes bytes) {
-    if (const Result<void> trusted = check_still(); !trusted) {
-        broken_ = trusted.error().detail;
-    }
+    check_still();
     for (ByteView left = bytes; !left.empty();) {
         while (broken_.empty() && !left.empty() && text_.out.size() < kSealedAtOnceMax) {
             std::size_t put = 0;

@@ -94,7 +94,8 @@ struct ModelKeyring final : node::Keyring {
     [[nodiscard]] std::string issuer() const { return vouchers.substr(0, vouchers.find('>') + 1); }
     [[nodiscard]] bool accepts(const ModelKeyring& other) const {
         const auto is_trusted = [this](auto name) {
-            return !name.empty() && trusted.contains(std::string(std::string_view(name)) + ">");
+            const std::string authority = std::string(std::string_view(name)) + ">";
+            return !name.empty() && trusted.contains(authority) && !revoked.contains(authority);
         };
         return !revoked.contains(other.key) &&
                (members.contains(other.key) ||
