@@ -24,7 +24,8 @@ class Clinic:
     def certify(self, number, days):
         for old in (self.folder / "certs").glob(f"node-{number}.*"):
             old.unlink()
-        run(PROGRAM, "cert", "node", "--out", self.folder / "certs", "--name", f"node-{number}", "--days", days)
+        run(PROGRAM, "cert", "node", "--out", self.folder / "certs", "--name", f"node-{number}",
+            "--days", days)
 
     def add(self):
         number, certs = len(self.nodes) + 1, self.folder / "certs"
@@ -63,7 +64,8 @@ class Clinic:
         self.have_failed |= wanted.keys()
 
     def back_up(self, *more):
-        wait("a backup is made", lambda: self.ask("backup", "run", self.folder / "saved", *more).returncode == 0)
+        wait("a backup is made",
+             lambda: self.ask("backup", "run", self.folder / "saved", *more).returncode == 0)
 
 
 def change(node, old, new):
@@ -127,7 +129,8 @@ def main(stack, folder):
 
     second.kill()
     third.kill()
-    wait("without a majority, the status exits with 4", lambda: clinic.ask("cluster", "status").returncode == 4)
+    wait("without a majority, the status exits with 4",
+         lambda: clinic.ask("cluster", "status").returncode == 4)
     first.kill()
     expect("a dead node cannot be asked", clinic.ask("cluster", "status").returncode == 1)
 

@@ -51,7 +51,7 @@ def act_and_forge(node, entries):
 
 def check_journal(stack, folder):
     def records():
-        said = subprocess.run(["journalctl", "-q", "--all", "-o", "json", "_TRANSPORT=journal", "_COMM=distkv"],
+        said = subprocess.run(["journalctl", "-q", "--all", "-o", "json", "_COMM=distkv"],
                               capture_output=True, check=False).stdout
         return [json.loads(line) for line in said.splitlines()]
 

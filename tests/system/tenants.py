@@ -120,7 +120,8 @@ def main(stack, folder):
     measure(node, "alone", flooders=0)
     admin.ask(f"ACL SETUSER flood maxrequests={RATE}".split())
     expect("ACL GETUSER and LIST show the rule", all(
-        f"maxrequests={RATE}" in str(admin.ask(words.split())) for words in ("ACL GETUSER flood", "ACL LIST")))
+        f"maxrequests={RATE}" in str(admin.ask(words.split()))
+        for words in ("ACL GETUSER flood", "ACL LIST")))
     limited, answered, lasted = measure(node, "limited")
     expect("the flood gets its rate, and no more", RATE * lasted / 2 < answered <= RATE * (lasted + 1))
     admin.ask("ACL SETUSER flood maxrequests=0".split())
