@@ -14,7 +14,7 @@ import tempfile
 from real_nodes import PROGRAM, Node, Redis, expect, free_ports, http, run, wait
 
 CHECKS = {"status", "nodes", "regions", "backups", "clocks", "certificates", "insecure", "password",
-          "disks", "files"}
+          "racks", "disks", "files"}
 
 
 class Clinic:
@@ -34,6 +34,7 @@ class Clinic:
                     [f"127.0.0.1:{first.http}" for first in self.nodes[:1]], faults=("clock",),
                     more=f'[limits]\nconnections = 100\n[tls]\nca = "{certs}/ca.pem"\n'
                     f'certificate = "{certs}/node-{number}.pem"\nkey = "{certs}/node-{number}.key"\n')
+        node.config.write_text(node.config.read_text().replace("[node]", f'[node]\nrack = "r{number}"'))
         self.nodes.append(node)
         node.start()
         self.stack.callback(node.kill)
@@ -113,15 +114,19 @@ def main(stack, folder):
     first.process.send_signal(signal.SIGHUP)
     second.have("skewclock", 0)
     change(third, "insecure = false", "insecure = true")
+    change(third, '"r3"', '"r2"')
     restart(third)
-    clinic.finds(0, insecure="Node 3")
+    clinic.finds(0, insecure="Node 3", racks="local")
+    change(third, '"r2"', '"r3"')
+    change(third, "insecure = true", "insecure = false")
+    restart(third)
+    clinic.finds(0)
 
     third.kill()
     clinic.finds(3, status="Node 3 is silent", nodes="Node 3 did not answer")
     change(second, 'reserve = "64MiB"', 'reserve = "60TiB"')
     clinic.finds(4, status="disk", nodes="Node 3", disks="node 2 is down to disk.reserve")
     change(second, 'reserve = "60TiB"', 'reserve = "64MiB"')
-    third.config.write_text(third.config.read_text().replace("insecure = true", "insecure = false"))
     third.start()
     clinic.finds(0)
     expect("each check has failed, and passed", clinic.have_failed == CHECKS

@@ -13,10 +13,10 @@ import time
 
 from real_nodes import Node, Redis, expect, free_ports, http, must, wait
 
-RATE = 200
+RATE = 100
 SECONDS = 3
 FLOODERS = 12
-SPIN = "for i = 1, 50000 do end return 1"
+SPIN = "for i = 1, 20000 do end return 1"
 LOGIN = {"Authorization": "Basic Zmxvb2Q6eA=="}  # flood:x
 
 

@@ -29,9 +29,9 @@ constexpr std::uint64_t kOwnFiles = 4096;                        // For the stor
 
 // A verdict without warnings is one sentence. So no new warning can be overlooked here.
 Problems status_problems(const Patient& it) {
-    Problems found = it.status.racks;
+    Problems found;
     if (!it.status.healthy || it.status.verdict.contains(". ")) {
-        found.insert(found.begin(), it.status.verdict);
+        found.push_back(it.status.verdict);
     }
     if (it.status.healing && it.status.healing->paused) {
         found.emplace_back("Healing is paused.");
@@ -167,6 +167,8 @@ constexpr DoctorCheck kDoctorChecks[] = {
     {"status", status_problems, "Do what it says; `distkv cluster status` shows more."},
     {"nodes", unchecked_nodes, "Start or upgrade the node, or remove it: distkv cluster remove."},
     {"regions", small_regions, "Add nodes until the region has three: distkv cluster add."},
+    {"racks", [](const Patient& it) { return it.status.racks; },
+     "Spread the region's nodes over three racks or zones, and name each in node.rack."},
     {"backups", missing_backups,
      "Run `distkv backup run PLACE --every INTERVAL` on a schedule, as distkv-backup.timer does."},
     {"clocks", wrong_clocks, "Run chrony on each machine; `distkv clock` there tells more."},
@@ -249,7 +251,8 @@ Result<void> check_skipped(const DoctorOptions& options) {
 
 void add_doctor_verb(AdminVerbs& verbs) {
     auto& options = verbs.no_family<DoctorOptions>(
-        "It checks the status, the sizes of regions, backups, clocks, certificates, passwords, "
+        "It checks the status, the sizes of regions, racks, backups, clocks, certificates, "
+        "passwords, "
         "disks and file limits, and says how to mend each. It changes nothing. Exit code 3 if a "
         "check fails, and 1 if the cluster could not be asked.",
         R"(Try:
