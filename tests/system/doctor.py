@@ -83,7 +83,8 @@ def main(stack, folder):
     run(PROGRAM, "cert", "create", "--out", folder / "certs")
     clinic = Clinic(stack, folder)
     first = clinic.add()
-    new = {"status": "needs 3 replicas", "backups": "never", "password": "needs no password"}
+    new = {"status": "needs 3 replicas", "racks": "needs three", "backups": "never",
+           "password": "needs no password"}
     clinic.finds(3, regions="only copy", **new)
     second = clinic.add()
     clinic.finds(3, regions="local has two nodes", **new)
