@@ -14,7 +14,7 @@ import tempfile
 from real_nodes import PROGRAM, Node, Redis, expect, free_ports, http, run, wait
 
 CHECKS = {"status", "nodes", "regions", "backups", "clocks", "certificates", "insecure", "password",
-          "disks", "files"}
+          "racks", "disks", "files"}
 
 
 class Clinic:
@@ -24,7 +24,8 @@ class Clinic:
     def certify(self, number, days):
         for old in (self.folder / "certs").glob(f"node-{number}.*"):
             old.unlink()
-        run(PROGRAM, "cert", "node", "--out", self.folder / "certs", "--name", f"node-{number}", "--days", days)
+        run(PROGRAM, "cert", "node", "--out", self.folder / "certs", "--name", f"node-{number}",
+            "--days", days)
 
     def add(self):
         number, certs = len(self.nodes) + 1, self.folder / "certs"
@@ -33,6 +34,7 @@ class Clinic:
                     [f"127.0.0.1:{first.http}" for first in self.nodes[:1]], faults=("clock",),
                     more=f'[limits]\nconnections = 100\n[tls]\nca = "{certs}/ca.pem"\n'
                     f'certificate = "{certs}/node-{number}.pem"\nkey = "{certs}/node-{number}.key"\n')
+        node.config.write_text(node.config.read_text().replace("[node]", f'[node]\nrack = "r{number}"'))
         self.nodes.append(node)
         node.start()
         self.stack.callback(node.kill)
@@ -63,7 +65,8 @@ class Clinic:
         self.have_failed |= wanted.keys()
 
     def back_up(self, *more):
-        wait("a backup is made", lambda: self.ask("backup", "run", self.folder / "saved", *more).returncode == 0)
+        wait("a backup is made",
+             lambda: self.ask("backup", "run", self.folder / "saved", *more).returncode == 0)
 
 
 def change(node, old, new):
@@ -80,7 +83,8 @@ def main(stack, folder):
     run(PROGRAM, "cert", "create", "--out", folder / "certs")
     clinic = Clinic(stack, folder)
     first = clinic.add()
-    new = {"status": "needs 3 replicas", "backups": "never", "password": "needs no password"}
+    new = {"status": "needs 3 replicas", "racks": "needs three", "backups": "never",
+           "password": "needs no password"}
     clinic.finds(3, regions="only copy", **new)
     second = clinic.add()
     clinic.finds(3, regions="local has two nodes", **new)
@@ -111,15 +115,19 @@ def main(stack, folder):
     first.process.send_signal(signal.SIGHUP)
     second.have("skewclock", 0)
     change(third, "insecure = false", "insecure = true")
+    change(third, '"r3"', '"r2"')
     restart(third)
-    clinic.finds(0, insecure="Node 3")
+    clinic.finds(0, insecure="Node 3", racks="local")
+    change(third, '"r2"', '"r3"')
+    change(third, "insecure = true", "insecure = false")
+    restart(third)
+    clinic.finds(0)
 
     third.kill()
     clinic.finds(3, status="Node 3 is silent", nodes="Node 3 did not answer")
     change(second, 'reserve = "64MiB"', 'reserve = "60TiB"')
     clinic.finds(4, status="disk", nodes="Node 3", disks="node 2 is down to disk.reserve")
     change(second, 'reserve = "60TiB"', 'reserve = "64MiB"')
-    third.config.write_text(third.config.read_text().replace("insecure = true", "insecure = false"))
     third.start()
     clinic.finds(0)
     expect("each check has failed, and passed", clinic.have_failed == CHECKS
@@ -127,7 +135,8 @@ def main(stack, folder):
 
     second.kill()
     third.kill()
-    wait("without a majority, the status exits with 4", lambda: clinic.ask("cluster", "status").returncode == 4)
+    wait("without a majority, the status exits with 4",
+         lambda: clinic.ask("cluster", "status").returncode == 4)
     first.kill()
     expect("a dead node cannot be asked", clinic.ask("cluster", "status").returncode == 1)
 

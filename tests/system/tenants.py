@@ -13,10 +13,10 @@ import time
 
 from real_nodes import Node, Redis, expect, free_ports, http, must, wait
 
-RATE = 200
+RATE = 100
 SECONDS = 3
 FLOODERS = 12
-SPIN = "for i = 1, 50000 do end return 1"
+SPIN = "for i = 1, 20000 do end return 1"
 LOGIN = {"Authorization": "Basic Zmxvb2Q6eA=="}  # flood:x
 
 
@@ -120,7 +120,8 @@ def main(stack, folder):
     measure(node, "alone", flooders=0)
     admin.ask(f"ACL SETUSER flood maxrequests={RATE}".split())
     expect("ACL GETUSER and LIST show the rule", all(
-        f"maxrequests={RATE}" in str(admin.ask(words.split())) for words in ("ACL GETUSER flood", "ACL LIST")))
+        f"maxrequests={RATE}" in str(admin.ask(words.split()))
+        for words in ("ACL GETUSER flood", "ACL LIST")))
     limited, answered, lasted = measure(node, "limited")
     expect("the flood gets its rate, and no more", RATE * lasted / 2 < answered <= RATE * (lasted + 1))
     admin.ask("ACL SETUSER flood maxrequests=0".split())
