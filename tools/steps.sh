@@ -287,9 +287,12 @@ step_release_1_0() {
     mv "$RELEASE_1_0.part" "$RELEASE_1_0"
     rm -r build/1.0.0
 }
+step_secrets_from_1_0() { timeout 600 tests/system/replacing.py --from "$RELEASE_1_0"; }
 step_upgrade_from_1_0() { timeout 900 tests/system/upgrade.py "$RELEASE_1_0"; }
 
 step_tls() { timeout 240 tests/system/tls.py; }
+step_replacing() { timeout 600 tests/system/replacing.py; }
+step_secrets_page() { timeout 120 tests/system/try_page.py docs/operate/secrets.md; }
 step_safe_defaults() { timeout 240 tests/system/safe_defaults.py; }
 step_ipv6() {
     local alone=(unshare --net)
@@ -424,6 +427,19 @@ step_redis() { timeout 300 tests/system/try_page.py docs/guide/redis.md; }
 step_readme() { timeout 150 tests/system/try_page.py README.md; }
 step_page_checker() { timeout 120 tests/system/wrong_pages.py; }
 step_site() { ./dev docs; }
+step_doctor() {
+    timeout 120 tests/system/try_page.py docs/operate/doctor.md
+    timeout 300 tests/system/doctor.py
+}
+
+step_tenants() { timeout 120 tests/system/tenants.py; }
+
+# Installing rsyslog would start a service.
+step_system_log() {
+    command -v rsyslogd >/dev/null || unpack rsyslog libestr0 libfastjson4 liblognorm5
+    PATH=$PATH:$PWD/build/servers/usr/sbin timeout 180 tests/system/system_log.py
+}
+
 step_site_browser() { timeout 600 tests/system/site_in_browser.py; }
 
 step_users() {

@@ -10,12 +10,12 @@
 #include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "control/reconcile/hand_over.h"
-#include "directory/branch.h"
 #include "http/routes/planet.h"
 #include "node/access/audit_file.h"
 #include "node/access/users_copy.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
+#include "node/assembly/readiness.h"
 #include "node/assembly/together.h"
 #include "node/clients/commands_route.h"
 #include "node/clients/coordination_routes.h"
@@ -24,6 +24,7 @@
 #include "node/clients/served_regions.h"
 #include "node/explain/requests.h"
 #include "node/hang_watch.h"
+#include "node/joining/invitations.h"
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
@@ -33,7 +34,6 @@
 #include "node/views/routes.h"
 #include "node/vitals/events.h"
 #include "node/vitals/vitals.h"
-#include "time/duration_text.h"
 #include "world/deadline.h"
 
 namespace distkv::node {
@@ -50,89 +50,9 @@ constexpr time::Duration kLeapBelieved = 500ms;
 
 constexpr time::Duration kReadClockBoundEvery = 2s;
 
-// Returns text like ", and it cannot reach node 2 (10.0.0.2:7400)": operators check that first.
-std::string unheard(const Running& running) {
-    std::string names;
-    std::string here;
-    for (const control::Seat& seat : running.directory.addresses().seats()) {
-        if (seat.node == running.world.node()) {
-            here = "; peers expect this node at " + seat.endpoint;
-        } else if (!running.probes.is_up(seat.node)) {
-            names +=
-                fmt::format("{}{} ({})", names.empty() ? ", and it cannot reach node " : ", node ",
-                            seat.node, seat.endpoint);
-        }
-    }
-    return names.empty() ? names : names + here;
-}
-
-// Says what is missing before this node can serve clients; empty if nothing. Partitions without a
-// replica here are the concern of other nodes.
-std::string waits_for(const Running& running) {
-    const directory::State& directory = running.directory.state();
-    const directory::Member* const member = directory.find(running.world.node());
-    if (running.clock.asks()) {
-        return "it has not checked its clock against enough peers yet";
-    }
-    if (member == nullptr) {
-        return "this node does not know its cluster yet" + unheard(running);
-    }
-    const auto base = directory.keyspace_named(directory::kDefaultKeyspace);
-    for (const auto& [group, branch] : directory.contents().branches) {
-        // A keyspace that is being created concerns only the clients that write to it.
-        const bool is_new = branch.reported_change == 0 && branch.keyspace != base;
-        if (is_new || branch.is_twin() || !directory::holds_any(branch, running.world.node())) {
-            continue;
-        }
-        const NodeId leader = running.probes.leader_of(group);
-        if (leader == NodeId{}) {
-            return fmt::format("partition {} has no known leader{}", group, unheard(running));
-        }
-        const partition::StoreMachine* const here = running.store.find(group);
-        const bool has_begun =
-            here != nullptr ? here->now().state.is_decided() : branch.reported_change > 0;
-        if (leader == running.world.node() && !has_begun) {
-            return "partition " + to_string(group) + " is still starting";
-        }
-    }
-    return "";
-}
-
-// Says why this node turns clients away, however well the cluster is; empty if it does not.
-std::string why_closed(const Running& running) {
-    if (running.probes.is_removed()) {
-        return "this node has been removed from its cluster; stop it";
-    }
-    const time::Duration left = running.service.pause().left();
-    return left == 0s
-               ? ""
-               : fmt::format("this node pauses its Redis clients for {}, or until CLIENT UNPAUSE",
-                             time::to_text(left));
-}
-
 std::optional<std::string> parked_library(Running& running) {
     const auto& parked = running.service.libraries().parked();
     return parked.empty() ? std::nullopt : std::optional(parked.begin()->first);
-}
-
-// Returns a warning for the operator about TLS, the clock or the network; empty if all is well.
-std::string warning(const Running& running, const admin::TlsFacts& tls) {
-    if (const std::string expiry = tls.warning(running.world.wall_now()); !expiry.empty()) {
-        return "a " + expiry;
-    }
-    if (const auto error = running.probes.clocks().own_error()) {
-        return fmt::format(
-            "the clock of this node is off by {}: it uses the cluster's time, and other nodes lead "
-            "where they can",
-            time::to_text(*error));
-    }
-    std::set<GroupId> here = running.directory.state().branches_on(running.world.node());
-    here.insert(directory::kDirectoryGroup);
-    const auto leaderless = std::ranges::count_if(
-        here, [&](GroupId group) { return running.probes.leader_of(group) == NodeId{}; });
-    return leaderless == 0 ? ""
-                           : fmt::format("{} of the {} Raft groups on this node have no leader{}",
-                                         leaderless, here.size(), unheard(running));
 }
 
 Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<void>& outcome) {
@@ -160,6 +80,9 @@ public:
           const AssemblyOptions& options)
         : running_(running),
           notary_(notary),
+          secrets_(
+              {running.world, running.directory, running.probes, running.calls, running.service},
+              options.admission),
           requests_(running, options.distance_share),
           staleness_(running),
           vitals_(running, staleness_, options.tls),
@@ -221,6 +144,7 @@ public:
         cluster_.set_connections_max(most);
         http_.set_connections_max(most);
     }
+    [[nodiscard]] SecretsKeeper& secrets() { return secrets_; }
     [[nodiscard]] Requests& requests() { return requests_; }
     [[nodiscard]] Ports ports() const {
         return {.peer = 0, .resp = resp_.port(), .http = http_.port(), .cluster = cluster_.port()};
@@ -230,7 +154,7 @@ private:
     Task<void> write_metrics(admin::RegionWatch& watch, admin::TlsFacts tls,
                              metrics::MetricsText& text) {
         transactions_.write_metrics(text);
-        write_expiry(tls, text);
+        write_secrets(running_, tls, text);
         co_await write_node_metrics(running_, watch, text);
         co_await write_own_metrics(text);
         const auto of_other = [](Front& there) -> Task<Result<metrics::MetricsText>> {
@@ -285,11 +209,10 @@ private:
                                  [&running] { return parked_library(running); }};
         std::ranges::move(admin::routes(parts), std::back_inserter(all));
         std::ranges::move(audit::routes(parts, notary_), std::back_inserter(all));
-        std::ranges::move(join_routes({running.world, running.directory, running.service,
-                                       options.admission, options.tls}),
-                          std::back_inserter(all));
+        all.append_range(join_routes({secrets_, options.tls}));
+        all.append_range(secrets_routes(secrets_));
         all.push_back(requests_.route());
-        all.push_back(meet_route(options.meeting, running.directory));
+        all.push_back(meet_route(options.meeting, secrets_));
         std::ranges::move(view_routes(running, watch), std::back_inserter(all));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
@@ -301,6 +224,7 @@ private:
 
     Running& running_;
     audit::Notary& notary_;
+    SecretsKeeper secrets_;
     Requests requests_;
     StalenessWatch staleness_;
     Vitals vitals_;
@@ -377,17 +301,18 @@ Task<void> keep_clock_bound(Running& running, ReadClockBound read) {
     }
 }
 
-Task<void> start_access(Running& running, world::Scope& actors, bool keeps_users) {
+Task<void> start_access(Running& running, world::Scope& actors, const AssemblyOptions& options) {
     World& world = running.world;
     service::Users& users = running.service.users();
-    if (keeps_users) {
+    if (options.keeps_users) {
         co_await load_users(world, users);
     }
     actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
-    if (keeps_users && world.is_first_reactor()) {
+    if (options.keeps_users && world.is_first_reactor()) {
         actors.spawn("save_users", save_users(world, running.directory.copy(), users));
         actors.spawn("ask_for_users", ask_for_users(world, running.probes, users));
-        actors.spawn("audit_file", write_audit_file(world, running.service.audit()));
+        actors.spawn("audit_file",
+                     write_audit_file(world, running.service.audit(), options.audit_receiver));
     }
 }
 
@@ -430,7 +355,8 @@ void enter_cluster(Running& running, world::Scope& actors, Front& front, Assembl
     actors.spawn("announcement",
                  announce(world, [&front] { return front.waits_for(); }, info.endpoints));
     actors.spawn("enrolment", enrol(running, options.enrolment, enrolled));
-    actors.spawn("meeting", find_others(world, running.directory, options.meeting));
+    actors.spawn("meeting", find_others(front.secrets(), options.meeting));
+    actors.spawn("secrets", front.secrets().run());
 }
 
 Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion companion) {
@@ -459,7 +385,7 @@ Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion 
         {world, storage.calls, *storage.partitions, knowledge.copy, plane.probes, services.served});
     Front front(running, watch, notary, options);
     world::Scope access(world.scheduler());
-    co_await start_access(running, access, options.keeps_users);
+    co_await start_access(running, access, options);
     serve_users(world, storage.switchboard, services.service.users());
     Together together(running);
     if (!co_await together.await_start()) {

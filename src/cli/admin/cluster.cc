@@ -35,6 +35,7 @@ struct ClusterOptions {
     std::string confirm;
     Machine added;
     std::uint64_t hours = 1;
+    std::optional<std::uint64_t> uses;
 };
 
 // A node that others still hear is not gone; only a link is.
@@ -151,6 +152,15 @@ void print_status(const ClusterInfo& status, const Output& output) {
     }
 }
 
+Task<Result<void>> cluster_status(const AdminClient& client, const Output& output) {
+    const ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
+    if (!status.healthy) {
+        const bool is_writable = status.writable.value_or(status.cluster.leaderless == 0);
+        client.exit_with(is_writable ? Exit::kDegraded : Exit::kCannotWrite);
+    }
+    co_return show(status, print_status, output);
+}
+
 void print_audit(const admin::AuditList& list, const Output& output) {
     Table table({{"time"}, {"kind"}, {"user"}, {"from"}, {"count", Align::kRight}, {"what"}});
     for (const admin::AuditInfo& each : list.entries) {
@@ -227,7 +237,7 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
                                const Output& output) {
     const Machine machine = CO_TRY(Machine::named(options.added.region, options.added.host));
     const admin::Invitation invited =
-        CO_TRY(co_await client.ask(admin::kInviteNode, {options.hours * 3600}));
+        CO_TRY(co_await client.ask(admin::kInviteNode, {options.hours * 3600, options.uses}));
     const bool is_local = std::ranges::all_of(invited.join, [](const std::string& address) {
         const auto at = world::parse_endpoint(address);
         return at && node::is_loopback(at->host);
@@ -415,11 +425,12 @@ void add_cluster_verbs(AdminVerbs& verbs) {
   distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
   distkv cluster recover                    the majority is lost: what can be saved?
   distkv cluster remove 2 --dead            node 2 is lost for good)");
-    verbs
-        .add("status", "Show health, nodes, keyspaces and changes in progress",
-             showing(admin::kClusterStatus, print_status))
-        .help("The first line is a verdict: healthy, or what is wrong and what to do.",
-              {"", "--at https://db.example.com:8009 --ca ca.pem"});
+    verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status)
+        .help(
+            "The first line is a verdict: healthy, or what is wrong and what to do. The exit code "
+            "is 0 if the cluster is healthy, 3 if it is degraded, 4 if some keys cannot be "
+            "written, and 1 if it could not be asked.",
+            {"", "--at https://db.example.com:8009 --ca ca.pem"});
     verbs
         .add("audit", "Show the latest logins, refusals and acts at one node",
              showing(admin::kListAudit, print_audit))
@@ -432,6 +443,8 @@ void add_cluster_verbs(AdminVerbs& verbs) {
         .required()
         .option({"--hours", "N"}, options.hours, "The time that it has to join (default 1)",
                 {1, admin::kTokenSecondsMax / 3600})
+        .option({"--uses", "N"}, options.uses, "How many nodes the token admits (default 1)",
+                {1, directory::kNodesMax})
         .help("Save them on the new machine as /etc/distkv/node.toml, and start its node.",
               {"--region eu-west --host 10.0.2.2"});
     add_leaving_verbs(verbs, options);

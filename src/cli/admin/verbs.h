@@ -64,6 +64,7 @@ private:
 void add_cluster_verbs(AdminVerbs& verbs);
 void add_heal_verb(AdminVerbs& verbs);    // To the family that add_cluster_verbs() begins.
 void add_nodes_verbs(AdminVerbs& verbs);  // To the same.
+void add_secrets_verbs(AdminVerbs& verbs);
 void add_keyspace_verbs(AdminVerbs& verbs);
 void add_delete_keys_verb(AdminVerbs& verbs);  // To the family of add_keyspace_verbs().
 void add_region_verbs(AdminVerbs& verbs);
@@ -77,6 +78,7 @@ void add_explain_verbs(AdminVerbs& verbs);  // With `distkv requests`.
 void add_feed_verb(AdminVerbs& verbs);
 void add_migrate_verbs(AdminVerbs& verbs);
 void add_debug_verbs(AdminVerbs& verbs);
+void add_doctor_verb(AdminVerbs& verbs);
 void add_hot_verb(AdminVerbs& verbs);
 void add_residency_verb(AdminVerbs& verbs);
 void add_txn_verbs(AdminVerbs& verbs);

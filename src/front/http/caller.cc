@@ -19,6 +19,9 @@ using service::AuditEntry;
 
 namespace {
 
+// A refusal costs about as much as a read, so a client that ignores it must be slowed down too.
+constexpr time::Duration kTooManyAnsweredAfter = std::chrono::milliseconds(100);
+
 // Returns what stands for the permission in a user's rules; empty if any user will do.
 ByteView command_for(Permission permission) {
     return permission == Permission::kMonitor         ? access::kMonitor
@@ -137,6 +140,19 @@ Task<std::optional<HttpReply>> HttpCaller::admit(const wire::HttpRequest& head,
     co_return std::nullopt;
 }
 
+Task<std::optional<HttpReply>> HttpCaller::check_rate(std::uint64_t requests,
+                                                      time::Duration early_max) {
+    const auto taken = login_.take_requests(requests, early_max);
+    if (taken) {
+        co_return std::nullopt;
+    }
+    HttpReply reply = http_problem(Problem::kTooManyRequests, login_.too_many_requests());
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(taken.error());
+    reply.fields.push_back({"Retry-After", std::to_string(seconds.count())});
+    co_await service_.world().sleep_for(kTooManyAnsweredAfter);
+    co_return reply;
+}
+
 std::string HttpCaller::note_denial(const Denial& denial) {
     const std::string& user = login_.user().name;
     service_.audit().note(
@@ -212,6 +228,33 @@ HttpRoute login_route(service::Service& service) {
             .permission = Permission::kUser,
             .name = "logIn",
             .answers = {{200, {"Token"}}}};
+}
+
+HttpRoute logout_route(service::Service& service) {
+    const auto answer = [&service](const HttpTurn& turn) -> Task<HttpReply> {
+        if (!turn.caller->has_token()) {
+            co_return http_problem(
+                base::Error{Errc::kInvalid,
+                            "send the token to end, as Authorization: Bearer TOKEN"},
+                false);
+        }
+        const ByteView said = wire::find_field(turn.request.fields, "Authorization").value_or("");
+        const Result<void> ended = co_await service.logins().log_out(
+            std::string(said.substr(said.rfind(' ') + 1)), turn.budget);
+        if (!ended) {
+            co_return http_problem(ended.error(), true);
+        }
+        service.audit().note(
+            {AuditEntry::kLogin, turn.caller->login().user().name, Bytes(turn.peer), "logout", {}});
+        co_return HttpReply{.status = 204};
+    };
+    return {.method = "POST",
+            .path = "/v1/logout",
+            .what = "Ends the bearer token that it is sent with, at every node.",
+            .answer = answer,
+            .permission = Permission::kUser,
+            .name = "logOut",
+            .answers = {{204}}};
 }
 
 Task<bool> HttpCaller::hangs_up() {

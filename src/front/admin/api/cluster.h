@@ -70,6 +70,13 @@ struct NodeInfo {
     }
 };
 
+enum class BackupState : std::uint8_t { kNever, kCurrent, kOverdue, kUnplanned };
+inline constexpr std::string_view kBackupStateNames[] = {"never", "current", "overdue",
+                                                         "unplanned"};
+inline Choices choices_of(BackupState /*tag*/) {
+    return kBackupStateNames;
+}
+
 struct KeyspaceHealth {
     model::KeyspaceId keyspace;
     std::string name;
@@ -83,6 +90,7 @@ struct KeyspaceHealth {
     std::uint64_t short_of_replicas = 0;
     std::uint64_t lost_majority = 0;
     std::optional<std::uint64_t> backup_age_s = {};
+    std::optional<BackupState> backup = {};
     Fields fields() {
         return {{"keyspace", keyspace},
                 {"name", name},
@@ -95,7 +103,8 @@ struct KeyspaceHealth {
                 {"changing", changing},
                 {"short_of_replicas", short_of_replicas},
                 {"lost_majority", lost_majority},
-                {"backup_age_s", backup_age_s, "Null if it has never been backed up."}};
+                {"backup_age_s", backup_age_s, "Null if it has never been backed up."},
+                maybe({"backup", backup, "Left out if backups leave the keyspace out."})};
     }
 };
 
@@ -173,9 +182,11 @@ struct ClusterInfo {
     std::optional<MemoryInfo> memory = {};
     std::optional<HealingInfo> healing = {};
     std::vector<std::string> racks = {};
+    std::optional<bool> writable = {};
     Fields fields() {
         return {{"healthy", healthy},
                 {"verdict", verdict, "What is wrong, and what to do."},
+                maybe({"writable", writable, "False if some keys cannot be written."}),
                 {"cluster", cluster},
                 {"nodes", nodes},
                 {"keyspaces", keyspaces},
@@ -217,12 +228,15 @@ inline constexpr Operation<NoFields, RebalancePlan> kRebalancePlan{
     {"planRebalance", "GET", "/v1/cluster/plan", Permission::kMonitor,
      "Shows which replicas and leaders the cluster would move, and why."}};
 
-// A week. A token cannot be revoked.
 inline constexpr std::uint64_t kTokenSecondsMax = std::uint64_t{7} * 24 * 3600;
 
 struct InviteNode {
     std::uint64_t seconds = 3600;
-    Fields fields() { return {{"seconds", seconds, "Until the token expires; at most a week."}}; }
+    std::optional<std::uint64_t> uses = {};
+    Fields fields() {
+        return {{"seconds", seconds, "Until the token expires; at most a week."},
+                maybe({"uses", uses, "How many nodes it admits. Default: 1."})};
+    }
 };
 
 struct Invitation {
@@ -231,17 +245,19 @@ struct Invitation {
     bool tls = false;
     bool needs_certificate = false;
     std::string verify;
+    std::optional<std::string> id = {};
     Fields fields() {
         return {{"token", token, "For cluster.token."},
                 {"join", join, "For cluster.join."},
                 {"tls", tls, "The ports for clients speak TLS."},
                 {"needs_certificate", needs_certificate, "The new node needs files in [tls]."},
-                {"verify", verify, "For client_tls.verify."}};
+                {"verify", verify, "For client_tls.verify."},
+                maybe({"id", id, "Below feature level 2 it has none, and admits any number."})};
     }
 };
 inline constexpr Operation<InviteNode, Invitation> kInviteNode{
     {"inviteNode", "POST", "/v1/cluster/tokens", Permission::kClusterAdmin,
-     "Makes a token with which new nodes can join.", R"({"seconds":3600})"}};
+     "Makes a token with which a new node can join.", R"({"seconds":3600})"}};
 
 struct NodeRequest {
     base::NodeId node;
