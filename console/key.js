@@ -13,14 +13,16 @@ const elementsMax = 100;
 const bytesMax = 16_384;
 
 const pairsOf = (flat) => flat.flatMap((each, i) => (i % 2 ? [] : [[each, flat[i + 1]]]));
+const sorted = (rows) => rows.toSorted(([one], [other]) =>
+    textOf(one).localeCompare(textOf(other), 'en', {numeric: true}));
 const fieldsOf = (flat) => pairsOf(flat).map((pair) => pair.map(textOf).join('=')).join('  ');
 
 // For each type: the commands that count and read its elements, the columns, and the rows.
 const collections = {
   'hash': (key) => [['HLEN', key], ['HSCAN', key, 0, 'COUNT', elementsMax],
-                    ['Field', 'Value'], ([, flat]) => pairsOf(flat)],
+                    ['Field', 'Value'], ([, flat]) => sorted(pairsOf(flat))],
   'set': (key) => [['SCARD', key], ['SSCAN', key, 0, 'COUNT', elementsMax],
-                   ['Member'], ([, members]) => members.map((member) => [member])],
+                   ['Member'], ([, members]) => sorted(members.map((member) => [member]))],
   'zset': (key) => [['ZCARD', key], ['ZRANGE', key, 0, elementsMax - 1, 'WITHSCORES'],
                     ['Member', 'Score'], (pairs) => pairs],
   'list': (key) => [['LLEN', key], ['LRANGE', key, 0, elementsMax - 1],

@@ -294,7 +294,11 @@ def back_up(page):
     with tempfile.TemporaryDirectory() as place:
         distkv(page.at, f"backup run {place} --keyspace carts")
     page.wait("then it has one", says("[data-name=carts]", "ago|just now"))
+    http(page.port, "/v1/keyspaces/carts/last-backup", b'{"until":1,"every_s":1}')
+    page.wait("an overdue one shows in the verdict too", says("[data-name=carts]", "overdue"),
+              says("#verdict.bad", "'carts' is overdue"), f"!{says('#verdict', 'Healthy')}")
     page.look("backups")
+    http(page.port, "/v1/keyspaces/carts/last-backup", b'{"until":1,"every_s":0}')
 
 
 def answer(level, column):
