@@ -1,4 +1,4 @@
-// The view "Charts": the last hour of each node. Nodes keep it in memory, so it needs no Prometheus.
+// The view "Charts": the last hour of each node. Nodes keep it, so it needs no Prometheus.
 /* global uPlot */
 import {poll} from './api.js';
 import {status} from './cluster.js';
@@ -73,7 +73,7 @@ function optionsFor(element, [field, , words, least], nodes) {
   const alarm = colour('bad');
   // Away from the pointer, the legend has the latest values. The last step may still be on its way.
   const legend = (text) => (plot, value, series, index) => {
-    const shown = index === null ? plot.data[series].slice(-2).findLast((it) => it !== null) : value;
+    const shown = index !== null ? value : plot.data[series].slice(-2).findLast(Number.isFinite);
     return (shown ?? null) === null ? '–' : text(shown);
   };
   return {
@@ -130,7 +130,8 @@ function plotInto(element, chart, {nodes, times, failovers}) {
 function chartCard([field, title, ...rest], params, shown) {
   const isLatency = field === 'p99_us';
   const chart = [isLatency && params.latency === 'median' ? 'p50_us' : field, title, ...rest];
-  return card(field, [title, isLatency && tabs('latency', [['p99', '99th percentile'], ['median']])],
+  const choices = isLatency && tabs('latency', [['p99', '99th percentile'], ['median']]);
+  return card(field, [title, choices],
       h('div.plot', {key: chart[0], draw: (element) => plotInto(element, chart, shown)}));
 }
 
@@ -153,7 +154,8 @@ export function chartsView(params) {
   return [
     h('div.title', {id: 'shown'},
       params.node ? h('a', {href: linkWith({node: null})}, 'Show all nodes')
-        : regions.length > 1 && tabs('region', [['all', 'all regions'], ...regions.map((it) => [it])]),
+        : regions.length > 1 &&
+          tabs('region', [['all', 'all regions'], ...regions.map((it) => [it])]),
       fitting.length > linesMax && [
         `Nodes ${from + 1} to ${from + nodes.length} of ${fitting.length}`,
         h('a', {href: linkWith({from: from + linesMax < fitting.length && from + linesMax})},

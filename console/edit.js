@@ -111,7 +111,8 @@ export function editorOf(keyspace, key, found) {
                fields.map((field) => input(field, field)), h('button', 'Add'))),
       h('div', {id: 'expire', key: `expire ${name}`},
         form(expire, input('Expire in seconds', 'seconds', {type: 'number', min: 1}),
-             h('button', 'Set'), found.ttlMs >= 0 && h('button', {value: 'never'}, 'Never expire'))),
+             h('button', 'Set'),
+             found.ttlMs >= 0 && h('button', {value: 'never'}, 'Never expire'))),
     ],
   };
 }

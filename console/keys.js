@@ -5,8 +5,8 @@ import {h} from './dom.js';
 import {afterWrite, write} from './edit.js';
 import {keyDetails} from './key.js';
 import {live} from './live.js';
-import {badge, card, chosenOf, data, empty, form, input, keyspaceChooser, loaded, opener, table, tabs}
-  from './parts.js';
+import {badge, card, chosenOf, data, empty, form, input, keyspaceChooser, loaded, opener, table,
+  tabs} from './parts.js';
 import {go, linkTo, linkWith} from './route.js';
 import {keysWanted, largest, readLargest, readTree, tree} from './survey.js';
 import {shortened, textOf} from './words.js';

@@ -86,14 +86,14 @@ const list = (nodes) => table([
   ['Memory', told(memory)],
   ['Disk', told(disk)],
   ['Files', told(files), 'number'],
-  ['Replicas', ({replicas, seen}) => [number(replicas), hint(seen.coming > 0 && `+${seen.coming} `,
-                                                             seen.leaving > 0 && `−${seen.leaving}`)],
-   'number'],
+  ['Replicas', ({replicas, seen: {coming, leaving}}) => [
+    number(replicas), hint(coming > 0 && `+${coming} `, leaving > 0 && `−${leaving}`)], 'number'],
   ['Leaders', ({leaders}) => number(leaders), 'number'],
   ['Clock', offset, 'number'],
   ['Certificate', told(certificate)],
   ['', buttons, 'actions'],
-], nodes, ({node, seen}) => ({'key': node, 'data-node': node, 'class': troubleOf(seen) && 'trouble'}));
+], nodes, ({node, seen}) =>
+  ({'key': node, 'data-node': node, 'class': troubleOf(seen) && 'trouble'}));
 
 export function nodesView() {
   const {nodes: known, healing} = status().data;

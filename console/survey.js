@@ -38,13 +38,15 @@ export async function readTree(keyspace, params, options) {
   const leaves = (folders.get('') ?? []).map((key) => ({key, text: textOf(key)}))
       .sort((one, other) => one.text.localeCompare(other.text, 'en', {numeric: true}));
   folders.delete('');
-  const branches = [...folders].map(([name, inside]) => ({text: prefix + name, keys: inside.length}))
+  const branches = [...folders]
+      .map(([name, inside]) => ({text: prefix + name, keys: inside.length}))
       .sort((one, other) => other.keys - one.keys || one.text.localeCompare(other.text));
   return {rows: [...branches, ...leaves], seen: keys.length, isWhole};
 }
 
 export async function readLargest(keyspace, params, options) {
-  const {keys, isWhole} = await someKeys(keyspace, params.match ?? '*', keysWanted(params), options);
+  const {keys, isWhole} =
+      await someKeys(keyspace, params.match ?? '*', keysWanted(params), options);
   const sized = [];
   for (let from = 0; from < keys.length; from += batchLength / 2) {
     const some = keys.slice(from, from + batchLength / 2);
@@ -73,8 +75,8 @@ export function tree(found, params, openerOf) {
     h('p', {id: 'path'}, h('a', {href: into(null)}, 'All keys'), steps.map((step, i) =>
       [' › ', h('a', {href: into(steps.slice(0, i + 1).join(''))}, data(step))])),
     found.rows.length === 0 ? nothing() : table([
-      ['Prefix or key', (row) => (row.keys ? h('a.opener', {href: into(row.text)}, '▸ ', data(row.text))
-                                           : openerOf(row))],
+      ['Prefix or key', (row) =>
+        (row.keys ? h('a.opener', {href: into(row.text)}, '▸ ', data(row.text)) : openerOf(row))],
       ['Keys', ({keys}) => keys && badge(`${number(keys)}${found.isWhole ? '' : '+'}`), 'number'],
     ], found.rows.slice(0, rowsMax), ({text, keys}) => ({key: `${Boolean(keys)} ${text}`})),
     extent(found, params),
