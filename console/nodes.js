@@ -48,7 +48,7 @@ function stateOf({state, seen, vitals}) {
     trouble && badge(trouble, 'bad'), ' ',
     state !== 'active' ? badge(isDrained(seen) ? 'drained' : state, 'info')
                        : !trouble && badge('up', 'good'),
-    hint(vitals ? `up for ${span(vitals.up_s * 1000)}`
+    hint(vitals ? `started ${span(vitals.up_s * 1000)} ago`
       : !seen.up && seen.heard_ms_ago !== undefined && `for ${span(seen.heard_ms_ago)}`),
   ];
 }

@@ -41,7 +41,7 @@ def await_samples(node, more):
 def see_nodes(page, nodes):
     page.visit("nodes")
     page.wait("each node has its facts", says("#verdict.good", "^Healthy"), *(
-        says(row(node.number), rf"{node.region} up up for .* \d+\.\d+\.\d+ [\d.]+ cores .* MiB of .* "
+        says(row(node.number), rf"{node.region} up started .* \d+\.\d+\.\d+ [\d.]+ cores .* MiB of .* "
              r"free .* used \d+ of .* no TLS") for node in nodes))
     page.wait("the first has its small disk", says(row(1), r"3\d\d\.\d MiB free"))
     page.look("nodes")
@@ -88,7 +88,7 @@ def add_and_remove_a_node(page, stack, folder, first):
     node.start()
     stack.callback(node.kill)
     page.visit("nodes")
-    page.wait("a new node is listed", says(row(4), "up up for"))
+    page.wait("a new node is listed", says(row(4), "up started"))
     for button in "drain", "undrain", "drain", "remove":
         page.click(f"{row(4)} .{button}")
         if button != "undrain":
@@ -98,16 +98,16 @@ def add_and_remove_a_node(page, stack, folder, first):
     page.visit("events")
     page.wait("the events say who has done it", says(
         "#events", "Remove node: node=4 .*default .* Drain node: node=4 default .* Undrain .* "
-        "Node 4 has joined in asia-pac the cluster .* Delete user: name=shop default"))
+        "Node 4 has joined in asia-pac, with version .* Delete user: name=shop default"))
 
 
 def see_charts(page):
     page.visit("charts")
     page.wait("the charts have the load, its latency and the lag", count(".plot canvas", 6),
-              says("#requests_per_s", r"node 1: ?0 node 2: ?[1-9]"),
-              says("#p99_us", r"node 2: ?[\d.]+ [µm]?s"), says("#lag_us", r"node 3: ?[\d.]+ m?s"),
-              says("#disk_free_bytes", r"node 1: ?3\d\d\.\d MiB"))
-    page.click("#shown .tab", "5 min")
+              says("#requests_per_s", r"node 1 ?0 node 2 ?[1-9]"),
+              says("#p99_us", r"node 2 ?[\d.]+ [µm]?s"), says("#lag_us", r"node 3 ?[\d.]+ m?s"),
+              says("#disk_free_bytes", r"node 1 ?3\d\d\.\d MiB"))
+    page.click("#shown [href$='=5']")
     page.look("charts")
 
 
@@ -119,7 +119,7 @@ def fill_the_disk(page, disk, nodes):
     page.open(page.at)
     page.wait("the node with the full disk says so, and shows the nodes",
               says("#verdict.bad", "Node 1 has too little disk space"), says("#detour", "disk .* is full"),
-              says(f"{row(1)}.trouble", "disk full"), says(row(2), "up up for"))
+              says(f"{row(1)}.trouble", "disk full"), says(row(2), "up started"))
     page.visit("nodes")
     page.look("full-disk")
     page.visit("events")
@@ -153,7 +153,7 @@ def lose_the_home(page, nodes, samples):
     page.look("failover-nodes")
     await_samples(nodes[1], samples)
     page.visit("charts")
-    page.click("#shown .tab", "5 min")
+    page.click("#shown [href$='=5']")
     page.wait("the charts name the silent node", says("main .warning", "node 1 is not responding"))
     page.look("failover-charts")
 

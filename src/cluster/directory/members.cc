@@ -202,6 +202,14 @@ Result<Answer> State::run(const UpdateMember& command) {
                                         " holds data, so its weight cannot be 0: start it with its "
                                         "former weight, and drain it first");
     }
+    if (cluster().feature_level >= model::kFeatureLevel2) {
+        // A Join has no time, so a node's first report stands for it.
+        const std::string text =
+            fmt::format("node {} has {} in {}, with version {}", command.node,
+                        member.said == time::Hlc{} ? "joined" : "started",
+                        cluster().regions.at(member.region).name, command.info.software);
+        static_cast<void>(run(NoteEvent{{command.said, EventKind::kNode, text, command.node}}));
+    }
     member.info = command.info;
     member.knows_more = false;  // It has started again, perhaps on another copy of its disk.
     member.said = command.said;

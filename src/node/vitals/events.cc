@@ -42,7 +42,9 @@ std::string change_text(const http::HttpRoute& route, const http::HttpTurn& turn
         }
     }
     for (const auto& [name, value] : turn.target.query) {
-        add(name, value);
+        if (value != "false") {
+            add(name, value);
+        }
     }
     constexpr ByteView kNames[] = {"name", "keyspace", "to", "rule", "signers"};
     if (const auto body = wire::parse_json(turn.request.body); body && body->members() != nullptr) {

@@ -1,5 +1,5 @@
 // The directory keeps the latest events, so that they outlast restarts and every node has them.
-// Failovers, splits and starts follow from their commands, and so are noted exactly once. All else
+// Failovers, splits and starts (members.cc) follow from their commands, and so are noted exactly once. All else
 // comes by NoteEvent.
 //
 // Nothing acts on an event. So one is safe to forget (rejoin.cc), and two releases may word it
@@ -77,14 +77,6 @@ void State::note_events(const Command& command) {
         add(all, {split->after, EventKind::kSplit,
                   fmt::format("a partition of keyspace '{}' has split; it now has {}",
                               keyspace.name, keyspace.partitions)});
-    } else if (const auto* const join = std::get_if<Join>(&command)) {
-        const NodeId node{cluster().next_node.value - 1};
-        add(all, {join->said, EventKind::kNode,
-                  fmt::format("node {} has joined in {}", node, join->region), node});
-    } else if (const auto* const start = std::get_if<UpdateMember>(&command)) {
-        add(all, {start->said, EventKind::kNode,
-                  fmt::format("node {} has started, with {}", start->node, start->info.software),
-                  start->node});
     }
 }
 

@@ -12,6 +12,9 @@ State two_regions_at(std::uint64_t feature_level) {
     first.feature_level = feature_level;
     done(state, first);
     done(state, join_of(2, "away"));
+    MemberInfo info = info_of(2);
+    info.software = "7.1";
+    done(state, UpdateMember{NodeId{2}, incarnation_of(2), info, at(5)});
     done(state, Activate{NodeId{2}});
     done(state, SetRegions{KeyspaceId{1}, 1, {RegionId{1}, RegionId{2}}});
     done(state, OpenBranches{KeyspaceId{1}, RegionId{2}, {{NodeId{2}}}});
@@ -51,7 +54,7 @@ TEST(DirectoryEvents, AFailoverIsToldOnceAndOutlastsAFloodOfChanges) {
                   "forced it",
                   "keyspace 'default' has failed over to away; acknowledged writes may be lost"}));
     EXPECT_EQ(event_texts(state, EventKind::kNode),
-              std::vector<std::string>{"node 2 has joined in away"});
+              std::vector<std::string>{"node 2 has started in away, with version 7.1"});
     const std::vector<std::string> changes = event_texts(state, EventKind::kChange);
     ASSERT_EQ(changes.size(), kEventsMax);
     EXPECT_EQ(changes.front(), std::to_string(kEventsMax));
