@@ -48,7 +48,7 @@ function stateOf({state, seen, vitals}) {
     trouble && badge(trouble, 'bad'), ' ',
     state !== 'active' ? badge(isDrained(seen) ? 'drained' : state, 'info')
                        : !trouble && badge('up', 'good'),
-    hint(vitals ? `up for ${span(vitals.up_s * 1000)}`
+    hint(vitals ? `started ${span(vitals.up_s * 1000)} ago`
       : !seen.up && seen.heard_ms_ago !== undefined && `for ${span(seen.heard_ms_ago)}`),
   ];
 }
@@ -86,14 +86,14 @@ const list = (nodes) => table([
   ['Memory', told(memory)],
   ['Disk', told(disk)],
   ['Files', told(files), 'number'],
-  ['Replicas', ({replicas, seen}) => [number(replicas), hint(seen.coming > 0 && `+${seen.coming} `,
-                                                             seen.leaving > 0 && `−${seen.leaving}`)],
-   'number'],
+  ['Replicas', ({replicas, seen: {coming, leaving}}) => [
+    number(replicas), hint(coming > 0 && `+${coming} `, leaving > 0 && `−${leaving}`)], 'number'],
   ['Leaders', ({leaders}) => number(leaders), 'number'],
   ['Clock', offset, 'number'],
   ['Certificate', told(certificate)],
   ['', buttons, 'actions'],
-], nodes, ({node, seen}) => ({'key': node, 'data-node': node, 'class': troubleOf(seen) && 'trouble'}));
+], nodes, ({node, seen}) =>
+  ({'key': node, 'data-node': node, 'class': troubleOf(seen) && 'trouble'}));
 
 export function nodesView() {
   const {nodes: known, healing} = status().data;
