@@ -385,7 +385,8 @@ def scenario_regions(home, load):
 
 def scenario_guide():
     """docs/operate/kubernetes.md, to the letter"""
-    subprocess.run([ROOT / "tests/system/try_page.py", ROOT / "docs/operate/kubernetes.md"], check=True)
+    subprocess.run(["env", f"PAGE_PATIENCE={PATIENCE}", ROOT / "tests/system/try_page.py",
+                    ROOT / "docs/operate/kubernetes.md"], check=True)
 
 
 def run(names):

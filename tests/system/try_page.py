@@ -25,8 +25,8 @@ import time
 import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PATIENCE = 120   # Seconds for one command.
-EVENTUALLY = 60  # Seconds in which an answer that the page calls eventual must come.
+PATIENCE = int(os.environ.get("PAGE_PATIENCE", 120))  # Seconds for one command.
+EVENTUALLY = PATIENCE // 2  # Seconds in which an answer that the page calls eventual must come.
 BLOCK = re.compile(r"^<!-- test:(?P<hidden>.*?)-->$"
                    r"|^(?P<eventually> *<!-- eventually -->\n)?(?P<indent> *)(?P<fence>```+)(?P<kind>\w*)"
                    r'(?: title="(?P<file>[^"]+)")?[^`\n]*\n(?P<text>.*?)^ *(?P=fence) *$',
