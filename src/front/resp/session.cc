@@ -186,8 +186,7 @@ void RespSession::note_act(const Turn& turn) {
 Task<bool> RespSession::answer_all() {
     RespRequestDecoder::Found found{};
     for (RespArguments words;;) {
-        found = find_request(words);
-        if (found != RespRequestDecoder::Found::kRequest) {
+        if (found = find_request(words); found != RespRequestDecoder::Found::kRequest) {
             if (found == RespRequestDecoder::Found::kError || !may_have_more_ ||
                 pipeline_.is_empty() || pipeline_.is_full() || !co_await read_on()) {
                 break;
@@ -195,9 +194,6 @@ Task<bool> RespSession::answer_all() {
             continue;
         }
         if (has_rate_ && must_slow_down() && !co_await slow_down()) {
-            co_return false;
-        }
-        if (has_lost_certificate(client_, stream_)) {
             co_return false;
         }
         Result<const Command*> command = admit(service_, client_, words);
@@ -221,7 +217,8 @@ Task<bool> RespSession::answer_all() {
         if (client_.transaction && command) {
             command = admit_in_multi(service_, client_, **command, words);
         }
-        if (!command && refuses_http(service_, client_, words)) {
+        if (has_lost_certificate(client_, stream_) ||
+            (!command && refuses_http(service_, client_, words))) {
             co_return false;
         }
         take_pushes();
