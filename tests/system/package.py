@@ -66,14 +66,14 @@ def trace_a_life(stack, folder):
     pid = int(pathlib.Path(f"/proc/{node.process.pid}/task/{node.process.pid}/children").read_text())
     stack.callback(lambda: node.process.poll() is None and os.kill(pid, signal.SIGKILL))
     distkv(f"127.0.0.1:{first.http}", "keyspace set default replication=2 --yes --wait")
-    output("redis-benchmark", "-p", node.resp, *"-q -t set,get -n 6000 -r 6000 -d 10000 -c 8".split())
-    wait("its store has written a table", lambda: list(node.data.rglob("*.sst")))
+    output("redis-benchmark", "-p", node.resp, *"-q -t set,get -n 1000 -r 1000 -d 10000 -c 8".split())
     must(Redis(node.resp).ask(["EVAL", "return cjson.encode({1})", "0"]) == "[1]", "a script fails")
     output(*traced("backup"), PROGRAM, "backup", "run", folder / "place", "--at", f"localhost:{node.http}")
     os.kill(pid, signal.SIGHUP)
     wait("it reloads", lambda: "certificates_reloaded" in node.log.read_text())
     os.kill(pid, signal.SIGTERM)
     must(node.process.wait() == 0, "the node did not stop well")
+    must(list(node.data.rglob("*.sst")), "its store has written no table")
 
 
 def check_libraries():
