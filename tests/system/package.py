@@ -17,6 +17,9 @@ from real_nodes import PROGRAM, ROOT, Node, Redis, distkv, expect, free_ports, m
 
 UNITS = ROOT / "tools/package/debian"
 EXPOSURE_MAX = 29  # In tenths.
+# A node that stops at each of these misses its deadlines. So they are not traced, but taken for used.
+FREQUENT = ("read", "write", "readv", "writev", "pread64", "pwrite64", "recvfrom", "sendto", "sendmsg",
+            "futex", "epoll_wait", "epoll_pwait2", "epoll_ctl", "fdatasync", "clock_gettime", "madvise")
 
 
 def output(*words):
@@ -41,7 +44,7 @@ def check_trace(unit, trace, signs):
         named = calls_in(line.lstrip("~").split())
         allowed = allowed - named if line.startswith("~") else allowed | named
     text = trace.read_text()
-    used = set(re.findall(r"(?m)^\d+ +(\w+)\(", text))
+    used = set(re.findall(r"(?m)^\d+ +(\w+)\(", text)) | set(FREQUENT)
     must(signs <= used, f"the trace lacks {signs - used}")
     expect(f"{unit.name} allows all {len(used)} calls", not used - allowed or print(used - allowed))
     families = set(re.findall(r"socket(?:pair)?\((AF_\w+)", text))
@@ -53,7 +56,8 @@ def check_trace(unit, trace, signs):
 def trace_a_life(stack, folder):
     """A node with TLS joins by a name, takes a load and a script, is backed up, reloads, and stops."""
     def traced(name):
-        return ["strace", "--follow-forks", "--raw=read,write", "--output", folder / name]
+        return ["strace", "--follow-forks", "--seccomp-bpf", f"--trace=!?{',?'.join(FREQUENT)}",
+                "--output", folder / name]
     output(PROGRAM, "cert", "create", "--out", folder)
     tls = f'[tls]\nca = "{folder}/ca.pem"\nca_key = "{folder}/ca.key"\n[memory]\nlimit = "512MiB"\n'
     first = Node(1, folder, folder / "first", free_ports(3), [], more=tls)
@@ -100,7 +104,7 @@ def main():
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         trace_a_life(stack, folder)
-        check_trace(units[0], folder / "node", {"fdatasync", "clock_adjtime", "accept4"})
+        check_trace(units[0], folder / "node", {"fsync", "clock_adjtime", "accept4"})
         check_trace(units[1], folder / "backup", {"connect"})
     check_libraries()
 
