@@ -206,7 +206,7 @@ Result<Answer> State::run(const UpdateMember& command) {
         // A Join has no time, so a node's first report stands for it.
         const std::string text =
             fmt::format("node {} has {} in {}, with version {}", command.node,
-                        member.said == time::Hlc{} ? "joined" : "started",
+                        member.said.micros() == 0 ? "joined" : "started",
                         cluster().regions.at(member.region).name, command.info.software);
         static_cast<void>(run(NoteEvent{{command.said, EventKind::kNode, text, command.node}}));
     }
