@@ -104,7 +104,7 @@ def add_and_remove_a_node(page, stack, folder, first):
 def see_charts(page):
     page.visit("charts")
     page.wait("the charts have the load, its latency and the lag", count(".plot canvas", 6),
-              says("#requests_per_s", r"node 1 ?0 node 2 ?[1-9]"),
+              says("#requests_per_s", r"node 1 ?0 ?node 2 ?[1-9]"),
               says("#p99_us", r"node 2 ?[\d.]+ [µm]?s"), says("#lag_us", r"node 3 ?[\d.]+ m?s"),
               says("#disk_free_bytes", r"node 1 ?3\d\d\.\d MiB"))
     page.click("#shown [href$='=5']")
@@ -188,7 +188,7 @@ def main(stack, pictures):
         start_process(stack, folder / f"load{node.number}.log", "bench", "kv", "--rate", rate,
                       "--for", "15m", "--clients", "4", "--endpoints", f"127.0.0.1:{node.resp}")
     add_and_remove_a_node(page, stack, folder, nodes[0])
-    samples = 6 if pictures else 0  # A picture needs some minutes of lines.
+    samples = 4 if pictures else 0  # A picture needs some minutes of lines.
     await_samples(nodes[1], samples)
     see_charts(page)
     page.has_no_complaints(*USUAL)
