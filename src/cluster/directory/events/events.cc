@@ -1,6 +1,6 @@
 // The directory keeps the latest events, so that they outlast restarts and every node has them.
-// Failovers, splits and starts (members.cc) follow from their commands, and so are noted exactly once. All else
-// comes by NoteEvent.
+// Failovers, splits and starts (members.cc) follow from their commands, and so are noted exactly
+// once. All else comes by NoteEvent.
 //
 // Nothing acts on an event. So one is safe to forget (rejoin.cc), and two releases may word it
 // differently.
