@@ -220,8 +220,11 @@ void add_secrets_verbs(AdminVerbs& verbs) {
                            "Stop waiting after this long without progress (default 1m)",
                            {std::chrono::seconds(1), std::chrono::hours(24)});
     };
-    verbs.add("status", "Show signers, revoked certificates, and the progress of a replacement",
-              showing(admin::kSecretsStatus, print_secrets));
+    verbs
+        .add("status", "Show signers, revoked certificates, and the progress of a replacement",
+             showing(admin::kSecretsStatus, print_secrets))
+        .help("It also says what a removed node still knows, and which nodes have old secrets.",
+              {"", "--json"});
     with_timeout(
         verbs.add("replace", "Replace all secrets of the cluster", options, secrets_replace))
         .option({"--signers", "NODE"}, options.signers,
@@ -237,14 +240,17 @@ void add_secrets_verbs(AdminVerbs& verbs) {
         .option({"nodes", "NODE"}, options.signers, "Their ids")
         .required()
         .help("One of them must be up when a node joins, or renews its certificate.", {"1 4"});
-    verbs.add("authority", "Print what clients should have as ca.pem",
-              showing(admin::kSecretsStatus, print_authority));
+    verbs
+        .add("authority", "Print what clients should have as ca.pem",
+             showing(admin::kSecretsStatus, print_authority))
+        .help("During a replacement that is the new authority and the old one.", {">new.pem"});
     verbs.add("revoke", "Revoke a certificate", options, secrets_revoke)
         .option({"file", "FILE"}, options.subject, "The certificate, as PEM")
         .required()
         .help("Its connections end. That of a node is revoked when the node is removed.",
               {"alice.pem"});
-    verbs.add("tokens", "List the join tokens", showing(admin::kListJoinTokens, print_join_tokens));
+    verbs.add("tokens", "List the join tokens", showing(admin::kListJoinTokens, print_join_tokens))
+        .help("`distkv cluster add` makes them. The list has their ids, and no secret.", {""});
     verbs.add("revoke-token", "Revoke a join token", options, secrets_revoke_token)
         .option({"token", "ID|FILE"}, options.subject, "Its id, or a file that holds it")
         .required()
