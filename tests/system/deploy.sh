@@ -66,7 +66,7 @@ timeout 150 tests/system/try_page.py docs/operate/deploy.md || fail "a command f
 ! curl -sf http://10.0.2.1:8009/health || fail "a node speaks plain HTTP"
 [[ $(redis-cli --tls --insecure -h 10.0.2.2 get greeting) == NOAUTH* ]] || fail "a node is open"
 ssh root@10.0.2.1 "test ! -e /etc/distkv/password" || fail "a machine that does not found has the password"
-cp -p "$WORK"/10.0.{1,2}.1/etc/distkv/password
+ssh root@10.0.2.1 "cat >/etc/distkv/password" <"$WORK"/10.0.1.1/etc/distkv/password
 ssh root@10.0.2.1 "$(grep -E '^DISTKV_(AT|CA)=' docs/operate/backup.md | xargs) \
     distkv keyspace list --password-file /etc/distkv/password" || fail "backup.env of backup.md reaches no node"
 cat "$WORK"/10.0.2.1/{etc/distkv/{password,token},lib/distkv/secret} >"$WORK/secrets"

@@ -50,7 +50,7 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     EXPECT_EQ(why(frame), "unknown kind of call frame: 3");
     frame = encode(kQuestion);
     frame[5] = 99;
-    EXPECT_EQ(why(frame), "service: 99 is above 20");
+    EXPECT_EQ(why(frame), "service: 99 is above 22");
     frame = encode(Answer{7, base::fail(Errc::kRetry, "")});
     frame[4] = 10;
     EXPECT_EQ(why(frame), "unknown error code 10");

@@ -72,6 +72,7 @@ const Names kOpenRoutes{"GET /",
                         "GET /page/{file}",
                         "GET /v1/problems/{kind}",
                         "POST /v1/cluster/join",
+                        "POST /v1/cluster/certify",
                         "POST /v1/cluster/meet"};
 
 Names open_routes_and(Names more) {
@@ -96,7 +97,7 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
 
         co_await set_user(world, "nobody on >pw keyspaces=other");
         EXPECT_EQ(co_await not_refused(world, basic("nobody:pw"), 403),
-                  open_routes_and({"POST /v1/login"}));
+                  open_routes_and({"POST /v1/login", "POST /v1/logout"}));
         co_await set_user(world, "reader on >pw ~* +get");
         Names allowed = co_await not_refused(world, basic("reader:pw"), 403);
         // These run commands too, so their rights count only in a keyspace that exists.
@@ -105,7 +106,7 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
         }
         std::erase_if(allowed, [](const std::string& name) { return name.contains("/v1/txn/"); });
         EXPECT_EQ(allowed,
-                  open_routes_and({"POST /v1/login", "GET /read/{key}",
+                  open_routes_and({"POST /v1/login", "POST /v1/logout", "GET /read/{key}",
                                    "GET /v1/kv/{keyspace}/{key}", "POST /v1/commands/{keyspace}"}));
 
         co_await set_user(world, "monitor on >pw +admin|monitor keyspaces=other");
@@ -113,7 +114,7 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
         for (const std::string& name : monitors) {
             const bool shows_keys = name.contains("key}") || name.ends_with("/keys") ||
                                     name.contains("orphans") || name.contains("transactions");
-            EXPECT_TRUE(open_routes_and({"POST /v1/login"}).contains(name) ||
+            EXPECT_TRUE(open_routes_and({"POST /v1/login", "POST /v1/logout"}).contains(name) ||
                         (name.starts_with("GET") && !shows_keys))
                 << name;
         }

@@ -26,7 +26,7 @@ TEST(Rate, APipelineIsSlowedAndKeepsItsOrder) {
         co_await tenant.send(pipeline);
         for (std::size_t i = 1; i <= 20; ++i) {
             EXPECT_TRUE((co_await tenant.reply()).ends_with(std::to_string(i)));
-            EXPECT_EQ(co_await tenant.reply(), std::string(i, 'x'));
+            EXPECT_EQ(co_await tenant.reply(), '"' + std::string(i, 'x') + '"');
             EXPECT_TRUE(i > 5 || stage.world.mono_now() - began < 100ms) << "ten come at once";
         }
         EXPECT_GE(stage.world.mono_now() - began, 3s);
@@ -38,12 +38,12 @@ TEST(Rate, NothingRunsBehindARefusedCommand) {
     talk([](Stage& stage, Client& admin) -> Task<void> {
         EXPECT_EQ(co_await admin.ask("ACL SETUSER tenant on nopass ~* +@all maxrequests=1"), "OK");
         std::vector<Client> all;
-        for (int i = 0; i < 7; ++i) {
+        for (int i = 0; i < 32; ++i) {
             Client one = co_await connect_as_tenant(stage);
             all.push_back(std::move(one));
         }
         EXPECT_EQ(co_await all[0].ask("MULTI"), "OK");
-        for (std::size_t i = 1; i <= 5; ++i) {
+        for (std::size_t i = 1; i <= 30; ++i) {  // No command waits for more than 30 s.
             co_await all[i].send("PING\r\n");
         }
         co_await stage.world.sleep_for(100ms);
@@ -52,7 +52,7 @@ TEST(Rate, NothingRunsBehindARefusedCommand) {
         EXPECT_EQ(co_await all[0].reply(), "(error) closed");
         EXPECT_EQ(co_await admin.ask("ACL SETUSER tenant maxrequests=1000"), "OK");
         const time::MonoTime raised = stage.world.mono_now();
-        EXPECT_TRUE((co_await all[6].ask("EXISTS a b")).ends_with("0"));
+        EXPECT_TRUE((co_await all[31].ask("EXISTS a b")).ends_with("0"));
         EXPECT_LT(stage.world.mono_now() - raised, 500ms) << "the old debt is gone";
     });
 }

@@ -281,7 +281,8 @@ async function views() {
 // Calls each GET, and again with the example of each of its parameters.
 async function reads() {
   const inPath = {keyspace: 'default', name: 'default', key: 'user:123', region: 'us-east',
-                  kind: 'lagging', file: 'page.css', uid: '1', stock: 'order:1', id: 'order:1'};
+                  kind: 'lagging', file: 'page.css', uid: '1', stock: 'order:1', id: 'order:1',
+                  node: 1};
   const needs = {'max_staleness': {level: 'bounded'}, 'max_versions': {level: 'bounded'},
                  'getKey limit': {history: true}};
   for (const [name, {method, path, parameters}] of operations) {
@@ -309,6 +310,7 @@ async function reads() {
   await call('listRoutesAsText', {accept: 'text/html'});
   await call('getConsoleFile', {file: 'index.html'});
   await call('getConsoleFile', {file: 'page.js'});
+  await call('getConsoleFile', {file: 'uPlot.LICENSE'});
 }
 
 async function users() {
@@ -343,7 +345,7 @@ async function changes() {
   await call('resolveOrphans');
   await call('addRegion');
   await call('revokeJoinToken', {id: (await call('inviteNode')).body.id});
-  await call('listJoinTokens');
+  await call('closeClient', {node: 1, id: 999_999});
   await call('replaceSecrets');
   for (const name of NEVER_SUCCEED) {
     await call(name, name === 'removeNode' ? {node: 1} : {body: Buffer.from('{}')}, 400);

@@ -18,7 +18,7 @@ struct PageFile {
 Bytes type_of(ByteView name) {
     return name.ends_with(".html")  ? "text/html; charset=utf-8"
            : name.ends_with(".css") ? "text/css; charset=utf-8"
-           : name.ends_with(".js") ? "text/javascript; charset=utf-8"
+           : name.ends_with(".js")  ? "text/javascript; charset=utf-8"
                                     : "text/plain; charset=utf-8";
 }
 

@@ -324,7 +324,7 @@ void expect_rebuilt(const std::string& regions) {
         wait 10
         1: SESSION $, GET n ~> LOST
         get /v1/orphans "key":"lost"
-        get /v1/cluster "healthy":false,"verdict":"Degraded: 4 nodes up
+        get /v1/cluster "healthy":false,"verdict":"Degraded: 3 nodes up. Lost writes wait
         away 2
         2: INCR n => 4
         back 2

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "access/tokens.h"
 #include "base/format.h"
 #include "node/secrets/keyring.h"
 #include "workloads/workload.h"
@@ -127,6 +128,9 @@ public:
         ModelKeyring& ring = at->second;
         if (is_new && options.enrolment.founds) {
             ring.vouchers = ring.trusted = ring.held = kFirstAuthority;
+        }
+        if (options.enrolment.founds) {  // Other runs sign their tokens with an empty key.
+            options.enrolment.founds->settings.push_back({Bytes(access::kKeySetting), "first"});
         }
         ring.read_known = [this, node] { return known_to(node); };
         options.admission.keyring = &ring;
