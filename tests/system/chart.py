@@ -296,7 +296,10 @@ def scenario_empty_volume(home, load):
             volumes = [volume_of(f"data-us-east-{pod}") for pod in (1, 2)]
             for volume in volumes:
                 volume.rename(f"{volume}.away")
-            kubectl("delete pods us-east-1 us-east-2")
+            # Left to itself, kubectl may wait for the end of a pod's successor, which has the same name.
+            kubectl("delete pods us-east-1 us-east-2 --wait=false")
+            wait("the others are down", lambda: all(
+                "ContainerCreating" in kubectl(f"get pod us-east-{pod}", may_fail=True) for pod in (1, 2)))
         kubectl("delete pod us-east-0")
         if others_are_down:
             wait("pod 0 has the key, and founds no second cluster", lambda: kubectl(
