@@ -216,8 +216,8 @@ Result<node::Keyring::Facts> FileKeyring::facts() {
     return facts;
 }
 
-// A node cannot start unless it trusts its own certificate, so that one's issuer stays for now.
-// It is revoked, and so admits nobody else.
+// A node cannot start unless it trusts its own certificate, so ca.pem keeps that one's issuer until
+// the node has a new one. The directory has revoked that issuer, so it admits no user or peer.
 Result<void> FileKeyring::trust(const std::vector<admin::Authority>& authorities) {
     std::string all =
         concatenated(authorities | std::views::transform(&admin::Authority::certificate));

@@ -1,6 +1,6 @@
 // `distkv reset-password`: the way back in for an operator who has lost the password.
 //
-// Whoever runs as a node's system user can read all its data and secrets anyway, so only such a
+// A process of a node's system user can read all its data and secrets anyway, so only such a
 // process may do this. It talks to the node through a Unix socket, which no network reaches, and
 // both sides ask the kernel who the other one is.
 #pragma once

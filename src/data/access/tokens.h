@@ -9,7 +9,7 @@
 // other, also while it is cut off. A token is signed, not encrypted.
 //
 // When the key is replaced, nodes switch at different moments. So all of them first learn the next
-// key, and accept it. A session token admits nobody, and so outlasts the key that has signed it.
+// key, and accept it. A session token logs no client in, so it outlasts the key that signed it.
 #pragma once
 
 #include <cstdint>

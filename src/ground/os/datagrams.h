@@ -8,7 +8,7 @@
 
 namespace distkv::os {
 
-// Fails if nobody listens at `path`, or if the receiver's queue is full. Each call finds the socket
+// Fails if no socket is bound to `path`, or if its queue is full. Each call finds the socket
 // anew, so the receiver may restart.
 Result<void> send_datagram(const std::string& path, std::string_view datagram);
 

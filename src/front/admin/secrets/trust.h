@@ -22,7 +22,7 @@ struct Authority {
     std::string key;  // A digest of its public key.
     std::string certificate;
     // Nodes show this behind their own certificate: the same authority, as its predecessors have
-    // signed it. So whoever trusts only a predecessor can still verify them.
+    // signed it. So a client that trusts only a predecessor can still verify them.
     std::string chain;
     bool is_vouched_for = false;  // Every client of its predecessor accepts that chain.
 

@@ -32,8 +32,8 @@ struct TlsOptions {
 
 // Exceptions to what the authorities say. Both hold keys, as CertificateFacts::key names them.
 struct TlsExceptions {
-    std::set<std::string> revoked = {};  // Refused, whoever has signed them.
-    std::set<std::string> members = {};  // Accepted as peers, whoever has signed them.
+    std::set<std::string> revoked = {};  // Refused, even if a trusted authority signed them.
+    std::set<std::string> members = {};  // Accepted as peers, even if none did.
 };
 
 class TlsContext {
