@@ -72,7 +72,7 @@ function(distkv_compile_as target way)
     target_link_libraries(${pch} PRIVATE distkv_flags fmt::fmt)
     target_compile_options(${pch} PRIVATE ${flags})
     set_property(TARGET ${pch} PROPERTY CXX_COMPILER_LAUNCHER
-      ${PROJECT_SOURCE_DIR}/cmake/without_old_header.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+      ${PROJECT_SOURCE_DIR}/cmake/precompile.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
     target_precompile_headers(${pch} PRIVATE ${CMAKE_BINARY_DIR}/pch/${top}.h)
     if(way MATCHES "test")
       target_link_libraries(${pch} PRIVATE GTest::gtest)
