@@ -1,7 +1,5 @@
 #include "cli/arguments.h"
 
-#include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
 
@@ -14,8 +12,6 @@
 
 namespace distkv::cli {
 namespace {
-
-using base::fail;
 
 constexpr std::size_t kQuotedMax = 60;
 constexpr std::size_t kSpanBytesMax = 40;
@@ -70,7 +66,7 @@ Result<double> parse_decimal(std::string_view text, DecimalRange range) {
     return number;
 }
 
-Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
+Result<Duration> parse_span(std::string_view text, SpanRange range) {
     const auto wrong = [&](std::string_view what) {
         return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; use " +
                                         exact_text(range.min) + " to " + exact_text(range.max) +
@@ -79,7 +75,7 @@ Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
     if (text.empty() || text.size() > kSpanBytesMax) {
         return wrong(" is not a duration");
     }
-    time::Duration sum{0};
+    Duration sum{0};
     for (std::string_view rest = text; !rest.empty();) {
         // A part ends where, after its unit, the next number begins.
         std::size_t end = 0;
@@ -102,7 +98,7 @@ Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
     return sum;
 }
 
-std::string exact_text(time::Duration span) {
+std::string exact_text(Duration span) {
     struct Unit {
         std::string_view name;
         std::int64_t nanos;
@@ -110,7 +106,7 @@ std::string exact_text(time::Duration span) {
     constexpr std::array kUnits{
         Unit{"h", 3'600'000'000'000}, Unit{"m", 60'000'000'000}, Unit{"s", 1'000'000'000},
         Unit{"ms", 1'000'000},        Unit{"us", 1'000},         Unit{"ns", 1}};
-    if (span == time::Duration::zero()) {
+    if (span == Duration::zero()) {
         return "0s";
     }
     const auto unit = std::ranges::find_if(

@@ -2,12 +2,6 @@
 // and what is expected.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::cli {
@@ -25,14 +19,14 @@ struct DecimalRange {
 Result<double> parse_decimal(std::string_view text, DecimalRange range);
 
 struct SpanRange {
-    time::Duration min;
-    time::Duration max;
+    Duration min;
+    Duration max;
 };
 // Parses a span as configuration files write it, or several in a row: "10m", "1h30m".
-Result<time::Duration> parse_span(std::string_view text, SpanRange range);
+Result<Duration> parse_span(std::string_view text, SpanRange range);
 
 // Uses the largest unit that leaves no fraction, so parse_span() gives the same span back.
-std::string exact_text(time::Duration span);
+std::string exact_text(Duration span);
 
 // Replaces what may be a password: the part of a URL before its '@', and the value of --password=.
 std::string without_password(std::string_view text);

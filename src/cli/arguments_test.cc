@@ -5,8 +5,6 @@
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Arguments, WholeNumbersStayInTheirRange) {
     EXPECT_EQ(*parse_whole("2", {2, 100}), 2U);
     EXPECT_EQ(*parse_whole("100", {2, 100}), 100U);
@@ -43,9 +41,8 @@ TEST(Arguments, SpansAddUp) {
 }
 
 TEST(Arguments, ExactTextIsReadBackAsTheSameSpan) {
-    for (const time::Duration span :
-         {time::Duration(0s), time::Duration(60s), time::Duration(61s), time::Duration(90min),
-          time::Duration(1500ms), time::Duration(24h), time::Duration(1), time::Duration(1001us)}) {
+    for (const Duration span : {Duration(0s), Duration(60s), Duration(61s), Duration(90min),
+                                Duration(1500ms), Duration(24h), Duration(1), Duration(1001us)}) {
         EXPECT_EQ(*parse_span(exact_text(span), {0s, 24h}), span) << exact_text(span);
     }
 }

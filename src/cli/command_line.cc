@@ -1,8 +1,6 @@
 #include "cli/command_line.h"
 
-#include <algorithm>
 #include <ostream>
-#include <utility>
 
 #include <CLI/CLI.hpp>
 
@@ -85,11 +83,9 @@ void add_clock_verb(Verb program) {
         .add("clock", "Show this machine's time, and its error bound", help::kClock,
              help::kClockExamples)
         .option({"--declared", "TIME"}, into.declared,
-                "An error bound that you guarantee for the clock",
-                {time::Duration(1), kClockLimitMax})
+                "An error bound that you guarantee for the clock", {Duration(1), kClockLimitMax})
         .option({"--limit", "TIME"}, into.limit,
-                "The largest uncertainty to accept (default 250ms)",
-                {time::Duration(1), kClockLimitMax})
+                "The largest uncertainty to accept (default 250ms)", {Duration(1), kClockLimitMax})
         .json()
         .runs(run_clock, into);
 }
@@ -178,7 +174,7 @@ void add_check_verbs(Verb program) {
         .option({"--skew", "TIME"}, into.skew,
                 "How far the nodes' clocks may differ; keys may expire that much early or late "
                 "(default 800ms)",
-                {time::Duration{}, kSimulatedMax})
+                {Duration{}, kSimulatedMax})
         .json();
 }
 

@@ -2,9 +2,6 @@
 // misspelt. Everything else is in the file of the verb.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

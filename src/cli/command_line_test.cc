@@ -1,7 +1,5 @@
-#include <algorithm>
 #include <fstream>
 #include <iterator>
-#include <set>
 
 #include <gtest/gtest.h>
 

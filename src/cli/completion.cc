@@ -1,11 +1,8 @@
 #include "cli/completion.h"
 
 #include <ostream>
-#include <string_view>
 
 #include <CLI/CLI.hpp>
-
-#include "base/format.h"
 
 namespace distkv::cli {
 namespace {

@@ -2,9 +2,6 @@
 // which answers from the parser's own tree. So they are right for whichever version is installed.
 #pragma once
 
-#include <span>
-#include <string>
-
 #include "cli/options.h"
 
 namespace distkv::cli {

@@ -1,8 +1,6 @@
 #include <unistd.h>
 
 #include <iostream>
-#include <string>
-#include <vector>
 
 #include "cli/command_line.h"
 

@@ -1,7 +1,7 @@
 // What `--help` teaches beside the list of options: what a verb is for, and commands to try.
 #pragma once
 
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::cli::help {
 

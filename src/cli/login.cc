@@ -3,21 +3,18 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <charconv>
 #include <cstdlib>
 #include <fstream>
 #include <ostream>
 
 #include "admin/http_call.h"
-#include "base/format.h"
 #include "cli/text/table.h"
 #include "world/endpoint.h"
 
 namespace distkv::cli {
 
 using admin::kTlsScheme;
-using base::fail;
 
 namespace {
 
@@ -83,8 +80,7 @@ Result<std::optional<os::TlsOptions>> given_tls(const ServerUrl& url, const Logi
                              .key_file = options.key};
     if (url.scheme == "http" || url.scheme == "redis") {
         if (!options.ca.empty() || !options.cert.empty()) {
-            return fail(Errc::kInvalid,
-                        fmt::format("--ca and --cert are for TLS; use {}s://", url.scheme));
+            return fail(Errc::kInvalid, "--ca and --cert are for TLS; use {}s://", url.scheme);
         }
         return std::nullopt;
     }

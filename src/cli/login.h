@@ -2,12 +2,6 @@
 // No error shows a password, or a URL that could hold one.
 #pragma once
 
-#include <memory>
-#include <optional>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "cli/options.h"
 #include "os/node.h"
 

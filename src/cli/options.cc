@@ -1,10 +1,6 @@
 #include "cli/options.h"
 
-#include <utility>
-
 #include <CLI/CLI.hpp>
-
-#include "base/format.h"
 
 namespace distkv::cli {
 

@@ -3,15 +3,7 @@
 #pragma once
 
 #include <any>
-#include <deque>
-#include <functional>
-#include <map>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
 
-#include "base/result.h"
 #include "cli/arguments.h"
 #include "cli/output.h"
 
@@ -74,7 +66,7 @@ public:
         return parsed(name, into, help, [range](auto& text) { return parse_whole(text, range); });
     }
     template <class T>
-        requires std::is_assignable_v<T&, time::Duration>
+        requires std::is_assignable_v<T&, Duration>
     Verb& option(const OptionName& name, T& into, const std::string& help, SpanRange range) {
         return parsed(name, into, help, [range](auto& text) { return parse_span(text, range); });
     }

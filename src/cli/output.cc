@@ -2,7 +2,6 @@
 
 #include <istream>
 #include <ostream>
-#include <utility>
 
 #include "cli/text/table.h"
 #include "wire/json.h"

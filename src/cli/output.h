@@ -2,10 +2,9 @@
 // every byte.
 #pragma once
 
-#include <cstdint>
 #include <iosfwd>
-#include <string>
-#include <string_view>
+
+#include "base/prelude.h"
 
 namespace distkv::cli {
 

@@ -4,8 +4,6 @@
 
 #include <fstream>
 
-#include "base/limits.h"
-
 namespace distkv::cli {
 
 Result<std::string> read_config_file(const std::string& path) {
@@ -13,21 +11,21 @@ Result<std::string> read_config_file(const std::string& path) {
     // A pipe or a device may never end, or never begin.
     struct stat about{};
     if (::stat(path.c_str(), &about) != 0) {
-        return base::fail(Errc::kNotFound, "cannot read " + path + "; there is no such file");
+        return fail(Errc::kNotFound, "cannot read " + path + "; there is no such file");
     }
     if (!S_ISREG(about.st_mode)) {
-        return base::fail(Errc::kNotFound, "cannot read " + path +
-                                               "; it is a folder, a pipe or a device, not a file");
+        return fail(Errc::kNotFound,
+                    "cannot read " + path + "; it is a folder, a pipe or a device, not a file");
     }
     std::ifstream file(path, std::ios::binary);
     std::string text(kConfigBytesMax + 1, '\0');
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
     if (file.bad() || (file.fail() && !file.eof())) {
-        return base::fail(Errc::kNotFound, "cannot read " + path + "; check its permissions");
+        return fail(Errc::kNotFound, "cannot read " + path + "; check its permissions");
     }
     text.resize(static_cast<std::size_t>(file.gcount()));
     if (text.size() > kConfigBytesMax) {
-        return base::fail(Errc::kInvalid, path + " is larger than 1 MiB; use a smaller file");
+        return fail(Errc::kInvalid, path + " is larger than 1 MiB; use a smaller file");
     }
     return text;
 }

@@ -1,9 +1,7 @@
 // Reads a whole file that a person wrote. Refuses one that is too large for that.
 #pragma once
 
-#include <string>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::cli {
 

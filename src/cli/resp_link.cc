@@ -1,20 +1,16 @@
 #include "cli/resp_link.h"
 
-#include <utility>
-
 #include "wire/resp.h"
 #include "world/deadline.h"
 
 namespace distkv::cli {
 
-using base::fail;
 using wire::RespValue;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLinkAnswersWithin = 10s;
-constexpr time::Duration kLinkTakesWithin = 60s;  // A command may be many megabytes long.
+constexpr Duration kLinkAnswersWithin = 10s;
+constexpr Duration kLinkTakesWithin = 60s;  // A command may be many megabytes long.
 constexpr std::size_t kLinkReadBytes = std::size_t{64} << 10;
 
 bool is_error_of(const RespValue& reply, std::string_view code) {
@@ -23,9 +19,9 @@ bool is_error_of(const RespValue& reply, std::string_view code) {
 
 }  // namespace
 
-Task<Result<RespLink>> RespLink::open(world::World& world, std::string address, Login& login,
+Task<Result<RespLink>> RespLink::open(World& world, std::string address, Login& login,
                                       const Output& terminal) {
-    const auto unreachable = [&](const base::Error& error) {
+    const auto unreachable = [&](const Error& error) {
         return fail(Errc::kRetry, login.unreachable(address + ": " + error.detail));
     };
     // Each round has a new connection: a server does not wait long for a stranger to type.
@@ -78,18 +74,17 @@ Task<Result<void>> RespLink::send(CommandWords words) {
 }
 
 // Does not fail, so that the caller can tell a broken connection from its own deadline.
-Task<Result<void>> RespLink::receive(std::optional<base::Error>& broken) {
+Task<Result<void>> RespLink::receive(std::optional<Error>& broken) {
     const Result<Bytes> bytes = co_await stream_->read(kLinkReadBytes);
     if (!bytes || bytes->empty()) {
-        broken =
-            bytes ? base::Error{Errc::kUnknown, "the server closed the connection"} : bytes.error();
+        broken = bytes ? Error{Errc::kUnknown, "the server closed the connection"} : bytes.error();
     } else {
         decoder_.feed(*bytes);
     }
     co_return Result<void>();
 }
 
-Task<Result<std::optional<RespValue>>> RespLink::next(time::Duration patience) {
+Task<Result<std::optional<RespValue>>> RespLink::next(Duration patience) {
     for (;;) {
         auto reply = decoder_.next();
         if (!reply) {
@@ -101,7 +96,7 @@ Task<Result<std::optional<RespValue>>> RespLink::next(time::Duration patience) {
         if (*reply) {
             co_return reply;
         }
-        std::optional<base::Error> broken;
+        std::optional<Error> broken;
         if (!co_await world::with_deadline(world_->scheduler(), world_->mono_now() + patience,
                                            receive(broken))) {
             co_return std::nullopt;

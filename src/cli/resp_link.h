@@ -2,11 +2,6 @@
 // more use.
 #pragma once
 
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "cli/login.h"
 #include "wire/resp/resp_reply.h"
 #include "world/world.h"
@@ -19,12 +14,12 @@ class RespLink {
 public:
     // Connects, logs in, and selects RESP3. It may ask at the terminal for a missing password, and
     // stores that in `login`. Fails with kInvalid if the server refuses the login.
-    static Task<Result<RespLink>> open(world::World& world, std::string address, Login& login,
+    static Task<Result<RespLink>> open(World& world, std::string address, Login& login,
                                        const Output& terminal);
 
     Task<Result<void>> send(CommandWords words);
     // Returns the next reply or push, or nullopt if none has come within `patience`.
-    Task<Result<std::optional<wire::RespValue>>> next(time::Duration patience);
+    Task<Result<std::optional<wire::RespValue>>> next(Duration patience);
     // For a command that answers at once, with one reply.
     Task<Result<wire::RespValue>> ask(CommandWords words);
     // Tells the server that nothing more comes. Replies may still arrive.
@@ -34,13 +29,13 @@ public:
     [[nodiscard]] const std::string& region() const { return region_; }  // May be empty.
 
 private:
-    RespLink(world::World& world, std::unique_ptr<world::Stream> stream)
+    RespLink(World& world, std::unique_ptr<world::Stream> stream)
         : world_(&world), stream_(std::move(stream)) {}
 
     Task<Result<wire::RespValue>> greet(const Login& login);
-    Task<Result<void>> receive(std::optional<base::Error>& broken);
+    Task<Result<void>> receive(std::optional<Error>& broken);
 
-    world::World* world_;
+    World* world_;
     std::unique_ptr<world::Stream> stream_;
     wire::RespReplyDecoder decoder_;
     bool is_distkv_ = false;

@@ -3,10 +3,6 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -85,8 +81,8 @@ private:
     static bool leads(const std::string& endpoint) {
         bool found = false;
         auto node = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-        (*node)->start([&](world::World& world) -> Task<void> {
-            const time::MonoTime end = world.mono_now() + std::chrono::seconds(60);
+        (*node)->start([&](World& world) -> Task<void> {
+            const MonoTime end = world.mono_now() + std::chrono::seconds(60);
             while (!found && world.mono_now() < end) {
                 found = (co_await load::find_etcd_leader(world, {endpoint})).has_value();
                 co_await world.sleep_for(std::chrono::milliseconds(10));

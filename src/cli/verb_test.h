@@ -2,8 +2,6 @@
 #pragma once
 
 #include <sstream>
-#include <string>
-#include <vector>
 
 #include "cli/command_line.h"
 

@@ -2,23 +2,20 @@
 
 namespace distkv::node {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLookEvery = 100ms;
+constexpr Duration kLookEvery = 100ms;
 
 // Shorter waits are not logged; long ones are logged again now and then.
-constexpr time::Duration kWorthTelling = 3s;
-constexpr time::Duration kAnnounceAgainAfter = 30s;
+constexpr Duration kWorthTelling = 3s;
+constexpr Duration kAnnounceAgainAfter = 30s;
 
 }  // namespace
 
-Task<void> announce(world::World& world, std::function<std::string()> waits_for,
-                    directory::Endpoints at) {
-    time::MonoTime tell_at = world.mono_now() + kWorthTelling;
+Task<void> announce(World& world, std::function<std::string()> waits_for, directory::Endpoints at) {
+    MonoTime tell_at = world.mono_now() + kWorthTelling;
     for (std::string why = waits_for(); !why.empty(); why = waits_for()) {
-        const time::MonoTime now = world.mono_now();
+        const MonoTime now = world.mono_now();
         if (now >= tell_at) {
             world.log().warn("not_ready", {{"waits_for", why}});
             tell_at = now + kAnnounceAgainAfter;

@@ -1,13 +1,10 @@
 #include "node/assembly.h"
 
-#include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "admin/routes/health_checks.h"
 #include "admin/routes/routes.h"
 #include "audit/routes.h"
-#include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "control/reconcile/hand_over.h"
 #include "http/routes/planet.h"
@@ -38,17 +35,12 @@
 
 namespace distkv::node {
 
-using base::GroupId;
-using base::NodeId;
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 // Forward jumps of the wall clock up to this are believed at once.
-constexpr time::Duration kLeapBelieved = 500ms;
+constexpr Duration kLeapBelieved = 500ms;
 
-constexpr time::Duration kReadClockBoundEvery = 2s;
+constexpr Duration kReadClockBoundEvery = 2s;
 
 std::optional<std::string> parked_library(Running& running) {
     const auto& parked = running.service.libraries().parked();
@@ -243,7 +235,7 @@ private:
 // wait; the new leaders serve this node's own. Then the pending requests of clients and other nodes
 // are answered. The groups are needed for all of that.
 Task<void> leave(Running& running, Together& together, Front& front, admin::RegionWatch& watch,
-                 time::Duration shutdown_grace) {
+                 Duration shutdown_grace) {
     World& world = running.world;
     world::Scope meanwhile(world.scheduler());
     meanwhile.spawn("see_off", redirect_clients_when_drained(running));
@@ -262,7 +254,7 @@ Task<void> leave(Running& running, Together& together, Front& front, admin::Regi
     running.probes.set_condition(control::Condition::kStopping, true);
     co_await redirect_clients_before_stop(running);
     co_await running.partitions.replicas.wind_down(running.host.groups());
-    const time::MonoTime due = world.mono_now() + shutdown_grace;
+    const MonoTime due = world.mono_now() + shutdown_grace;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
     meanwhile.cancel();
@@ -361,7 +353,7 @@ void enter_cluster(Running& running, world::Scope& actors, Front& front, Assembl
 
 Task<Result<void>> run_reactor(World& world, AssemblyOptions options, Companion companion) {
     clock::CeilingFile file(world, world::folder_of(world.reactor()) + "clock");
-    const time::Hlc floor = CO_TRY(co_await file.load());
+    const Hlc floor = CO_TRY(co_await file.load());
     clock::DurableClock clock(world, std::move(file), floor, kLeapBelieved);
     Knowledge knowledge(world);
     auto engine = CO_TRY(co_await options.open_engine(world));

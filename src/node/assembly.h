@@ -6,12 +6,6 @@
 // The same in both worlds; what differs comes in through the options.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <memory>
-#include <optional>
-#include <vector>
-
 #include "admin/tls_facts.h"
 #include "clock/durable_clock.h"
 #include "control/audit/auditor.h"
@@ -37,10 +31,10 @@
 
 namespace distkv::node {
 
-using OpenEngine = std::function<Task<Result<std::unique_ptr<storage::Engine>>>(world::World&)>;
+using OpenEngine = std::function<Task<Result<std::unique_ptr<storage::Engine>>>(World&)>;
 
 // Returns a bound on the error of the machine's wall clock, or why there is none.
-using ReadClockBound = std::function<Task<Result<time::Epsilon>>(world::World&)>;
+using ReadClockBound = std::function<Task<Result<time::Epsilon>>(World&)>;
 
 struct AssemblyOptions {
     control::EnrolmentOptions enrolment;
@@ -82,15 +76,15 @@ struct AssemblyOptions {
     std::function<void()> start_again;
 
     // The time allowed for leaving: handing over, answering clients, flushing.
-    time::Duration shutdown_grace = std::chrono::seconds(5);
+    Duration shutdown_grace = std::chrono::seconds(5);
 
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;  // See room.h.
 
     control::SplitThresholds split_thresholds;
 
     // How often the replicas of each partition are compared.
-    time::Duration audit_every = std::chrono::hours(1);
-    time::Duration compare_regions_every = std::chrono::hours(1);
+    Duration audit_every = std::chrono::hours(1);
+    Duration compare_regions_every = std::chrono::hours(1);
 
     ReadClockBound read_clock_bound;         // Null: the node never has a bound.
     bool refuses_faster_than_light = false;  // See control/probes/light_watch.h.
@@ -100,7 +94,7 @@ struct AssemblyOptions {
 
 // The parts of a reactor that a Companion may use, for as long as the node runs.
 struct Running {
-    world::World& world;
+    World& world;
     clock::DurableClock& clock;
     partition::Store& store;
     multiraft::Host& host;
@@ -118,7 +112,7 @@ struct Running {
     peer::Calls& calls;
     std::function<void(std::size_t)> set_connections_max;  // Per listener for clients.
     // The views that this node runs, with their marks; nullopt while one is being built.
-    std::map<model::KeyspaceId, std::optional<time::Hlc>> view_marks = {};
+    std::map<KeyspaceId, std::optional<Hlc>> view_marks = {};
     world::Counterparts<Running> reactors{world, *this};
 };
 using Companion = std::function<Task<void>(Running&)>;
@@ -126,6 +120,6 @@ using Companion = std::function<Task<void>(Running&)>;
 // Call it on each reactor, with options for that reactor's share of the memory.
 // Runs the node until the world asks to stop, then leaves gracefully. Fails if the node cannot
 // start, the cluster refuses it, or the disk can no longer be trusted. The companion ends first.
-Task<Result<void>> run(world::World& world, AssemblyOptions options, Companion companion);
+Task<Result<void>> run(World& world, AssemblyOptions options, Companion companion);
 
 }  // namespace distkv::node

@@ -1,5 +1,4 @@
 // Writes the metrics of what goes wrong for clients over RESP.
-#include <algorithm>
 
 #include "node/node_metrics.h"
 

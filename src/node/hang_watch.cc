@@ -1,25 +1,19 @@
 #include "node/hang_watch.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/mutant.h"
 #include "resp/session.h"
 
 namespace distkv::node {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kWatchDiskEvery = 250ms;
-constexpr time::Duration kHomeWaitsAfter = 2s;  // A new leader has its permission sooner.
-constexpr time::Duration kCutOffAfter = 6s;     // The directory elects a new leader sooner.
+constexpr Duration kWatchDiskEvery = 250ms;
+constexpr Duration kHomeWaitsAfter = 2s;  // A new leader has its permission sooner.
+constexpr Duration kCutOffAfter = 6s;     // The directory elects a new leader sooner.
 static_assert(kCutOffAfter < control::kDirectoryPermission);
 
 bool leads_a_waiting_home(Running& running) {
     const directory::State& state = running.directory.state();
-    return std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
+    return std::ranges::any_of(running.host.groups(), [&](GroupId group) {
         const directory::Branch* const branch = state.find(group);
         const multiraft::GroupView* const here = running.host.find(group);
         return branch != nullptr && branch->is_home() && here != nullptr && here->is_leader() &&
@@ -30,7 +24,7 @@ bool leads_a_waiting_home(Running& running) {
 }
 
 bool leads_active(Running& running, bool (*is_so)(const partition::Record&)) {
-    return std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
+    return std::ranges::any_of(running.host.groups(), [&](GroupId group) {
         const auto* const machine = running.store.find(group);
         return machine != nullptr && machine->now().state.rules().has_peers &&
                running.host.find(group)->is_leader() && is_so(machine->now());
@@ -39,12 +33,12 @@ bool leads_active(Running& running, bool (*is_so)(const partition::Record&)) {
 
 struct PermissionWatch {
     Running& running;
-    time::MonoTime permitted_at = running.world.mono_now();
-    time::MonoTime renews_since = permitted_at;  // A cluster of one region needs no permission.
+    MonoTime permitted_at = running.world.mono_now();
+    MonoTime renews_since = permitted_at;  // A cluster of one region needs no permission.
 
     void look() {
         using enum control::Condition;
-        const time::MonoTime now = running.world.mono_now();
+        const MonoTime now = running.world.mono_now();
         running.probes.set_condition(kOutdated,
                                      leads_active(running, [](const partition::Record& its) {
                                          return its.peering.is_outdated;
@@ -52,7 +46,7 @@ struct PermissionWatch {
         running.probes.set_condition(kRegionsDiffer, running.replicator.anti_entropy().has_alarm());
         running.probes.set_condition(kDamageStays, running.auditor.unmended() > 0);
         running.probes.set_condition(
-            kFutureStamps, std::ranges::any_of(running.host.groups(), [&](base::GroupId group) {
+            kFutureStamps, std::ranges::any_of(running.host.groups(), [&](GroupId group) {
                 const partition::Leading* const led = running.partitions.replicas.last_led(group);
                 return led != nullptr && now < led->active.refuses_stamps_until;
             }));
@@ -65,9 +59,8 @@ struct PermissionWatch {
         // A node that lacks a change of a setting cannot serve the partitions that it leads. So it
         // is also cut off in one region, if only others hear the leader that has made the change.
         const directory::State& copy = running.directory.state();
-        const base::NodeId leader = running.probes.leader_of(control::kDirectoryGroup);
-        const bool misses_changes = leader != base::NodeId{} &&
-                                    running.probes.lacks_changes(copy) &&
+        const NodeId leader = running.probes.leader_of(control::kDirectoryGroup);
+        const bool misses_changes = leader != NodeId{} && running.probes.lacks_changes(copy) &&
                                     running.host.is_silent(world::control_address(leader));
         renews_since = copy.cluster().regions.size() > 1 || misses_changes ? renews_since : now;
         running.probes.set_condition(
@@ -81,9 +74,9 @@ struct PermissionWatch {
 // the node would go on leading partitions whose entries it cannot apply.
 struct StoreWatch {
     Running& running;
-    time::MonoTime worked_at = running.world.mono_now();
+    MonoTime worked_at = running.world.mono_now();
 
-    time::Duration stopped_for() {
+    Duration stopped_for() {
         // An empty batch changes nothing, and only an engine that has stopped refuses it. A full
         // disk is a condition of its own, in which the node still listens to the others.
         if (running.store.engine().apply(storage::Batch()) ||
@@ -108,7 +101,7 @@ Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard) {
                 session->client().hang_up();
             }
         }
-        const time::Duration waited = std::max(
+        const Duration waited = std::max(
             {running.clock.writing_for(), running.host.log().writing_for(), store.stopped_for()});
         const bool hangs = waited >= kDiskHangsAfter && !MUTANT(node_ignores_hanging_disk);
         running.probes.set_condition(control::Condition::kDiskHangs, hangs);

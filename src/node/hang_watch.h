@@ -17,7 +17,7 @@
 namespace distkv::node {
 
 // Far above what a busy disk takes for a sync, and low enough for a failover within 15 s.
-inline constexpr time::Duration kDiskHangsAfter = std::chrono::seconds(4);
+inline constexpr Duration kDiskHangsAfter = std::chrono::seconds(4);
 
 // Runs until it is cancelled.
 Task<void> watch_for_hangs(Running& running, world::Switchboard& switchboard);

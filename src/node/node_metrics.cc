@@ -1,7 +1,6 @@
 #include "node/node_metrics.h"
 
 #include <limits>
-#include <map>
 #include <ranges>
 
 #include "admin/secrets/trust.h"
@@ -56,7 +55,7 @@ void write_process(const Running& node, MetricsText& text) {
              process->virtual_bytes);
     text.one("process_open_fds", Kind::kGauge, "Open files and sockets.", process->open_files());
     text.one("process_max_fds", Kind::kGauge, "The limit on those.", process->open_files_max);
-    const time::WallTime start = node.world.wall_now() - node.service.up_for();
+    const WallTime start = node.world.wall_now() - node.service.up_for();
     text.one("process_start_time_seconds", Kind::kGauge,
              "When the node started, in seconds since 1970.",
              start.time_since_epoch() / std::chrono::seconds(1));
@@ -88,7 +87,7 @@ void write_healing(const directory::State& state, MetricsText& text) {
 void write_clocks(const Running& node, MetricsText& text) {
     text.family("distkv_clock_ahead_seconds", Kind::kGauge,
                 "How far another node's clock is ahead of ours, between two bounds.");
-    for (const base::NodeId other : node.directory.addresses().others()) {
+    for (const NodeId other : node.directory.addresses().others()) {
         if (const auto offset = node.probes.clocks().offset_of(other)) {
             const std::string name = to_string(other);
             text.sample({{"node", name}, {"bound", "low"}}, time::to_seconds(offset->low));
@@ -119,7 +118,7 @@ void write_links(const Running& node, MetricsText& text) {
     const directory::Member* const here = state.find(node.world.node());
     text.family("distkv_round_trip_seconds", Kind::kGauge,
                 "Round trips of the probes to another node, in the last two minutes.");
-    std::map<std::string, time::Duration> floors;
+    std::map<std::string, Duration> floors;
     for (const auto& [other, member] : state.contents().members) {
         if (here == nullptr || member.is_removed()) {
             continue;
@@ -141,7 +140,7 @@ void write_links(const Running& node, MetricsText& text) {
     text.family("distkv_round_trip_floor_seconds", Kind::kGauge,
                 "The round trip of light in fibre to another region.");
     for (const auto& [to, floor] : floors) {
-        if (floor > time::Duration::zero()) {
+        if (floor > Duration::zero()) {
             text.sample({{"from", state.cluster().regions.at(here->region).name}, {"to", to}},
                         time::to_seconds(floor));
         }
@@ -189,10 +188,9 @@ void write_safety(const Running& node, const admin::Safety& safety, admin::Regio
         for (const std::string_view name : names) {
             text.sample({{"keyspace", keyspace.name}, {"state", name}}, name == now ? 1 : 0);
         }
-        std::vector<base::GroupId> homes = safety.state.branches_in(id);
-        std::erase_if(homes, [&](base::GroupId home) {
-            return node.probes.leader_of(home) != node.world.node();
-        });
+        std::vector<GroupId> homes = safety.state.branches_in(id);
+        std::erase_if(
+            homes, [&](GroupId home) { return node.probes.leader_of(home) != node.world.node(); });
         if (!homes.empty()) {
             rpos[keyspace.name] = safety.rpo_of(homes, reports);
         }

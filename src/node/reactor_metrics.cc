@@ -1,6 +1,5 @@
 // The metrics that each reactor has. Those of the node are their sums, or their peaks.
 #include <limits>
-#include <map>
 
 #include "admin/status/held_keys.h"
 #include "directory/views.h"
@@ -49,7 +48,7 @@ void write_levels(const Running& node, MetricsText& text) {
 void write_groups(const Running& node, MetricsText& text) {
     const multiraft::HostCounts& host = node.host.counts();
     std::uint64_t led = 0;
-    for (const base::GroupId group : node.host.groups()) {
+    for (const GroupId group : node.host.groups()) {
         led += node.host.find(group)->is_leader() ? 1 : 0;
     }
     text.one("distkv_replicas", Kind::kGauge, "Replicas of Raft groups on this node.",
@@ -125,7 +124,7 @@ void write_store(const Running& node, MetricsText& text) {
 }
 
 void write_keyspaces(const Running& node, MetricsText& text) {
-    std::map<model::KeyspaceId, std::int64_t> keys;
+    std::map<KeyspaceId, std::int64_t> keys;
     for (const auto& [group, machine] : node.store.machines()) {
         const multiraft::GroupView* const here = node.host.find(group);
         const directory::Branch* const branch = node.directory.state().find(group);
@@ -237,7 +236,7 @@ void write_commit_wait(const Running& node, MetricsText& text) {
              "The most writes that were between their timestamp and the end of their commit-wait "
              "at once.",
              counts.intervals.most());
-    const std::optional<time::Duration> epsilon = node.clock.epsilon();
+    const std::optional<Duration> epsilon = node.clock.epsilon();
     text.family("distkv_clock_epsilon_seconds", Kind::kPeak,
                 "The bound on the error of this node's clock; +Inf: none can be trusted.");
     text.sample({}, epsilon ? time::to_seconds(*epsilon) : std::numeric_limits<double>::infinity());
@@ -245,7 +244,7 @@ void write_commit_wait(const Running& node, MetricsText& text) {
 
 // Writes the disk use of every keyspace that has partitions here.
 Task<void> write_disk_use(const Running& node, MetricsText& text) {
-    std::vector<std::pair<partition::GroupState, storage::GroupId>> here;
+    std::vector<std::pair<partition::GroupState, GroupId>> here;
     for (const auto& [group, machine] : node.store.machines()) {
         here.emplace_back(machine->now().state, machine->rows_id(machine->now().state));
     }
@@ -309,7 +308,7 @@ void write_merges(const Running& node, MetricsText& text) {
     std::uint64_t held = 0;
     std::uint64_t crowded = 0;
     std::uint64_t counters = 0;
-    for (const base::GroupId group : node.host.groups()) {
+    for (const GroupId group : node.host.groups()) {
         const auto leading = node.partitions.replicas.lead_now(group);
         held += leading ? (*leading)->active.held_bytes : 0;
         crowded += leading ? (*leading)->active.crowded_keys : 0;

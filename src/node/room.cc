@@ -2,12 +2,10 @@
 
 namespace distkv::node {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 // In that time a fast disk fills less than half of the usual reserve.
-constexpr time::Duration kEvery = 250ms;
+constexpr Duration kEvery = 250ms;
 
 // Hysteresis: the state improves only at this percentage of the threshold. Otherwise it would flap
 // with every file that is compacted.

@@ -4,9 +4,6 @@
 // cluster, so that a home can leave a full region.
 #pragma once
 
-#include <functional>
-#include <utility>
-
 #include "world/world.h"
 
 namespace distkv::node {
@@ -23,7 +20,7 @@ inline constexpr std::uint64_t kSteeringBytesMin = std::uint64_t{2} << 20;
 class RoomWatch {
 public:
     // `tell` gets the result of every check.
-    RoomWatch(world::World& world, std::uint64_t reserve_bytes, std::function<void(Room)> tell)
+    RoomWatch(World& world, std::uint64_t reserve_bytes, std::function<void(Room)> tell)
         : world_(world), reserve_bytes_(reserve_bytes), tell_(std::move(tell)) {}
 
     // Runs until cancelled.
@@ -36,7 +33,7 @@ public:
 private:
     [[nodiscard]] Room room_for(std::uint64_t free) const;
 
-    world::World& world_;
+    World& world_;
     std::uint64_t reserve_bytes_;
     std::function<void(Room)> tell_;
     std::uint64_t free_bytes_ = 0;

@@ -8,9 +8,6 @@
 namespace distkv::node {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 TEST(RoomWatch, WritesStopWhileTheDiskIsFull) {
     std::vector<std::pair<std::int64_t, bool>> changes;  // After how many seconds.
     sim::Planet planet(sim::one_calm_node(20s), [&](World& world) -> Task<void> {

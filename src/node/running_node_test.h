@@ -1,9 +1,6 @@
 // For tests of a node's HTTP answers: a cluster of one node, with a client beside it.
 #pragma once
 
-#include <functional>
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "memory_engine/memory_engine.h"
@@ -30,9 +27,8 @@ inline AssemblyOptions founder(const std::string& secret) {
     options.admission = {.secrets = {.secret = secret}};
     options.meeting = {.cluster = {7}, .endpoints = {}};
     options.contacts = {{.node = {1}, .replica = {}, .endpoint = "node-1:7400"}};
-    options.open_engine = [](world::World& world) {
-        return []([[maybe_unused]] world::World& its)
-                   -> Task<Result<std::unique_ptr<storage::Engine>>> {
+    options.open_engine = [](World& world) {
+        return []([[maybe_unused]] World& its) -> Task<Result<std::unique_ptr<storage::Engine>>> {
             co_return CO_TRY(co_await memory_engine::MemoryEngine::open(its, {}));
         }(world);
     };
@@ -42,12 +38,12 @@ inline AssemblyOptions founder(const std::string& secret) {
 }
 
 // Runs `talk` once the node is a member, and then stops the node.
-inline void beside(AssemblyOptions node, std::function<Task<void>(world::World&)> talk,
-                   time::Duration lasts = std::chrono::minutes(2)) {
+inline void beside(AssemblyOptions node, std::function<Task<void>(World&)> talk,
+                   Duration lasts = std::chrono::minutes(2)) {
     bool talked = false;
-    sim::Planet planet(sim::one_calm_node(lasts), [&](world::World& world) -> Task<void> {
+    sim::Planet planet(sim::one_calm_node(lasts), [&](World& world) -> Task<void> {
         world::Scope scope(world.scheduler());
-        scope.spawn("node", [](world::World& its, AssemblyOptions options) -> Task<void> {
+        scope.spawn("node", [](World& its, AssemblyOptions options) -> Task<void> {
             static_cast<void>(co_await run(its, std::move(options), nullptr));
         }(world, node));
         co_await world.sleep_for(std::chrono::seconds(10));
@@ -59,8 +55,7 @@ inline void beside(AssemblyOptions node, std::function<Task<void>(world::World&)
     EXPECT_TRUE(talked) << "it did not come to an end";
 }
 
-inline void beside_a_node(const std::string& secret,
-                          std::function<Task<void>(world::World&)> talk) {
+inline void beside_a_node(const std::string& secret, std::function<Task<void>(World&)> talk) {
     beside(founder(secret), std::move(talk));
 }
 

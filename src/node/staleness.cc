@@ -9,15 +9,15 @@ namespace distkv::node {
 namespace {
 
 // A prime, so that the samples meet every phase of the heartbeats between regions.
-constexpr time::Duration kSampleStalenessEvery = std::chrono::milliseconds(467);
+constexpr Duration kSampleStalenessEvery = std::chrono::milliseconds(467);
 
 }  // namespace
 
 // A copy whose leader has not heard its source yet has no age. That counts as the worst one.
-std::map<StalenessWatch::Source, time::Duration> StalenessWatch::ages() const {
+std::map<StalenessWatch::Source, Duration> StalenessWatch::ages() const {
     const directory::State& state = node_.directory.state();
-    std::map<Source, time::Duration> oldest;
-    const auto add = [&](Source source, std::optional<time::Duration> age) {
+    std::map<Source, Duration> oldest;
+    const auto add = [&](Source source, std::optional<Duration> age) {
         oldest[source] = std::max(oldest[source], age.value_or(consistency::kAnyAge));
     };
     for (const auto& [group, machine] : node_.store.machines()) {
@@ -42,8 +42,8 @@ std::map<StalenessWatch::Source, time::Duration> StalenessWatch::ages() const {
     return oldest;
 }
 
-std::optional<time::Duration> StalenessWatch::worst() const {
-    std::optional<time::Duration> found;
+std::optional<Duration> StalenessWatch::worst() const {
+    std::optional<Duration> found;
     for (const auto& [source, age] : ages()) {
         found = age == consistency::kAnyAge ? found : std::max(found, std::optional(age));
     }
@@ -56,7 +56,7 @@ Task<void> StalenessWatch::run() {
             co_await node_.directory.copy().changed();
         }
         co_await node_.world.sleep_for(kSampleStalenessEvery);
-        const std::map<Source, time::Duration> now = ages();
+        const std::map<Source, Duration> now = ages();
         std::erase_if(samples_, [&now](const auto& at) { return !now.contains(at.first); });
         for (const auto& [source, age] : now) {
             // The first seconds of a new copy would spoil the percentiles for two minutes.

@@ -3,8 +3,6 @@
 // the level bounded is checked against. It does not depend on any wall clock.
 #pragma once
 
-#include <map>
-
 #include "control/probes/recent_durations.h"
 #include "metrics/metrics_text.h"
 #include "node/assembly.h"
@@ -17,12 +15,12 @@ public:
 
     Task<void> run();
     // Returns the greatest age that is known now.
-    [[nodiscard]] std::optional<time::Duration> worst() const;
+    [[nodiscard]] std::optional<Duration> worst() const;
     void write_metrics(metrics::MetricsText& text) const;
 
 private:
-    using Source = std::pair<model::KeyspaceId, model::RegionId>;  // The region that writes.
-    [[nodiscard]] std::map<Source, time::Duration> ages() const;
+    using Source = std::pair<KeyspaceId, model::RegionId>;  // The region that writes.
+    [[nodiscard]] std::map<Source, Duration> ages() const;
 
     Running& node_;
     std::map<Source, control::RecentDurations> samples_;

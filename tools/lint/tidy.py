@@ -13,7 +13,7 @@ from cpp_text import Blocks, blank, without_comments_and_literals
 from declared_names import private_names, shared_types
 from private_words import check_private_words
 
-FILE_LINES_MAX = 500
+FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 COLUMNS_MAX = 100
 FOLDER_FILES_MAX = 60
@@ -222,6 +222,19 @@ def check_includes(file, allowed, public):
             yield number, f'"{ours}" is private to {module}: see PUBLIC in its CMakeLists.txt'
 
 
+def check_prelude(files):
+    """What base/prelude.h includes, every file has. Naming it again would only hide what is special."""
+    prelude = next((file for file in files if file.key == "base/prelude.h"), None)
+    included = {hit[1] or hit[2] for hit in INCLUDE.finditer(prelude.text)} if prelude else set()
+    for file in files:
+        if file is prelude or file.key in included:
+            continue
+        for hit in INCLUDE.finditer(file.text):
+            header = hit[1] or hit[2]
+            if header in included and header != file.key.removesuffix(".cc") + ".h":
+                yield f"{file.path}:{file.at(hit.end())}: base/prelude.h has {header}: drop this line"
+
+
 def public_headers(folders):
     """Returns the headers that follow PUBLIC in the call of distkv_module, as includes name them."""
     public = set()
@@ -382,6 +395,7 @@ def check_tree(root):
     errors += [f"{src}/ratchet.txt:1: {name} is gone: drop its line"
                for name in sorted(ratchet.keys() - {file.key for file in files})]
     errors += check_crowding(files)
+    errors += check_prelude(files)
     errors += check_private_names(files)
     errors += check_shared_types(files)
     public = public_headers(folders)

@@ -1,17 +1,14 @@
 #include "cli/admin/admin_client.h"
 
-#include "base/format.h"
 #include "wire/base64.h"
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kAnswersWithin = 10s;
+constexpr Duration kAnswersWithin = 10s;
 
-Task<Result<admin::HttpCallResult>> call_as(world::World& world, const Login& login,
+Task<Result<admin::HttpCallResult>> call_as(World& world, const Login& login,
                                             admin::HttpQuestion question) {
     question.endpoint = login.endpoint(question.endpoint);
     if (login.password) {
@@ -30,10 +27,10 @@ Result<ServerUrl> http_url(const std::string& at) {
     const std::string given = or_variable(at, "DISTKV_AT");
     ServerUrl url = TRY(parse_server_url(given.empty() ? "localhost:8009" : given));
     if (url.is_redis()) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("{} is a URL for Redis clients; this verb needs the node's "
-                                      "HTTP port, like https://HOST:8009",
-                                      at.empty() ? "DISTKV_AT" : "--at"));
+        return fail(Errc::kInvalid,
+                    "{} is a URL for Redis clients; this verb needs the node's "
+                    "HTTP port, like https://HOST:8009",
+                    at.empty() ? "DISTKV_AT" : "--at");
     }
     return url;
 }
@@ -42,8 +39,8 @@ Result<ServerUrl> http_url(const std::string& at) {
 Result<std::unique_ptr<os::Node>> node_for(const Login& login, const LoginOptions& options) {
     const auto& other = options.other_tls;
     if (login.tls && other && !other->ca_file.empty() && other->ca_file != login.tls->ca_file) {
-        return base::fail(Errc::kInvalid,
-                          "both servers use TLS; put both authorities into the file of --ca");
+        return fail(Errc::kInvalid,
+                    "both servers use TLS; put both authorities into the file of --ca");
     }
     return calling_node({.tls = login.tls ? login.tls : other});
 }
@@ -60,10 +57,10 @@ Task<Result<admin::HttpCallResult>> AdminClient::send(admin::HttpQuestion questi
         said = CO_TRY(co_await call_as(world_, login, std::move(question)));
     }
     if (said.status == 401) {
-        co_return base::fail(Errc::kInvalid, login.refused());
+        co_return fail(Errc::kInvalid, login.refused());
     }
     if (said.is_problem(http::Problem::kForbidden)) {
-        co_return base::fail(
+        co_return fail(
             Errc::kInvalid,
             said.problem() + "; --user names another user, and ACL SETUSER grants rights");
     }
@@ -81,7 +78,7 @@ Result<Exit> converse(const std::string& at, const LoginOptions& options, const 
     const auto node = TRY(node_for(login, options));
     Result<void> outcome;
     Exit code = Exit::kFine;
-    node->start([&](world::World& world) -> Task<void> {
+    node->start([&](World& world) -> Task<void> {
         const AdminClient client(world, url.address, login, output);
         outcome = co_await talk(client, output);
         code = client.exit_code();

@@ -1,10 +1,6 @@
 // Calls the admin operations (admin/api) of one node, over HTTP.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <utility>
-
 #include "admin/api/operation.h"
 #include "cli/login.h"
 #include "cli/output.h"
@@ -14,10 +10,10 @@ namespace distkv::cli {
 
 class AdminClient {
 public:
-    AdminClient(world::World& world, std::string at) : world_(world), at_(std::move(at)) {}
+    AdminClient(World& world, std::string at) : world_(world), at_(std::move(at)) {}
     // The world must be that of calling_node(). The client may ask at the terminal for a missing
     // password, and stores it in `login`.
-    AdminClient(world::World& world, std::string_view at, Login& login, const Output& terminal)
+    AdminClient(World& world, std::string_view at, Login& login, const Output& terminal)
         : world_(world), at_(login.endpoint(at)), login_(&login), terminal_(&terminal) {}
 
     // An error is the node's own, or says that it did not answer, or not as the operation declares.
@@ -32,7 +28,7 @@ public:
     Task<Result<admin::HttpCallResult>> send(admin::HttpQuestion question) const;
 
     [[nodiscard]] Login login() const { return login_ == nullptr ? Login() : *login_; }
-    [[nodiscard]] world::World& world() const { return world_; }
+    [[nodiscard]] World& world() const { return world_; }
     [[nodiscard]] const std::string& at() const { return at_; }  // May begin with "tls://".
     [[nodiscard]] std::string url() const;                       // As --at takes it.
 
@@ -41,7 +37,7 @@ public:
     [[nodiscard]] Exit exit_code() const { return exit_; }
 
 private:
-    world::World& world_;
+    World& world_;
     std::string at_;
     Login* login_ = nullptr;
     const Output* terminal_ = nullptr;

@@ -4,11 +4,9 @@
 #include <fstream>
 #include <ostream>
 #include <ranges>
-#include <set>
 
 #include "audit/verify.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/private_file.h"
 #include "cli/text/number_text.h"
@@ -89,7 +87,7 @@ Task<Result<void>> show_trace(const AdminClient& client, const TraceOptions& opt
 }
 
 audit::Client auditing(const AdminClient& client, std::string keyspace, Progress& progress) {
-    world::World& world = client.world();
+    World& world = client.world();
     return {world,
             [&client](admin::HttpQuestion question) {
                 question.endpoint = client.at();
@@ -104,10 +102,9 @@ audit::Client auditing(const AdminClient& client, std::string keyspace, Progress
 Task<Result<void>> write_anchor(const AdminClient& client, const AuditOptions& options,
                                 const Output& output) {
     if (std::error_code ignored; std::filesystem::exists(options.file, ignored)) {
-        co_return base::fail(Errc::kInvalid,
-                             options.file +
-                                 " exists; an old anchor proves more than a new one, so "
-                                 "choose another name");
+        co_return fail(Errc::kInvalid, options.file +
+                                           " exists; an old anchor proves more than a new one, so "
+                                           "choose another name");
     }
     std::optional<Progress> progress(std::in_place, output, "slots signed", model::kSlots);
     const audit::Client nodes = auditing(client, options.keyspace, *progress);
@@ -115,11 +112,11 @@ Task<Result<void>> write_anchor(const AdminClient& client, const AuditOptions& o
     progress.reset();
     CO_TRY(write_private(std::filesystem::absolute(options.file),
                          admin::to_json(anchor).line() + '\n'));
-    std::set<base::NodeId> signers;
+    std::set<NodeId> signers;
     for (const audit::Statement& statement : anchor.statements) {
         signers.insert(statement.node);
     }
-    const std::vector<base::NodeId> all(signers.begin(), signers.end());
+    const std::vector<NodeId> all(signers.begin(), signers.end());
     co_return report(
         wire::Json::Object{{"file", options.file}, {"nodes", admin::to_json(all)}},
         fmt::format("Wrote {}, signed by node {}. Keep it where the cluster's operators cannot "
@@ -133,12 +130,11 @@ Result<audit::Anchor> read_anchor(const std::string& file) {
     const std::uintmax_t bytes = std::filesystem::file_size(file, error);
     std::string text(error || bytes > kAnchorBytesMax ? 0 : bytes, '\0');
     if (error || !std::ifstream(file).read(text.data(), std::ssize(text))) {
-        return base::fail(Errc::kNotFound, "cannot read " + file + "; check its name and rights");
+        return fail(Errc::kNotFound, "cannot read " + file + "; check its name and rights");
     }
     Result<audit::Anchor> anchor = admin::from_json<audit::Anchor>(text);
     return anchor ? std::move(anchor)
-                  : base::fail(Errc::kInvalid,
-                               file + " is no anchor; `distkv audit anchor` makes one");
+                  : fail(Errc::kInvalid, file + " is no anchor; `distkv audit anchor` makes one");
 }
 
 void print_verified(const audit::Verified& verified, const Output& output) {
@@ -159,7 +155,7 @@ Task<Result<void>> verify_journal(const AdminClient& client, const AuditOptions&
     const audit::Bound bound{base::to_number<double>(options.never_below.value_or("")),
                              options.match.value_or("*")};
     if ((options.never_below || options.match) && !std::isfinite(bound.never_below.value_or(NAN))) {
-        co_return base::fail(Errc::kInvalid, "a bound needs a number, like --never-below 0");
+        co_return fail(Errc::kInvalid, "a bound needs a number, like --never-below 0");
     }
     const audit::Anchor anchor = CO_TRY(read_anchor(options.file));
     std::optional<Progress> progress(std::in_place, output, "slots checked", model::kSlots);
@@ -168,13 +164,13 @@ Task<Result<void>> verify_journal(const AdminClient& client, const AuditOptions&
     progress.reset();
     CO_TRY(show(verified, print_verified, output));
     if (verified.verdict == audit::Verdict::kLost) {
-        co_return base::fail(Errc::kInvalid,
-                             "nothing shows tampering, but signed changes are lost; compare with "
-                             "`distkv failover report`, and take a new anchor");
+        co_return fail(Errc::kInvalid,
+                       "nothing shows tampering, but signed changes are lost; compare with "
+                       "`distkv failover report`, and take a new anchor");
     }
     co_return verified.verdict == audit::Verdict::kIntact
         ? Result<void>()
-        : base::fail(Errc::kInvalid, "the audit has failed: " + shown(verified.verdict));
+        : fail(Errc::kInvalid, "the audit has failed: " + shown(verified.verdict));
 }
 
 void add_trace_verb(AdminVerbs& verbs) {

@@ -7,7 +7,6 @@
 #include "backup/restore.h"
 #include "backup/run.h"
 #include "backup/upkeep.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
 #include "cli/text/number_text.h"
@@ -56,7 +55,7 @@ Result<Archive> archive_at(const BackupOptions& options, std::ostream& err) {
             options.place, [](const char* name) { return or_variable("", name); },
             [&err](const std::string& sentence) { err << sentence << std::endl; }));
     } else if (options.place.empty() || options.place.contains("://")) {
-        return base::fail(Errc::kInvalid, "a place is a directory, or s3://BUCKET/PREFIX");
+        return fail(Errc::kInvalid, "a place is a directory, or s3://BUCKET/PREFIX");
     } else {
         archive.place = backup::directory_place(options.place);
     }
@@ -64,18 +63,18 @@ Result<Archive> archive_at(const BackupOptions& options, std::ostream& err) {
 }
 
 // Returns the oldest moment that is kept.
-Result<time::WallTime> oldest_kept(const BackupOptions& options, time::WallTime now) {
+Result<WallTime> oldest_kept(const BackupOptions& options, WallTime now) {
     const std::uint64_t keep_ms = TRY(admin::parse_history(options.keep.value_or("forever")));
     const auto since_1970 = now.time_since_epoch() / std::chrono::milliseconds(1);
     return std::cmp_less(keep_ms, since_1970) ? now - std::chrono::milliseconds(keep_ms)
-                                              : time::WallTime();
+                                              : WallTime();
 }
 
 // Returns seconds, or 0 for "never".
 Result<std::uint64_t> parse_interval(const std::string& text) {
     const std::uint64_t seconds = admin::parse_history(text).value_or(0) / 1000;
     if (text != "never" && (seconds == 0 || seconds > INT32_MAX)) {
-        return base::fail(Errc::kInvalid, "expected an interval like 15m, 24h or 7d, or never");
+        return fail(Errc::kInvalid, "expected an interval like 15m, 24h or 7d, or never");
     }
     return seconds;
 }
@@ -83,8 +82,8 @@ Result<std::uint64_t> parse_interval(const std::string& text) {
 Result<void> check_backup_options(const BackupOptions& options) {
     for (const auto& name : {options.keyspace, options.as}) {
         if (name && !(directory::is_name(*name) && backup::is_plain_name(*name))) {
-            return base::fail(Errc::kInvalid,
-                              in_quotes(*name) + " is not a keyspace name; use a-z, 0-9 and '_-.'");
+            return fail(Errc::kInvalid,
+                        in_quotes(*name) + " is not a keyspace name; use a-z, 0-9 and '_-.'");
         }
     }
     std::ostringstream unused;
@@ -96,7 +95,7 @@ Result<void> check_backup_options(const BackupOptions& options) {
 // Shows notes and progress on the error stream.
 class BackupTeller : public backup::Teller {
 public:
-    BackupTeller(world::World& world, const Output& output) {
+    BackupTeller(World& world, const Output& output) {
         note = [this, &output](const std::string& sentence) {
             bar_.reset();
             output.err << printable(sentence) << std::endl;
@@ -122,7 +121,7 @@ public:
         bar_.reset();
         if (!lacks.empty()) {
             (output.json ? output.err : output.out) << text << std::flush;
-            return base::fail(Errc::kInvalid, lacks);
+            return fail(Errc::kInvalid, lacks);
         }
         output.out << (output.json ? answer.line() + "\n" : text);
         return {};
@@ -132,7 +131,7 @@ private:
     std::optional<Progress> bar_;
     std::string what_;
     std::uint64_t total_ = 0;
-    time::MonoTime began_;
+    MonoTime began_;
 };
 
 std::string pruned_text(std::uint64_t files) {
@@ -142,7 +141,7 @@ std::string pruned_text(std::uint64_t files) {
 Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& options,
                               const Output& output) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
-    const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
+    const WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
     const std::string keyspace = options.keyspace.value_or("");
     BackupTeller teller(client.world(), output);
     admin::Calls calls = calls_by(client);
@@ -240,7 +239,7 @@ Task<Result<void>> backup_verify(const AdminClient& client, const BackupOptions&
 Task<Result<void>> backup_prune(const AdminClient& client, const BackupOptions& options,
                                 const Output& output) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
-    const time::WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
+    const WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
     BackupTeller teller(client.world(), output);
     const std::uint64_t pruned =
         CO_TRY(backup::prune(archive, options.keyspace.value_or(""), oldest, teller));
@@ -280,8 +279,8 @@ Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& o
     const backup::MovedEvents moved = CO_TRY(co_await move(calls, archive, wanted, teller));
     const std::string why = printable(moved.reason);
     if (!recalls && moved.archived == 0) {
-        co_return base::fail(Errc::kInvalid, why.empty() ? "the stream has no such events"
-                                                         : "the first event must stay: " + why);
+        co_return fail(Errc::kInvalid, why.empty() ? "the stream has no such events"
+                                                   : "the first event must stay: " + why);
     }
     const Json answer =
         Json::Object{{"events", moved.events}, {"archived", moved.archived}, {"reason", why}};

@@ -1,13 +1,9 @@
 // `distkv cluster ...`: shows the cluster, changes its nodes, and waits for slow changes.
 #include "admin/api/cluster.h"
 
-#include <algorithm>
-#include <map>
 #include <ostream>
-#include <utility>
 
 #include "admin/api/audit.h"
-#include "base/format.h"
 #include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/machine.h"
@@ -22,11 +18,10 @@ namespace distkv::cli {
 
 using admin::ClusterInfo;
 using admin::NodeInfo;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPollClusterEvery = 300ms;
+constexpr Duration kPollClusterEvery = 300ms;
 
 struct ClusterOptions {
     admin::RemoveNode node;
@@ -56,7 +51,7 @@ std::string last_heard(const NodeInfo& node) {
     if (!node.heard_ms_ago) {
         return node.up ? "it answers" : "never";
     }
-    const time::Duration ago = std::chrono::milliseconds(*node.heard_ms_ago);
+    const Duration ago = std::chrono::milliseconds(*node.heard_ms_ago);
     return ago < 2s ? "now" : short_text(ago / 1s * 1s) + " ago";
 }
 
@@ -119,7 +114,7 @@ void print_status(const ClusterInfo& status, const Output& output) {
                               status.cluster.feature_level);
     output.out << fmt::format("Users: {}. Clients {}.\n", status.cluster.users,
                               status.cluster.is_open ? "need no password" : "must log in");
-    for (const base::NodeId node : status.cluster.held_back_by) {
+    for (const NodeId node : status.cluster.held_back_by) {
         output.out << fmt::format("Node {} knows no higher level, and others do.\n", node);
     }
     if (status.memory) {
@@ -172,7 +167,7 @@ void print_audit(const admin::AuditList& list, const Output& output) {
     table.print(output);
 }
 
-const NodeInfo* find_node(const ClusterInfo& status, base::NodeId node) {
+const NodeInfo* find_node(const ClusterInfo& status, NodeId node) {
     const auto found = std::ranges::find(status.nodes, node, &NodeInfo::node);
     return found == status.nodes.end() ? nullptr : &*found;
 }
@@ -183,7 +178,7 @@ class Trouble {
 public:
     explicit Trouble(const Output& output) : output_(output) {}
 
-    void look(const ClusterInfo& status, time::Duration now) {
+    void look(const ClusterInfo& status, Duration now) {
         const std::string verdict = status.healthy ? "" : status.verdict;
         if (verdict != verdict_) {
             verdict_ = verdict;
@@ -197,11 +192,11 @@ public:
     }
 
 private:
-    static constexpr time::Duration kLasts = 5s;
+    static constexpr Duration kLasts = 5s;
 
     const Output& output_;
     std::string verdict_;
-    time::Duration since_{};
+    Duration since_{};
     bool told_ = false;
 };
 
@@ -243,7 +238,7 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
         return at && node::is_loopback(at->host);
     });
     if (is_local != node::is_loopback(machine.host)) {
-        co_return base::fail(
+        co_return fail(
             Errc::kInvalid,
             is_local ? "this cluster listens on loopback only, so no other machine can join it; "
                        "change [listen] first, or make a new cluster with `distkv init`"
@@ -281,7 +276,7 @@ Task<Result<void>> cluster_add(const AdminClient& client, const ClusterOptions& 
 
 Task<Result<void>> cluster_drain(const AdminClient& client, const ClusterOptions& options,
                                  const Output& output) {
-    const base::NodeId id = options.node.node;
+    const NodeId id = options.node.node;
     CO_TRY(co_await client.ask(admin::kDrainNode, {id}));
     std::optional<std::string> stays;
     const auto replicas_left = [&](const ClusterInfo& status) -> std::uint64_t {
@@ -291,7 +286,7 @@ Task<Result<void>> cluster_drain(const AdminClient& client, const ClusterOptions
     };
     CO_TRY(co_await wait_until_none(client, output, "moving replicas away", replicas_left));
     if (stays) {
-        co_return base::fail(Errc::kRetry, *stays);
+        co_return fail(Errc::kRetry, *stays);
     }
     co_return report_done(
         fmt::format("Node {0} is drained; `distkv cluster remove {0}` removes it.", id), output);

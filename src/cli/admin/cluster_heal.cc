@@ -3,18 +3,15 @@
 
 #include "admin/api/cluster.h"
 #include "admin/keyspaces/history_text.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "directory/contents.h"
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 struct HealOptions {
-    std::optional<time::Duration> after;
+    std::optional<Duration> after;
     bool pause = false;
     bool resume = false;
 };
@@ -42,7 +39,7 @@ Task<Result<void>> cluster_heal(const AdminClient& client, const HealOptions& op
     }
     const admin::ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
     if (!status.healing) {
-        co_return base::fail(Errc::kInvalid, "this node is too old to heal; upgrade all nodes");
+        co_return fail(Errc::kInvalid, "this node is too old to heal; upgrade all nodes");
     }
     co_return show(*status.healing, print_healing, output);
 }
@@ -59,7 +56,7 @@ void add_heal_verb(AdminVerbs& verbs) {
         .flag("--resume", options.resume, "End the pause")
         .check([&options]() -> Result<void> {
             return options.pause && options.resume
-                       ? base::fail(Errc::kInvalid, "give either --pause or --resume")
+                       ? fail(Errc::kInvalid, "give either --pause or --resume")
                        : Result<void>();
         })
         .help(

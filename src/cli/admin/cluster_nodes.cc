@@ -2,7 +2,6 @@
 #include <ostream>
 
 #include "admin/api/nodes.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -72,7 +71,7 @@ Task<Result<void>> cluster_events(const AdminClient& client, const EventOptions&
                                   const Output& output) {
     admin::ListEvents wanted{.limit = options.limit};
     if (const auto read = admin::read_json(admin::to_json(options.kind), wanted.kind); !read) {
-        co_return base::fail(Errc::kInvalid, "--kind " + read.error().detail);
+        co_return fail(Errc::kInvalid, "--kind " + read.error().detail);
     }
     co_return show(CO_TRY(co_await client.ask(admin::kListEvents, wanted)), print_cluster_events,
                    output);

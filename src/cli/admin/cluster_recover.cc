@@ -1,13 +1,9 @@
 #include "cli/admin/cluster_recover.h"
 
-#include <algorithm>
-#include <map>
 #include <ostream>
-#include <utility>
 
 #include "admin/http_call.h"
 #include "base/crc32c.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/stopwatch.h"
 #include "cli/text/table.h"
@@ -17,11 +13,9 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kRecoveredWithin = 90s;
+constexpr Duration kRecoveredWithin = 90s;
 
 using SurvivorStates =
     std::map<std::string, node::SurvivorState>;  // By the endpoint that answered.
@@ -34,8 +28,8 @@ Task<Result<Bytes>> ask_survivor(const AdminClient& client, std::string at, Byte
                                                                     .target = node::kRecoveryPath,
                                                                     .body = std::move(body)}));
     if (said.status != 200) {
-        co_return base::fail(said.status >= 500 ? Errc::kRetry : Errc::kInvalid,
-                             at + ": " + said.problem());
+        co_return fail(said.status >= 500 ? Errc::kRetry : Errc::kInvalid,
+                       at + ": " + said.problem());
     }
     co_return said.body;
 }
@@ -54,7 +48,7 @@ Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Out
     SurvivorStates found{{first, asked}};
     std::set<std::string> tried{first, ""};
     std::string refusal;
-    const auto ask = [&](std::string at, base::NodeId node) -> Task<void> {
+    const auto ask = [&](std::string at, NodeId node) -> Task<void> {
         auto survivor = co_await survivor_state_at(client, at);
         if (!survivor && survivor.error().code == Errc::kInvalid &&
             co_await client.send({.endpoint = at, .target = "/health"})) {
@@ -82,7 +76,7 @@ Task<Result<SurvivorStates>> find_survivors(const AdminClient& client, const Out
         co_await asking.join();
     }
     if (!refusal.empty()) {
-        co_return base::fail(Errc::kInvalid, refusal);
+        co_return fail(Errc::kInvalid, refusal);
     }
     co_return found;
 }
@@ -97,7 +91,7 @@ std::string confirmation_of(const node::Recovery& recovery) {
 }
 
 // Homes with a majority, and branches with a majority and a whole copy.
-using Usable = std::set<base::GroupId>;
+using Usable = std::set<GroupId>;
 Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survivors) {
     Usable usable;
     for (const auto& [group, branch] : recovery.directory.branches) {
@@ -112,7 +106,7 @@ Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survi
 }
 
 struct NodeFate {
-    base::NodeId node;
+    NodeId node;
     std::string region;
     std::string http;
     bool survives = false;
@@ -142,9 +136,9 @@ struct RecoveryPlan {
 };
 
 KeyspaceFate keyspace_fate(const directory::Contents& contents, const Usable& usable,
-                           directory::KeyspaceId id) {
+                           KeyspaceId id) {
     std::uint64_t stay = 0;
-    std::set<model::SlotId> living;
+    std::set<SlotId> living;
     for (const auto& [group, branch] : contents.branches) {
         if (branch.keyspace == id && usable.contains(group)) {
             living.insert(branch.slots.from);
@@ -206,7 +200,7 @@ Make sure that the other nodes are off and stay off: they would go on serving th
 // together, so that all branches are there when the new homes are chosen.
 Task<Result<void>> hand_out(const AdminClient& client, const node::Recovery& recovery,
                             const SurvivorStates& survivors) {
-    std::map<base::NodeId, std::string> waiting;
+    std::map<NodeId, std::string> waiting;
     for (const auto& [at, survivor] : survivors) {
         if (survivor.directory.cluster.id == recovery.from && recovery.keeps(survivor.node)) {
             waiting[survivor.node] = at;
@@ -216,7 +210,7 @@ Task<Result<void>> hand_out(const AdminClient& client, const node::Recovery& rec
     const auto give = [&](std::string at) -> Task<void> {
         if (const auto taken = co_await ask_survivor(client, std::move(at), encode(recovery));
             !taken) {
-            outcome = base::fail(
+            outcome = fail(
                 taken.error().code,
                 taken.error().detail + "; the recovery is not finished: run the command again");
         }
@@ -259,26 +253,26 @@ Task<Result<void>> await_recovery(const AdminClient& client, const node::Recover
         }
         co_await client.world().sleep_for(200ms);
     }
-    co_return base::fail(Errc::kUnknown,
-                         "the recovery goes on, but a node or a home is still missing; `distkv "
-                         "cluster status` says more");
+    co_return fail(Errc::kUnknown,
+                   "the recovery goes on, but a node or a home is still missing; `distkv "
+                   "cluster status` says more");
 }
 
 }  // namespace
 
 Task<Result<void>> cluster_recover(const AdminClient& client, const std::string& confirm,
                                    const Output& output) {
-    world::World& world = client.world();
+    World& world = client.world();
     const SurvivorStates found = CO_TRY(co_await find_survivors(client, output));
     std::vector<node::SurvivorState> survivors;
     for (const auto& [at, survivor] : found) {
         survivors.insert(at == client.at() ? survivors.begin() : survivors.end(), survivor);
     }
     const node::Recovery recovery = CO_TRY(node::plan_recovery(
-        std::move(survivors), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
+        std::move(survivors), {world.rng().next() | 1U}, Hlc::at(world.wall_now())));
     const std::string code = confirmation_of(recovery);
     if (!confirm.empty() && confirm != code) {
-        co_return base::fail(
+        co_return fail(
             Errc::kInvalid,
             "that is not the code of the present plan; read the plan again, without --confirm");
     }

@@ -1,8 +1,6 @@
 // `distkv cluster recover`: asks all nodes, shows the plan, and hands it to the survivors.
 #pragma once
 
-#include <string>
-
 #include "cli/admin/admin_client.h"
 
 namespace distkv::cli {

@@ -3,7 +3,6 @@
 
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -124,8 +123,7 @@ Task<Result<void>> show_conflict(const AdminClient& client, const ConflictOption
                                  const Output& output) {
     const ConflictList list = CO_TRY(co_await client.ask(admin::kListConflicts, options.asked));
     if (list.conflicts.empty()) {
-        co_return base::fail(Errc::kNotFound,
-                             "there is no such conflict; see `distkv conflicts list`");
+        co_return fail(Errc::kNotFound, "there is no such conflict; see `distkv conflicts list`");
     }
     co_return show(list.conflicts.front(), print_conflict, output);
 }

@@ -1,11 +1,7 @@
 // `distkv idempotency|lock|reservation|id|saga|stream|index ...`: each verb sends a call of
 // node/clients/coordination_calls.h, and takes its arguments from there.
-#include <algorithm>
-#include <map>
 #include <ostream>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -74,12 +70,12 @@ Result<Json> saga_steps_json(const std::vector<std::string>& texts) {
             words.push_back(word_json(word));
         }
         if (found != kEnd || words.empty()) {
-            return base::fail(Errc::kInvalid,
-                              in_quotes(text) + " is no command; write one like 'INCRBY bob 5'");
+            return fail(Errc::kInvalid,
+                        in_quotes(text) + " is no command; write one like 'INCRBY bob 5'");
         }
         if (undoes && (steps.empty() || steps.back().size() > 1)) {
-            return base::fail(Errc::kInvalid,
-                              in_quotes(text) + " follows no step; put one UNDO behind its step");
+            return fail(Errc::kInvalid,
+                        in_quotes(text) + " follows no step; put one UNDO behind its step");
         }
         (undoes ? steps.back() : steps.emplace_back())
             .emplace_back(undoes ? "undo" : "command", std::move(words));
@@ -89,7 +85,7 @@ Result<Json> saga_steps_json(const std::vector<std::string>& texts) {
 
 Result<Json> events_json(const std::vector<std::string>& words) {
     if (words.size() % 3 != 0) {
-        return base::fail(Errc::kInvalid, "each event needs three words: its id, type and data");
+        return fail(Errc::kInvalid, "each event needs three words: its id, type and data");
     }
     Json::Array events;
     for (std::size_t i = 0; i < words.size(); i += 3) {
@@ -107,9 +103,9 @@ bool is_integer_argument(std::string_view name) {
 Result<Json> argument_json(std::string_view name, const std::string& text) {
     using namespace std::chrono;
     if (name.starts_with("ttl")) {
-        const time::Duration unit = name == "ttl" ? seconds(1) : milliseconds(1);
-        const time::Duration span = TRY(parse_span(text, {unit, days(365)}));
-        return Json(std::int64_t{(span + unit - time::Duration(1)) / unit});
+        const Duration unit = name == "ttl" ? seconds(1) : milliseconds(1);
+        const Duration span = TRY(parse_span(text, {unit, days(365)}));
+        return Json(std::int64_t{(span + unit - Duration(1)) / unit});
     }
     if (!is_integer_argument(name)) {
         return word_json(text);
@@ -127,7 +123,7 @@ Result<admin::HttpQuestion> call_question(const CoordinationCall& call,
         .method = std::string(call.method), .target = "", .fields = {{"X-DistKV-Timeout", "9s"}}};
     for (const auto& [name, value] : options.headers) {
         if (value && printable(*value) != *value) {
-            return base::fail(Errc::kInvalid, in_quotes(*value) + " must be printable text");
+            return fail(Errc::kInvalid, in_quotes(*value) + " must be printable text");
         }
         if (value) {
             question.fields.push_back({name, *value});
@@ -184,13 +180,13 @@ Task<Result<Json>> send_call(const AdminClient& client, admin::HttpQuestion ques
     if (!said || said->status >= 300) {
         const std::string why = said ? said->problem() : said.error().detail;
         const bool is_unknown = !said && said.error().code == Errc::kUnknown;
-        co_return base::fail(Errc::kInvalid,
-                             writes && is_unknown ? why + "; it may have taken effect" : why);
+        co_return fail(Errc::kInvalid,
+                       writes && is_unknown ? why + "; it may have taken effect" : why);
     }
     const Result<Json> json = wire::parse_json(said->status == 204 ? "{}" : said->body);
     co_return json && json->members() != nullptr
         ? json
-        : base::fail(Errc::kInvalid, client.url() + " does not answer as a node of DistKV does");
+        : fail(Errc::kInvalid, client.url() + " does not answer as a node of DistKV does");
 }
 
 // Returns the title and the text of a member: "expires_in_ms" becomes "expires in" and "29.9s".
@@ -199,7 +195,7 @@ std::pair<std::string, std::string> member_text(std::string name, const Json& va
     if (name.ends_with("_ms") && value.number()) {
         name.resize(name.size() - 3);
         const std::chrono::milliseconds span(*value.number());
-        text = name == "at" ? time::to_string(time::WallTime(span)) : short_text(span);
+        text = name == "at" ? time::to_string(WallTime(span)) : short_text(span);
     }
     std::ranges::replace(name, '_', ' ');
     return {printable(name), text.empty() ? "-" : text};
@@ -263,7 +259,7 @@ Task<Result<Json>> list_all(const AdminClient& client, admin::HttpQuestion first
         const Json page = CO_TRY(co_await send_call(client, std::move(question)));
         const Json* const items = page.find("items");
         if (items == nullptr || items->items() == nullptr || page.find("next") == nullptr) {
-            co_return base::fail(Errc::kInvalid, client.url() + " has answered with no list");
+            co_return fail(Errc::kInvalid, client.url() + " has answered with no list");
         }
         for (const Json& item : *items->items()) {
             by_name[admin::plain_text(item.find("name") ? *item.find("name") : item)] = item;
@@ -284,10 +280,10 @@ Result<void> verdict_of(const CoordinationCall& call, const Json& answer) {
         return answer.find(name) == nullptr ? "" : shown(*answer.find(name));
     };
     if (call.name == "auditStock" && member("ok") != "true") {
-        return base::fail(Errc::kCorrupt, "the units of the stock do not add up");
+        return fail(Errc::kCorrupt, "the units of the stock do not add up");
     }
     if (call.name == "runSaga" && member("state") != "done") {
-        return base::fail(Errc::kInvalid, "the saga is not done, but " + member("state"));
+        return fail(Errc::kInvalid, "the saga is not done, but " + member("state"));
     }
     return {};
 }

@@ -1,12 +1,9 @@
 // `distkv debug bundle`: gathers what a bug report needs into one tar file.
-#include <algorithm>
 #include <filesystem>
-#include <map>
 #include <numeric>
 #include <ostream>
 
 #include "admin/api/cluster.h"
-#include "base/format.h"
 #include "base/version.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/private_file.h"
@@ -137,7 +134,7 @@ struct Bundle {
 };
 
 Task<void> gather_bundle(Bundle& bundle, std::vector<admin::NodeInfo> nodes, const Output& output) {
-    world::World& world = bundle.client.world();
+    World& world = bundle.client.world();
     world::Scope asking(world.scheduler());
     asking.spawn("cluster", bundle.gather(bundle.client.at(), "cluster", kPartsOfCluster));
     if (nodes.empty()) {
@@ -149,7 +146,7 @@ Task<void> gather_bundle(Bundle& bundle, std::vector<admin::NodeInfo> nodes, con
     }
     const std::uint64_t total = 1 + std::max<std::size_t>(1, nodes.size());
     Progress progress(output, "reports", total);
-    for (const time::MonoTime began = world.mono_now(); bundle.done < total;) {
+    for (const MonoTime began = world.mono_now(); bundle.done < total;) {
         progress.show(bundle.done, world.mono_now() - began);
         co_await world.sleep_for(std::chrono::milliseconds(50));
     }
@@ -167,7 +164,7 @@ Task<Result<void>> make_bundle(const AdminClient& client, const BundleOptions& o
         admin::answer_in(admin::kClusterStatus, status).value_or(admin::ClusterInfo()).nodes,
         output);
     std::ranges::sort(bundle.missing);
-    const time::WallTime now = client.world().wall_now();
+    const WallTime now = client.world().wall_now();
     std::string missing;
     for (const std::string& line : bundle.missing) {
         missing += printable(line) + "\n";
@@ -204,8 +201,8 @@ void add_debug_verbs(AdminVerbs& verbs) {
         .check([&options] {
             std::error_code ignored;
             return std::filesystem::exists(options.file, ignored)
-                       ? base::fail(Errc::kInvalid,
-                                    options.file + " exists already; name a new file with --out")
+                       ? fail(Errc::kInvalid,
+                              options.file + " exists already; name a new file with --out")
                        : Result<void>();
         });
 }

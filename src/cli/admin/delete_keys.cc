@@ -1,8 +1,6 @@
 // `distkv keyspace delete-keys`: calls DELMATCH page by page, first to count and then to delete.
-#include <algorithm>
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
@@ -42,7 +40,7 @@ Task<Result<Json>> ask_for_page(const AdminClient& client, admin::HttpQuestion& 
             co_return answer.find("result") != nullptr ? *answer.find("result") : Json();
         }
         if (attempt == kAttempts || !said || (said->status < 502 && said->status != 429)) {
-            co_return base::fail(Errc::kInvalid, said ? said->problem() : said.error().detail);
+            co_return fail(Errc::kInvalid, said ? said->problem() : said.error().detail);
         }
         co_await client.world().sleep_for(std::chrono::seconds(1));
     }
@@ -55,9 +53,9 @@ Task<Result<void>> walk_matches(const AdminClient& client, const DeleteOptions& 
         .endpoint = client.at(), .method = "POST", .target = "/v1/commands", .is_json = true};
     wire::append_path_segment(question.target, options.keyspace);
     Progress progress(output, options.pattern, 0);
-    const time::MonoTime began = client.world().mono_now();
+    const MonoTime began = client.world().mono_now();
     for (Json cursor = "0";;) {
-        const time::MonoTime sent = client.world().mono_now();
+        const MonoTime sent = client.world().mono_now();
         const Json::Array words{"DELMATCH", options.pattern, cursor, mode, "COUNT", count};
         question.body = Json(Json::Object{{"command", words}}).line();
         const Json page = CO_TRY(co_await ask_for_page(client, question));
@@ -73,10 +71,10 @@ Task<Result<void>> walk_matches(const AdminClient& client, const DeleteOptions& 
         if (shown(cursor) == "0") {
             co_return Result<void>();
         }
-        const time::MonoTime now = client.world().mono_now();
+        const MonoTime now = client.world().mono_now();
         progress.say(fmt::format("{} found, {} deleted", sum.matched, sum.deleted), now - began);
-        const time::Duration share(std::max(count, matched) * 1'000'000'000 / options.rate);
-        co_await client.world().sleep_for(std::max(share - (now - sent), time::Duration::zero()));
+        const Duration share(std::max(count, matched) * 1'000'000'000 / options.rate);
+        co_await client.world().sleep_for(std::max(share - (now - sent), Duration::zero()));
     }
 }
 
@@ -104,14 +102,13 @@ Task<Result<void>> delete_keys(const AdminClient& client, const DeleteOptions& o
         }
         output.err << would << '\n';
         if (!person_agrees(output)) {
-            co_return base::fail(Errc::kInvalid, "nothing was deleted; add --yes to confirm");
+            co_return fail(Errc::kInvalid, "nothing was deleted; add --yes to confirm");
         }
         sum = {};
     }
     if (const auto done = co_await walk_matches(client, options, "DELETE", sum, output); !done) {
-        co_return base::fail(Errc::kInvalid,
-                             fmt::format("{}; earlier pages deleted {}", done.error().detail,
-                                         counted(sum.deleted, "key")));
+        co_return fail(Errc::kInvalid, "{}; earlier pages deleted {}", done.error().detail,
+                       counted(sum.deleted, "key"));
     }
     co_return say(fmt::format("Deleted {}, and spared {} that changed meanwhile.",
                               counted(sum.deleted, "key"), grouped(sum.matched - sum.deleted)));

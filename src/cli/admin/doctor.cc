@@ -1,11 +1,8 @@
 // `distkv doctor`: the checklist for production (docs/operate/doctor.md).
-#include <algorithm>
-#include <map>
 #include <ostream>
 
 #include "admin/api/cluster.h"
 #include "admin/api/nodes.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -47,7 +44,7 @@ Problems unchecked_nodes(const Patient& it) {
                 fmt::format("Node {} did not answer, so it is not checked.", node.node));
         }
     }
-    for (const base::NodeId node : it.status.cluster.held_back_by) {
+    for (const NodeId node : it.status.cluster.held_back_by) {
         found.push_back(fmt::format("Node {} holds the feature level back.", node));
     }
     return found;
@@ -220,7 +217,7 @@ Task<Result<void>> run_doctor(const AdminClient& client, const DoctorOptions& op
                               const Output& output) {
     const admin::ClusterInfo status = CO_TRY(co_await client.ask(admin::kClusterStatus));
     if (!status.writable) {
-        co_return base::fail(Errc::kInvalid, "this node runs release 1.0; upgrade it first");
+        co_return fail(Errc::kInvalid, "this node runs release 1.0; upgrade it first");
     }
     const admin::NodeList list = CO_TRY(co_await client.ask(admin::kListNodes));
     DoctorReport all;
@@ -241,7 +238,7 @@ Result<void> check_skipped(const DoctorOptions& options) {
     }
     for (const std::string& name : options.skipped) {
         if (!std::ranges::contains(names, name)) {
-            return base::fail(Errc::kInvalid, "--skip takes one of " + joined(names, ", "));
+            return fail(Errc::kInvalid, "--skip takes one of " + joined(names, ", "));
         }
     }
     return {};

@@ -1,11 +1,8 @@
 // `distkv explain` runs a command and draws its waterfall. `distkv requests` shows those kept.
-#include <algorithm>
 #include <ostream>
-#include <set>
 
 #include "admin/api/cluster.h"
 #include "admin/api/requests.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/table.h"
 #include "directory/words.h"
@@ -107,9 +104,8 @@ Task<Result<std::string>> endpoint_in(const AdminClient& client, const ExplainOp
             regions.insert(node.region);
         }
     }
-    co_return base::fail(Errc::kInvalid,
-                         fmt::format("no node is up in '{}'; --from takes {}", *options.from,
-                                     shown(std::vector(regions.begin(), regions.end()))));
+    co_return fail(Errc::kInvalid, "no node is up in '{}'; --from takes {}", *options.from,
+                   shown(std::vector(regions.begin(), regions.end())));
 }
 
 Task<Result<Explained>> explain_at(const AdminClient& client, const std::string& endpoint,
@@ -139,10 +135,10 @@ Task<Result<Explained>> explain_at(const AdminClient& client, const std::string&
     const Json* const explanation = done.answer.find("explanation");
     if (explanation == nullptr || !admin::read_json(*explanation, done.waterfall) ||
         done.waterfall.command.empty()) {
-        co_return base::fail(Errc::kInvalid,
-                             said.status == 200 ? "the command has run, but it names no key, so it "
-                                                  "has no steps; try GET or SET"
-                                                : said.problem());
+        co_return fail(Errc::kInvalid, said.status == 200
+                                           ? "the command has run, but it names no key, so it "
+                                             "has no steps; try GET or SET"
+                                           : said.problem());
     }
     done.waterfall.command = commands::upper_case(options.words.front());
     for (const admin::HttpText& field : said.fields) {
@@ -198,16 +194,15 @@ Task<Result<void>> explain_command(const AdminClient& client, const ExplainOptio
 
 Result<void> check_explain(const ExplainOptions& options) {
     if (options.keyspace && !directory::is_name(*options.keyspace)) {
-        return base::fail(Errc::kInvalid,
-                          "--keyspace takes a name that distkv keyspace list shows");
+        return fail(Errc::kInvalid, "--keyspace takes a name that distkv keyspace list shows");
     }
     const std::vector<ByteView> words(options.words.begin(), options.words.end());
     const resp::Command* const row = resp::command_table().row_for(words);
     if (options.all_levels &&
         (options.level || (row != nullptr && (row->flags & resp::flag::kReadonly) == 0))) {
-        return base::fail(Errc::kInvalid,
-                          "--all-levels runs the command at each level, so it takes no --level, "
-                          "and only a command that reads, such as GET");
+        return fail(Errc::kInvalid,
+                    "--all-levels runs the command at each level, so it takes no --level, "
+                    "and only a command that reads, such as GET");
     }
     return {};
 }

@@ -1,10 +1,6 @@
 // `distkv failover ...`: plans, runs and lists failovers.
-#include <algorithm>
-#include <map>
 #include <ostream>
-#include <utility>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -16,13 +12,12 @@ using admin::FailoverPlan;
 using admin::FailoverState;
 using admin::FailoverWay;
 using admin::KeyspaceFailover;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kDecidedWithin = 5s;
-constexpr time::Duration kMovedWithin = 60s;
-constexpr time::Duration kPollEvery = 200ms;
+constexpr Duration kDecidedWithin = 5s;
+constexpr Duration kMovedWithin = 60s;
+constexpr Duration kPollEvery = 200ms;
 
 // ---- Printing
 
@@ -226,7 +221,7 @@ Task<Result<FailoverReport>> await_failovers(const AdminClient& client, const Fa
         std::uint64_t left = 0;
         for (const FailoverInfo& each : ours.failovers) {
             if (each.obstacle) {
-                co_return base::fail(Errc::kRetry, "keyspace " + what_stops(each));
+                co_return fail(Errc::kRetry, "keyspace " + what_stops(each));
             }
             left += each.state == FailoverState::kUnderWay ? each.partitions - each.settled : 0;
         }
@@ -237,10 +232,10 @@ Task<Result<FailoverReport>> await_failovers(const AdminClient& client, const Fa
             progress << counted(left, "partition") << " to go" << std::endl;
         }
         if (budget.spent(client.world().mono_now())) {
-            co_return base::fail(Errc::kRetry,
-                                 fmt::format("the failover has not ended within {}, and continues; "
-                                             "if the region has died meanwhile, run this again",
-                                             short_text(kMovedWithin)));
+            co_return fail(Errc::kRetry,
+                           "the failover has not ended within {}, and continues; "
+                           "if the region has died meanwhile, run this again",
+                           short_text(kMovedWithin));
         }
     }
 }
@@ -276,27 +271,27 @@ Task<Result<void>> failover_run(const AdminClient& client, const admin::RegionSc
     const FailoverReport done = CO_TRY(co_await await_failovers(client, plan, output.err));
     const FailoverPlan left = CO_TRY(co_await client.ask(admin::kPlanFailover, scope));
     if (!left.keyspaces.empty()) {
-        co_return base::fail(
+        co_return fail(
             Errc::kRetry,
-            fmt::format(
-                "keyspace {} still has its home there; see `distkv failover report` and `plan`",
-                left.keyspaces.front().keyspace));
+
+            "keyspace {} still has its home there; see `distkv failover report` and `plan`",
+            left.keyspaces.front().keyspace);
     }
     co_return show(done, print_failovers, output);
 }
 
 Task<Result<void>> failover_report(const AdminClient& client, const Output& output) {
     // A node that has just started needs a moment to find the directory's leader.
-    const time::MonoTime due = client.world().mono_now() + 6s;
+    const MonoTime due = client.world().mono_now() + 6s;
     for (; client.world().mono_now() < due; co_await client.world().sleep_for(kPollEvery)) {
         const admin::FailoverList list = CO_TRY(co_await client.ask(admin::kListFailovers));
         if (list.current) {
             co_return show(FailoverReport{list.failovers}, print_failovers, output);
         }
     }
-    co_return base::fail(Errc::kRetry,
-                         "this node reaches no majority of the metadata group, so it may not know "
-                         "of a failover; ask a node of another region with --at");
+    co_return fail(Errc::kRetry,
+                   "this node reaches no majority of the metadata group, so it may not know "
+                   "of a failover; ask a node of another region with --at");
 }
 
 }  // namespace

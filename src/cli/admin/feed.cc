@@ -3,7 +3,6 @@
 
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/table.h"
 #include "wire/http/http_target.h"
@@ -68,7 +67,7 @@ Task<Result<void>> follow_feed(const AdminClient& client, const FeedOptions& opt
         const Json* const changes = page.find("changes");
         if (changes == nullptr || changes->items() == nullptr) {
             output.err << (from == options.from ? "" : "It has stopped at " + from + "\n");
-            co_return base::fail(Errc::kInvalid, CO_TRY(said).problem());
+            co_return fail(Errc::kInvalid, CO_TRY(said).problem());
         }
         for (const Json& change : *changes->items()) {
             output.out << (output.json ? change.line() : line_of_change(change)) << "\n";

@@ -4,7 +4,6 @@
 
 #include "admin/api/keyspaces.h"
 #include "admin/keyspaces/less_protection.h"
-#include "base/format.h"
 #include "cli/admin/outlook.h"
 #include "cli/admin/verbs.h"
 #include "cli/admin/wait.h"
@@ -46,7 +45,7 @@ Result<std::string> with_code(const std::string& word) {
 
 Result<admin::SettingValues> settings_in(const KeyspaceOptions& options, bool is_new_keyspace) {
     if (!directory::is_name(options.name)) {
-        return base::fail(
+        return fail(
             Errc::kInvalid,
             in_quotes(options.name) + " is not a keyspace name; use 1 to 64 of a-z, 0-9 and '_-.'");
     }
@@ -196,7 +195,7 @@ Result<void> get_consent(const KeyspaceOptions& options, bool is_mode, std::stri
     }
     return options.yes || person_agrees(output)
                ? Result<void>()
-               : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
+               : fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
 // A new mode or pin is awaited even without --wait, but only until the directory has it.
@@ -310,16 +309,14 @@ Task<Result<void>> keyspace_rename(const AdminClient& client, const KeyspaceOpti
 Task<Result<void>> keyspace_drop(const AdminClient& client, const KeyspaceOptions& options,
                                  const Output& output) {
     if (options.name == directory::kDefaultKeyspace) {
-        co_return base::fail(Errc::kInvalid,
-                             "keyspace 'default' cannot be dropped; FLUSHDB empties it");
+        co_return fail(Errc::kInvalid, "keyspace 'default' cannot be dropped; FLUSHDB empties it");
     }
     if (!options.yes) {
         const admin::KeyspaceDetails found =
             CO_TRY(co_await client.ask(admin::kDescribeKeyspace, {options.name}));
-        co_return base::fail(
-            Errc::kInvalid,
-            fmt::format("this deletes keyspace {} with {} for good; add --yes to confirm",
-                        options.name, found.keys ? counted(*found.keys, "key") : "all its keys"));
+        co_return fail(Errc::kInvalid,
+                       "this deletes keyspace {} with {} for good; add --yes to confirm",
+                       options.name, found.keys ? counted(*found.keys, "key") : "all its keys");
     }
     const admin::Changed done = CO_TRY(co_await client.ask(admin::kDropKeyspace, {options.name}));
     co_return report(to_json(done), fmt::format("Keyspace {} is dropped.", options.name), output);

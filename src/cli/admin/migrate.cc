@@ -5,7 +5,6 @@
 
 #include "admin/api/keyspaces.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
 #include "cli/text/number_text.h"
@@ -87,9 +86,9 @@ migrate::Keyspace keyspace_to_move(const AdminClient& client, std::string name) 
 Result<void> check_server(ImportOptions& options, LoginOptions& login) {
     const ServerUrl url = TRY(parse_server_url(options.source));
     if (!url.is_redis() || (url.scheme == "redis" && !options.ca.empty())) {
-        return base::fail(Errc::kInvalid,
-                          "the source's URL must begin with redis://, or with "
-                          "rediss:// for TLS and --source-ca");
+        return fail(Errc::kInvalid,
+                    "the source's URL must begin with redis://, or with "
+                    "rediss:// for TLS and --source-ca");
     }
     migrate::Server server{url.address, url.user.empty() ? "default" : url.user, url.password};
     if (!options.password_file.empty()) {
@@ -101,7 +100,7 @@ Result<void> check_server(ImportOptions& options, LoginOptions& login) {
         login.other_tls = {.ca_file = options.ca};
     }
     if (!url.keyspace.empty() && options.database.value_or(url.keyspace) != url.keyspace) {
-        return base::fail(Errc::kInvalid, "--db and the source's URL name different databases");
+        return fail(Errc::kInvalid, "--db and the source's URL name different databases");
     }
     options.database = url.keyspace.empty() ? options.database : url.keyspace;
     options.server = std::move(server);
@@ -110,21 +109,20 @@ Result<void> check_server(ImportOptions& options, LoginOptions& login) {
 
 Result<void> check_import(ImportOptions& options, LoginOptions& login) {
     if (!directory::is_name(options.into) && !(options.asks() && options.into.empty())) {
-        return base::fail(Errc::kInvalid,
-                          "--into must name a keyspace: 1 to 64 of a-z, 0-9 and '_-.'");
+        return fail(Errc::kInvalid, "--into must name a keyspace: 1 to 64 of a-z, 0-9 and '_-.'");
     }
     std::error_code ignored;
     if (options.source.contains("://")) {
         TRY(check_server(options, login));
     } else if (options.follows) {
-        return base::fail(Errc::kInvalid, "--follow needs a server, like redis://HOST:6379");
+        return fail(Errc::kInvalid, "--follow needs a server, like redis://HOST:6379");
     } else if (!options.asks() && !std::filesystem::is_regular_file(options.source, ignored)) {
-        return base::fail(Errc::kInvalid, "the source is no file, and no URL like redis://HOST");
+        return fail(Errc::kInvalid, "the source is no file, and no URL like redis://HOST");
     }
     options.chosen = base::to_number<std::uint64_t>(options.database.value_or(""));
     return options.chosen || !options.database
                ? Result<void>()
-               : base::fail(Errc::kInvalid, "the source's database must be a number");
+               : fail(Errc::kInvalid, "the source's database must be a number");
 }
 
 Task<Result<migrate::Imported>> import_rdb(const migrate::Import& import, std::string path) {
@@ -135,7 +133,7 @@ Task<Result<migrate::Imported>> import_rdb(const migrate::Import& import, std::s
         file.seekg(static_cast<std::streamoff>(offset));
         file.read(bytes.data(), std::ssize(bytes));
         if (file.fail() && !file.eof()) {
-            return base::fail(Errc::kInvalid, "cannot read " + path);
+            return fail(Errc::kInvalid, "cannot read " + path);
         }
         bytes.resize(file.gcount());
         return bytes;
@@ -150,9 +148,9 @@ Task<Result<std::string>> only_closed_keyspace(const AdminClient& client) {
         return each.state == "dropping" || each.policy.text("access") != "closed";
     });
     if (all.size() != 1) {
-        co_return base::fail(Errc::kInvalid, all.empty() ? "no import is running"
-                                                         : "several keyspaces are being filled; "
-                                                           "name one with --into");
+        co_return fail(Errc::kInvalid, all.empty() ? "no import is running"
+                                                   : "several keyspaces are being filled; "
+                                                     "name one with --into");
     }
     co_return all.front().name;
 }
@@ -224,12 +222,12 @@ Task<Result<void>> move_in(const AdminClient& client, const ImportOptions& optio
 Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& options,
                             const Output& output) {
     if (output.out_colours) {
-        co_return base::fail(Errc::kInvalid,
-                             "the output is for Redis; add `| redis-cli --pipe`, or `> FILE`");
+        co_return fail(Errc::kInvalid,
+                       "the output is for Redis; add `| redis-cli --pipe`, or `> FILE`");
     }
     const auto write = [&output](ByteView commands) {
         output.out << commands << std::flush;
-        return output.out ? Result<void>() : base::fail(Errc::kInvalid, "the output is closed");
+        return output.out ? Result<void>() : fail(Errc::kInvalid, "the output is closed");
     };
     const migrate::Keyspace from =
         keyspace_to_move(client, CO_TRY(co_await keyspace_or_own(client, options.keyspace)));
@@ -245,8 +243,8 @@ Task<Result<void>> move_out(const AdminClient& client, const ExportOptions& opti
                             : "";
     if (done.omitted > 0) {
         output.err << text << std::endl;
-        co_return base::fail(Errc::kInvalid,
-                             "the export lacks the keys, events or children that are named above");
+        co_return fail(Errc::kInvalid,
+                       "the export lacks the keys, events or children that are named above");
     }
     co_return report(
         Json::Object{{"keys", done.keys}, {"changes", done.changes}, {"left_out", done.hidden}},

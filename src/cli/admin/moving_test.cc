@@ -10,8 +10,6 @@
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr std::size_t kNodes = 3;
 
 class MovingCluster {
@@ -53,8 +51,8 @@ public:
         bool found = false;
         std::string last = "nothing";
         auto client = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-        (*client)->start([&](world::World& world) -> Task<void> {
-            const time::MonoTime end = world.mono_now() + 60s;
+        (*client)->start([&](World& world) -> Task<void> {
+            const MonoTime end = world.mono_now() + 60s;
             while (!found && world.mono_now() < end) {
                 admin::HttpQuestion asked = question;
                 asked.endpoint = http_.at(node);

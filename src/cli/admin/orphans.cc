@@ -3,7 +3,6 @@
 
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/table.h"
 
@@ -77,8 +76,7 @@ Task<Result<void>> orphans_show(const AdminClient& client, const admin::ListOrph
                                 const Output& output) {
     const admin::OrphanList list = CO_TRY(co_await client.ask(admin::kListOrphans, request));
     if (list.orphans.empty()) {
-        co_return base::fail(Errc::kNotFound,
-                             "no orphan has that id; distkv orphans list shows the ids");
+        co_return fail(Errc::kNotFound, "no orphan has that id; distkv orphans list shows the ids");
     }
     co_return show(list.orphans.front(), print_orphan, output);
 }
@@ -143,8 +141,8 @@ void add_orphans_verbs(AdminVerbs& verbs) {
         .check([&resolve] {
             return resolve.id.has_value() != resolve.keyspace.has_value()
                        ? Result<void>()
-                       : base::fail(Errc::kInvalid,
-                                    "give either the id of one orphan or --keyspace NAME");
+                       : fail(Errc::kInvalid,
+                              "give either the id of one orphan or --keyspace NAME");
         })
         .help("The rule says how the lost write is merged with what the key holds now.",
               {"--keyspace shop --rule sum", "3f9a1c0b7d2e4a65c810 --rule discard"});

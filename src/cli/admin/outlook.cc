@@ -1,11 +1,7 @@
 #include "cli/admin/outlook.h"
 
-#include <algorithm>
-#include <optional>
 #include <tuple>
-#include <vector>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "geo/geography.h"
 
@@ -26,7 +22,7 @@ std::string standby_of(const admin::KeyspaceInfo& keyspace, const admin::RegionL
     return std::ranges::min(keyspace.regions, {}, [&](const std::string& region) {
         const auto place = place_of(region);
         return std::tuple(region == *keyspace.home, region != keyspace.policy.text("standby"),
-                          home && place ? geo::light_floor(*home, *place) : time::Duration::max());
+                          home && place ? geo::light_floor(*home, *place) : Duration::max());
     });
 }
 

@@ -1,9 +1,6 @@
 // Says what a keyspace survives, and what a write to it costs from each region.
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "admin/api/keyspaces.h"
 #include "admin/api/regions.h"
 

@@ -1,9 +1,7 @@
 // `distkv region ...`: shows regions and their lag, and adds, compares, pauses and drops them.
 #include <ostream>
-#include <utility>
 
 #include "admin/api/escrow.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/admin/wait.h"
 #include "cli/text/number_text.h"
@@ -154,7 +152,7 @@ void print_comparison(const admin::Comparison& all, const Output& output) {
 
 Task<Result<void>> region_compare(const AdminClient& client, const admin::CompareRegions& request,
                                   const Output& output) {
-    const time::MonoTime began = client.world().mono_now();
+    const MonoTime began = client.world().mono_now();
     admin::Comparison all = CO_TRY(co_await client.ask(admin::kCompareRegions, request));
     for (Progress progress(output, "comparing", 0); all.verdict == Likeness::kComparing;) {
         std::uint64_t left = 0;
@@ -169,11 +167,11 @@ Task<Result<void>> region_compare(const AdminClient& client, const admin::Compar
     if (all.verdict == Likeness::kEqual || all.verdict == Likeness::kOneRegion) {
         co_return Result<void>();
     }
-    co_return base::fail(Errc::kInvalid,
-                         all.verdict == Likeness::kDiffer
-                             ? "regions differ; compare again to see whether they are repaired. In "
-                               "an active keyspace, see `distkv conflicts list` first"
-                             : "not everything was compared; see `distkv region status`");
+    co_return fail(Errc::kInvalid,
+                   all.verdict == Likeness::kDiffer
+                       ? "regions differ; compare again to see whether they are repaired. In "
+                         "an active keyspace, see `distkv conflicts list` first"
+                       : "not everything was compared; see `distkv region status`");
 }
 
 Task<Result<void>> region_add(const AdminClient& client, const admin::AddRegion& request,
@@ -223,15 +221,14 @@ Task<Result<std::vector<admin::RegionLag>>> active_regions(const AdminClient& cl
             co_return std::move(regions);
         }
     }
-    co_return base::fail(Errc::kInvalid,
-                         "name an active keyspace and one of its several regions, as `distkv "
-                         "region status` shows them; for one that still has a home, use `distkv "
-                         "keyspace set NAME regions=...`");
+    co_return fail(Errc::kInvalid,
+                   "name an active keyspace and one of its several regions, as `distkv "
+                   "region status` shows them; for one that still has a home, use `distkv "
+                   "keyspace set NAME regions=...`");
 }
 
 Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& options,
                                const Output& output) {
-    using namespace std::chrono_literals;
     constexpr std::chrono::seconds kDrainWithin = 30s;
     const admin::RegionScope& scope = options.scope;
     auto regions = CO_TRY(co_await active_regions(client, scope));
@@ -239,9 +236,8 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
     if (!is_silent) {
         CO_TRY(co_await client.ask(admin::kPauseRegion, scope));
         Progress progress(output, "seconds for the drain", kDrainWithin.count());
-        const time::MonoTime began = client.world().mono_now();
-        for (time::Duration waited{};
-             waited < kDrainWithin && regions.back().state != LagState::kDrained;
+        const MonoTime began = client.world().mono_now();
+        for (Duration waited{}; waited < kDrainWithin && regions.back().state != LagState::kDrained;
              waited = client.world().mono_now() - began) {
             progress.show(waited / 1s, waited);
             co_await client.world().sleep_for(200ms);
@@ -250,11 +246,10 @@ Task<Result<void>> region_drop(const AdminClient& client, const RegionOptions& o
     }
     const bool is_drained = regions.back().state == LagState::kDrained;
     if (!is_drained && !options.yes) {
-        co_return base::fail(
-            Errc::kInvalid,
-            fmt::format("{} is {}, and may have writes that others lack; --yes gives those up, "
-                        "and keys that it has renewed but that have expired elsewhere",
-                        scope.region, is_silent ? "silent" : "paused now"));
+        co_return fail(Errc::kInvalid,
+                       "{} is {}, and may have writes that others lack; --yes gives those up, "
+                       "and keys that it has renewed but that have expired elsewhere",
+                       scope.region, is_silent ? "silent" : "paused now");
     }
     regions.pop_back();
     wire::Json::Array names;
@@ -298,7 +293,7 @@ Task<Result<void>> region_release(const AdminClient& client, const RegionOptions
         CO_TRY(report(to_json(all), "", output));
     }
     if (!options.yes) {
-        co_return base::fail(
+        co_return fail(
             Errc::kInvalid,
             request.region + " may have sold these units, or still sell them; --yes releases them");
     }
@@ -309,9 +304,9 @@ Task<Result<void>> region_release(const AdminClient& client, const RegionOptions
         const admin::FrozenPage done = CO_TRY(co_await client.ask(admin::kReleaseFrozen, request));
         std::ranges::copy(done.released, std::back_inserter(all.released));
         if (!done.frozen.empty()) {
-            co_return base::fail(Errc::kUnknown,
-                                 "more units have frozen meanwhile, and not all "
-                                 "counters were released; run this again");
+            co_return fail(Errc::kUnknown,
+                           "more units have frozen meanwhile, and not all "
+                           "counters were released; run this again");
         }
     }
     co_return report(to_json(all),
@@ -322,7 +317,7 @@ Task<Result<void>> region_release(const AdminClient& client, const RegionOptions
 
 Result<void> check_is_no_place(const std::string& at) {
     return geo::parse_coordinates(at)
-               ? base::fail(Errc::kInvalid, "--at names the node to ask; use --place " + at)
+               ? fail(Errc::kInvalid, "--at names the node to ask; use --place " + at)
                : Result<void>();
 }
 

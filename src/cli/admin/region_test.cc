@@ -9,8 +9,6 @@
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
 class ServerPlanet {
 public:
     ServerPlanet() {
@@ -47,7 +45,7 @@ public:
     // Repeats the command until its output contains `words`, for half a minute at most.
     void says(const std::string& line, std::string_view words) const {
         Ran ran{};
-        const time::MonoTime end = os::mono_now() + 30s;
+        const MonoTime end = os::mono_now() + 30s;
         while (os::mono_now() < end && !(ran.out + ran.err).contains(words)) {
             ran = run(line);
         }

@@ -3,7 +3,6 @@
 
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"

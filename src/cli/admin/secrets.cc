@@ -1,11 +1,8 @@
 // `distkv secrets`: replaces the cluster's secrets, and revokes certificates and join tokens.
 #include "admin/api/secrets.h"
 
-#include <algorithm>
 #include <ostream>
-#include <utility>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/admin/wait.h"
 #include "cli/read_file.h"
@@ -24,7 +21,7 @@ struct SecretsOptions {
     std::vector<std::string> signers;
     bool clients_ready = false;
     std::string subject;
-    time::Duration timeout = std::chrono::minutes(1);
+    Duration timeout = std::chrono::minutes(1);
 };
 
 std::string_view text_of(SecretsStep step) {
@@ -38,8 +35,8 @@ std::string_view text_of(SecretsStep step) {
     return kTexts[std::to_underlying(step)];
 }
 
-Result<std::vector<base::NodeId>> signers_in(const SecretsOptions& options) {
-    std::vector<base::NodeId> nodes;
+Result<std::vector<NodeId>> signers_in(const SecretsOptions& options) {
+    std::vector<NodeId> nodes;
     for (const std::string& word : options.signers) {
         nodes.push_back({TRY(parse_whole(word, {.min = 1}))});
     }
@@ -114,7 +111,7 @@ Task<Result<void>> secrets_replace(const AdminClient& client, const SecretsOptio
     const SecretsStatus status =
         CO_TRY(co_await await_secrets(client, options, output, pending_steps));
     if (status.step != SecretsStep::kDone) {
-        co_return base::fail(Errc::kRetry, "the replacement waits for you. " + status.clients_need);
+        co_return fail(Errc::kRetry, "the replacement waits for you. " + status.clients_need);
     }
     CO_TRY(show(status, print_secrets, output));
     output.err << "\nOld login tokens and join tokens have ended.\n";
@@ -147,7 +144,7 @@ admin::PendingList pending_signers(const SecretsStatus& status) {
 
 Task<Result<void>> secrets_signers(const AdminClient& client, const SecretsOptions& options,
                                    const Output& output) {
-    const std::vector<base::NodeId> signers = CO_TRY(signers_in(options));
+    const std::vector<NodeId> signers = CO_TRY(signers_in(options));
     const admin::SetSigners request{signers};
     CO_TRY(co_await client.ask(admin::kSetSigners, request));
     co_return show(CO_TRY(co_await await_secrets(client, options, output, pending_signers)),
@@ -160,7 +157,7 @@ Task<Result<void>> secrets_revoke(const AdminClient& client, const SecretsOption
     const std::vector<std::string> all =
         os::certificates_in(CO_TRY(read_config_file(options.subject)));
     if (all.empty()) {
-        co_return base::fail(Errc::kInvalid, options.subject + " has no certificate in PEM");
+        co_return fail(Errc::kInvalid, options.subject + " has no certificate in PEM");
     }
     const admin::RevokeCertificate request{all.front()};
     const admin::RevokedCertificate done =
@@ -192,9 +189,9 @@ Task<Result<void>> secrets_revoke_token(const AdminClient& client, const Secrets
     if (!node::is_token_id(options.subject)) {
         const Result<std::string> token = read_config_file(options.subject);
         if (!token) {
-            co_return base::fail(Errc::kInvalid,
-                                 "give an id that `distkv secrets tokens` lists, or a file that "
-                                 "holds only the token");
+            co_return fail(Errc::kInvalid,
+                           "give an id that `distkv secrets tokens` lists, or a file that "
+                           "holds only the token");
         }
         request = {node::id_of_token(token->substr(0, token->find_first_of("\r\n"))), true};
     }

@@ -2,7 +2,6 @@
 #include <ostream>
 
 #include "admin/api/transactions.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -106,10 +105,10 @@ Task<Result<void>> txn_show(const AdminClient& client, const admin::ListTransact
                             const Output& output) {
     const TransactionList list = CO_TRY(co_await client.ask(admin::kListTransactions, request));
     if (list.transactions.empty()) {
-        co_return base::fail(Errc::kNotFound,
-                             "no transaction under way has that attempt; most end within a second, "
-                             "and distkv txn list shows the present ones" +
-                                 (list.unanswered.empty() ? "" : ". " + who_is_silent(list)));
+        co_return fail(Errc::kNotFound,
+                       "no transaction under way has that attempt; most end within a second, "
+                       "and distkv txn list shows the present ones" +
+                           (list.unanswered.empty() ? "" : ". " + who_is_silent(list)));
     }
     co_return show(list, print_transaction, output);
 }

@@ -1,9 +1,7 @@
 #include "cli/admin/verbs.h"
 
 #include <ostream>
-#include <utility>
 
-#include "base/format.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "directory/contents.h"
@@ -76,7 +74,7 @@ Task<Result<std::string>> keyspace_or_own(const AdminClient& client,
     admin::HttpQuestion question{.endpoint = client.at(), .method = "POST", .target = "/v1/login"};
     const admin::HttpCallResult said = CO_TRY(co_await client.send(std::move(question)));
     if (said.status != 200) {
-        co_return base::fail(Errc::kRetry, said.problem());
+        co_return fail(Errc::kRetry, said.problem());
     }
     // A node of release 1.0 names none, since its users have no keyspaces of their own.
     const wire::Json login = wire::parse_json(said.body).value_or(wire::Json());

@@ -2,11 +2,6 @@
 // help and options, and prints the answers. Every such verb takes --at, --json and a login.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "admin/api/failover.h"
 #include "admin/calls.h"
 #include "cli/admin/admin_client.h"

@@ -2,7 +2,6 @@
 #include <ostream>
 
 #include "admin/api/views.h"
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
@@ -71,7 +70,7 @@ Task<Result<void>> list_views(const AdminClient& client, const ViewOptions& opti
 Task<Result<void>> await_built(const AdminClient& client, const ViewOptions& options,
                                const Output& output) {
     const std::string& name = options.definition.name;
-    const time::MonoTime began = client.world().mono_now();
+    const MonoTime began = client.world().mono_now();
     std::optional<Progress> bar(std::in_place, output, "percent scanned", 100);
     for (;; co_await client.world().sleep_for(std::chrono::milliseconds(100))) {
         const ViewInfo info = CO_TRY(co_await client.ask(admin::kDescribeView, {name}));
@@ -87,11 +86,10 @@ Task<Result<void>> await_built(const AdminClient& client, const ViewOptions& opt
                 output);
         }
         if (latest.state == ViewStage::kStopped) {
-            co_return base::fail(
-                Errc::kInvalid,
-                fmt::format("the build of '{0}' has stopped: {1}; mend that, and run "
-                            "`distkv view rebuild {0}`",
-                            name, shown(latest.trouble)));
+            co_return fail(Errc::kInvalid,
+                           "the build of '{0}' has stopped: {1}; mend that, and run "
+                           "`distkv view rebuild {0}`",
+                           name, shown(latest.trouble));
         }
         bar->show(latest.scanned_percent, client.world().mono_now() - began);
     }

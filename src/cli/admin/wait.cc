@@ -1,13 +1,12 @@
 #include "cli/admin/wait.h"
 
-#include "base/format.h"
 #include "cli/text/progress.h"
 
 namespace distkv::cli {
 
 namespace {
 
-constexpr time::Duration kLookForPendingEvery = std::chrono::milliseconds(100);
+constexpr Duration kLookForPendingEvery = std::chrono::milliseconds(100);
 
 std::string pending_text(const admin::PendingList& list) {
     constexpr std::size_t kNamedMax = 4;
@@ -29,24 +28,24 @@ Verb with_wait(Verb verb, WaitOptions& options) {
                 {std::chrono::seconds(1), std::chrono::hours(24)});
 }
 
-Task<Result<void>> await_nothing_pending(world::World& world, LookForPending look,
-                                         time::Duration timeout, const Output& output) {
-    const time::MonoTime began = world.mono_now();
+Task<Result<void>> await_nothing_pending(World& world, LookForPending look, Duration timeout,
+                                         const Output& output) {
+    const MonoTime began = world.mono_now();
     Progress progress(output, "waiting", 0);
     // Only a new low is progress, so a count that goes up and down cannot keep this going.
     std::uint64_t fewest = UINT64_MAX;
-    for (time::MonoTime due = began + timeout;; co_await world.sleep_for(kLookForPendingEvery)) {
+    for (MonoTime due = began + timeout;; co_await world.sleep_for(kLookForPendingEvery)) {
         const Result<admin::PendingList> list = co_await look();
         if (!list && list.error().code == Errc::kInvalid) {
-            co_return base::fail(Errc::kInvalid,
-                                 "the change has been made, but this node cannot say how far it "
-                                 "has got: " +
-                                     list.error().detail);
+            co_return fail(Errc::kInvalid,
+                           "the change has been made, but this node cannot say how far it "
+                           "has got: " +
+                               list.error().detail);
         }
         if (list && list->pending.empty()) {
             co_return Result<void>();
         }
-        const time::MonoTime now = world.mono_now();
+        const MonoTime now = world.mono_now();
         if (list) {
             std::uint64_t left = 0;
             for (const admin::Pending& each : list->pending) {
@@ -58,11 +57,10 @@ Task<Result<void>> await_nothing_pending(world::World& world, LookForPending loo
         const std::string missing = list ? pending_text(*list) : list.error().detail;
         progress.say(missing, now - began);
         if (now >= due) {
-            co_return base::fail(
-                Errc::kUnknown,
-                fmt::format("no progress for {}: {}. The change has been made, and goes on by "
-                            "itself; see `distkv cluster status`, or wait longer with --timeout",
-                            exact_text(timeout), missing));
+            co_return fail(Errc::kUnknown,
+                           "no progress for {}: {}. The change has been made, and goes on by "
+                           "itself; see `distkv cluster status`, or wait longer with --timeout",
+                           exact_text(timeout), missing);
         }
     }
 }
@@ -72,7 +70,7 @@ Task<Result<void>> wait_if_wanted(const AdminClient& client, std::optional<std::
     if (!options.is_wanted) {
         co_return Result<void>();
     }
-    const time::MonoTime began = client.world().mono_now();
+    const MonoTime began = client.world().mono_now();
     // A copy that is younger than this wait has all that was written before it.
     const auto look = [&] {
         const auto waited_ms = (client.world().mono_now() - began) / std::chrono::milliseconds(1);

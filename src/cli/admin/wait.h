@@ -1,11 +1,6 @@
 // How a verb waits for a change that it has made, and that the cluster carries out by itself.
 #pragma once
 
-#include <chrono>
-#include <functional>
-#include <optional>
-#include <string>
-
 #include "admin/api/pending.h"
 #include "cli/admin/admin_client.h"
 #include "cli/options.h"
@@ -14,7 +9,7 @@ namespace distkv::cli {
 
 struct WaitOptions {
     bool is_wanted = false;
-    time::Duration timeout = std::chrono::minutes(1);  // Any progress starts it anew.
+    Duration timeout = std::chrono::minutes(1);  // Any progress starts it anew.
 };
 
 // Adds --wait and --timeout.
@@ -25,8 +20,8 @@ using LookForPending = std::function<Task<Result<admin::PendingList>>()>;
 
 // Looks until nothing is missing, and shows what is after two seconds. The error after `timeout`
 // without progress names it too.
-Task<Result<void>> await_nothing_pending(world::World& world, LookForPending look,
-                                         time::Duration timeout, const Output& output);
+Task<Result<void>> await_nothing_pending(World& world, LookForPending look, Duration timeout,
+                                         const Output& output);
 
 // With --wait, returns when every region serves the keyspace as it is set now, and has the writes
 // that were made before this call. Without a keyspace, the same for all.

@@ -1,10 +1,8 @@
-#include <algorithm>
 #include <fstream>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "cli/advise/figures.h"
 #include "cli/advise/lint.h"
 #include "cli/advise/matrix.h"
@@ -13,8 +11,6 @@
 
 namespace distkv::cli::advise {
 namespace {
-
-using namespace std::chrono_literals;
 
 // The planet of `distkv dev`.
 admin::RegionList dev_planet() {

@@ -1,10 +1,8 @@
 #include "cli/advise/figures.h"
 
-#include <algorithm>
 #include <cmath>
 
 #include "admin/keyspaces/history_text.h"
-#include "base/format.h"
 #include "cli/admin/outlook.h"
 #include "cli/text/number_text.h"
 

@@ -1,11 +1,6 @@
 // The latency, availability, size and cost of a plan, each with its formula.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "cli/advise/plan.h"
 #include "time/timeouts.h"
 

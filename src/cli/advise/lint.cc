@@ -1,11 +1,8 @@
 #include "cli/advise/lint.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <ranges>
-#include <set>
 
-#include "base/format.h"
 #include "cli/admin/outlook.h"
 #include "cli/advise/plan.h"
 #include "model/level.h"
@@ -40,7 +37,7 @@ double reads_slower_than(std::string_view text, double ms) {
 // nodes serve the keyspace, and the latencies of those say whether reads really travel.
 std::optional<Finding> strong_by_default(const admin::KeyspaceInfo& keyspace, const Watch& watch) {
     std::uint64_t reads_per_s = 0;
-    std::set<base::NodeId> via;
+    std::set<NodeId> via;
     for (const admin::HotSpot& spot : watch.hot.partitions) {
         if (spot.keyspace == keyspace.name && spot.reads_per_s > 0) {
             reads_per_s += spot.reads_per_s;

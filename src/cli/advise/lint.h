@@ -1,10 +1,6 @@
 // Finds anti-patterns in the settings of keyspaces, and in what their clients have just done.
 #pragma once
 
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "admin/api/hot.h"
 #include "admin/api/keyspaces.h"
 
@@ -12,7 +8,7 @@ namespace distkv::cli::advise {
 
 // The metrics of one node, at the beginning and at the end of the watch.
 struct NodeWatch {
-    base::NodeId node;
+    NodeId node;
     std::string region;
     std::string before;
     std::string after;

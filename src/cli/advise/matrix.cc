@@ -1,7 +1,5 @@
 #include "cli/advise/matrix.h"
 
-#include <algorithm>
-
 #include "cli/admin/outlook.h"
 
 namespace distkv::cli::advise {
@@ -58,9 +56,9 @@ const char* answer_if_active(std::string_view request) {
 Result<Matrix> matrix_for(const admin::KeyspaceInfo& keyspace, const admin::RegionList& planet) {
     if (keyspace.regions.size() < 3 || keyspace.policy.text("failover") != "lossless" ||
         keyspace.policy.text("tags") != "none") {
-        return base::fail(Errc::kInvalid,
-                          "The matrix is known for three or more regions, with failover=lossless "
-                          "and without tags. See docs/operate/availability.md.");
+        return fail(Errc::kInvalid,
+                    "The matrix is known for three or more regions, with failover=lossless "
+                    "and without tags. See docs/operate/availability.md.");
     }
     const std::string& home = *keyspace.home;
     const std::string far = std::ranges::max(keyspace.regions, {}, [&](const std::string& region) {

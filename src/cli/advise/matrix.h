@@ -2,9 +2,6 @@
 // of docs/operate/availability.md, and another test holds those to the simulator.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/keyspaces.h"
 
 namespace distkv::cli::advise {

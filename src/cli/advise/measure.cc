@@ -1,9 +1,6 @@
 #include "cli/advise/measure.h"
 
-#include <algorithm>
-
 #include "admin/api/cluster.h"
-#include "base/format.h"
 
 namespace distkv::cli::advise {
 
@@ -21,8 +18,7 @@ Task<Result<std::string>> body_from(const AdminClient& client, admin::NodeInfo n
     question.endpoint = address_of(node.http);
     admin::HttpCallResult said = CO_TRY(co_await client.send(std::move(question)));
     if (said.status / 100 != 2 && !said.is_problem(http::Problem::kNoSuchKey)) {
-        co_return base::fail(Errc::kRetry,
-                             fmt::format("node {} says: {}", node.node.value, said.problem()));
+        co_return fail(Errc::kRetry, "node {} says: {}", node.node.value, said.problem());
     }
     co_return std::move(said.body);
 }
@@ -119,7 +115,7 @@ Task<Result<void>> probe_keyspace(const AdminClient& client, admin::KeyspaceInfo
     co_return Result<void>();
 }
 
-Task<Result<Watch>> watch_cluster(const AdminClient& client, time::Duration length) {
+Task<Result<Watch>> watch_cluster(const AdminClient& client, Duration length) {
     Watch watch{.seconds = time::to_seconds(length)};
     const std::vector<admin::NodeInfo> nodes = CO_TRY(co_await nodes_up(client));
     for (const admin::NodeInfo& node : nodes) {

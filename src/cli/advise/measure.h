@@ -20,6 +20,6 @@ Task<Result<void>> probe_keyspace(const AdminClient& client, admin::KeyspaceInfo
                                   Measured& into);
 
 // Leaves out the nodes that are down, or do not say what is hot.
-Task<Result<Watch>> watch_cluster(const AdminClient& client, time::Duration length);
+Task<Result<Watch>> watch_cluster(const AdminClient& client, Duration length);
 
 }  // namespace distkv::cli::advise

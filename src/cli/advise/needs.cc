@@ -1,8 +1,5 @@
 #include "cli/advise/needs.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "base/suggestion.h"
 #include "directory/global.h"
 #include "http/names.h"

@@ -2,12 +2,7 @@
 // these properties.
 #pragma once
 
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::cli::advise {
 

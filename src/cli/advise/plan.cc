@@ -1,10 +1,8 @@
 #include "cli/advise/plan.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "admin/keyspaces/new_keyspace.h"
-#include "base/format.h"
 #include "base/suggestion.h"
 #include "cli/admin/outlook.h"
 #include "cli/arguments.h"
@@ -43,10 +41,8 @@ Result<RegionInfo> region_called(const std::string& name, const admin::RegionLis
         }
     }
     const std::string near = base::suggestion(name, known);
-    return base::fail(
-        Errc::kInvalid,
-        fmt::format("unknown place {}; {}", in_quotes(name),
-                    near.empty() ? "name a region or a large city, like us-east or london" : near));
+    return fail(Errc::kInvalid, "unknown place {}; {}", in_quotes(name),
+                near.empty() ? "name a region or a large city, like us-east or london" : near);
 }
 
 struct Weighted {

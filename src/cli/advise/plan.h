@@ -1,9 +1,6 @@
 // Places a keyspace among its users, and says how far their requests travel.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/keyspaces.h"
 #include "cli/advise/needs.h"
 #include "geo/geography.h"

@@ -1,10 +1,8 @@
 #include "cli/advise/verbs.h"
 
-#include <algorithm>
 #include <ostream>
 
 #include "admin/keyspaces/history_text.h"
-#include "base/format.h"
 #include "cli/admin/outlook.h"
 #include "cli/advise/matrix.h"
 #include "cli/advise/measure.h"
@@ -63,7 +61,7 @@ Result<Inputs> inputs_in(const AdviseOptions& options, Inputs inputs) {
         if (const std::optional<std::string>& text = options.numbers.at(each.name)) {
             const Result<double> number = parse_decimal(*text, each.range);
             if (!number) {
-                return base::fail(Errc::kInvalid, each.name + (": " + number.error().detail));
+                return fail(Errc::kInvalid, each.name + (": " + number.error().detail));
             }
             inputs.*each.member = *number;
         }
@@ -80,7 +78,7 @@ Result<Needs> needs_in(const AdviseOptions& options) {
 }
 
 Result<void> check_advise(AdviseOptions& options, const std::string& at) {
-    const auto refuse = [](const std::string& why) { return base::fail(Errc::kInvalid, why); };
+    const auto refuse = [](const std::string& why) { return fail(Errc::kInvalid, why); };
     const bool exists = !options.keyspace.empty();
     const bool is_described =
         !options.name.empty() || !options.places.regions.empty() || !options.history.empty() ||
@@ -372,8 +370,7 @@ Task<Result<void>> run_lint(const AdminClient& client, const LintOptions& option
     CO_TRY(show(found, print_lint, output));
     co_return found.findings.empty()
         ? Result<void>()
-        : base::fail(Errc::kInvalid,
-                     "lint has found " + counted(found.findings.size(), "anti-pattern"));
+        : fail(Errc::kInvalid, "lint has found " + counted(found.findings.size(), "anti-pattern"));
 }
 
 std::string kinds_help() {

@@ -1,7 +1,5 @@
 #include "cli/bench/check_kv.h"
 
-#include <algorithm>
-#include <memory>
 #include <ostream>
 
 #include "cli/text/number_text.h"
@@ -15,13 +13,11 @@ namespace distkv::cli {
 
 using workloads::KvHistory;
 using workloads::KvUsers;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kBeat = 200ms;
-constexpr time::Duration kLastAnswers = 7s;  // No client waits longer for an answer.
+constexpr Duration kBeat = 200ms;
+constexpr Duration kLastAnswers = 7s;  // No client waits longer for an answer.
 
 struct Session {
     std::unique_ptr<KvUsers> users;
@@ -30,7 +26,7 @@ struct Session {
 };
 
 Task<void> use(World& world, const CheckKv& options, Session& session, const Output& output) {
-    const time::MonoTime begin = world.mono_now();
+    const MonoTime begin = world.mono_now();
     session.users = std::make_unique<KvUsers>(
         KvUsers::Options{.endpoints = options.endpoints,
                          .prefix = "check-" + std::to_string(world.rng().next()) + ":",
@@ -45,11 +41,11 @@ Task<void> use(World& world, const CheckKv& options, Session& session, const Out
     Progress progress(output, "milliseconds", total);
     while (!world.stopping() && world.mono_now() - begin < options.length) {
         co_await world.sleep_for(kBeat);
-        const time::Duration since = world.mono_now() - begin;
+        const Duration since = world.mono_now() - begin;
         progress.show(std::min(total, static_cast<std::uint64_t>(time::to_millis(since))), since);
     }
     session.is_quiet = true;
-    const time::MonoTime due = world.mono_now() + kLastAnswers;
+    const MonoTime due = world.mono_now() + kLastAnswers;
     while (session.users->busy() > 0 && world.mono_now() < due) {
         co_await world.sleep_for(kBeat / 10);
     }

@@ -1,10 +1,6 @@
 // `distkv check kv`: clients use a service that speaks RESP, and what they saw is judged.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 #include "time/instant.h"
 
@@ -13,8 +9,8 @@ namespace distkv::cli {
 struct CheckKv {
     std::vector<std::string> endpoints = {"127.0.0.1:6379"};
     std::uint64_t clients = 20;
-    time::Duration length = std::chrono::seconds(20);
-    time::Duration skew = std::chrono::milliseconds(800);
+    Duration length = std::chrono::seconds(20);
+    Duration skew = std::chrono::milliseconds(800);
 };
 
 inline constexpr std::uint64_t kCheckClientsMax = 1000;

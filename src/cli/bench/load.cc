@@ -2,10 +2,6 @@
 
 #include <sys/resource.h>
 
-#include <memory>
-#include <utility>
-
-#include "base/check.h"
 #include "cli/bench/load_progress.h"
 #include "cli/bench/load_report.h"
 #include "cli/resp_link.h"
@@ -19,9 +15,6 @@
 
 namespace distkv::cli {
 
-using base::fail;
-using world::World;
-
 namespace {
 
 // Bounds the bytes that all clients together have in flight; they are all in memory.
@@ -30,7 +23,7 @@ constexpr std::uint64_t kBytesUnderWayMax = std::uint64_t{1} << 30;
 // This many etcd clients share a connection: docs/decisions/0016-load.md has the figures.
 constexpr std::size_t kEtcdClientsAConnection = 100;
 
-time::Duration processor_time() {
+Duration processor_time() {
     rusage usage{};
     CHECK(::getrusage(RUSAGE_SELF, &usage) == 0);
     const auto span = [](const timeval& time) {
@@ -94,7 +87,7 @@ load::RunOptions loading_options(load::RunOptions run) {
 Task<Result<load::Outcome>> run_shown(World& world, load::RunOptions run, std::string what,
                                       const Output& output) {
     LoadProgress progress(output, std::move(what));
-    run.watch = [&progress](const load::Tally& tally, time::Duration since) {
+    run.watch = [&progress](const load::Tally& tally, Duration since) {
         progress.show(tally, since);
     };
     co_return co_await load::run(world, std::move(run));

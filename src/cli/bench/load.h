@@ -1,12 +1,6 @@
 // `distkv bench kv` and `distkv bench etcd`: the same load on either kind of server.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "cli/login.h"
 #include "cli/options.h"
 #include "cli/output.h"
@@ -30,7 +24,7 @@ struct BenchLoad {
     std::uint64_t clients = 50;
     std::uint64_t pipeline = 1;
     std::uint64_t rate = 0;  // Operations a second; 0: as fast as it goes.
-    time::Duration length = std::chrono::seconds(10);
+    Duration length = std::chrono::seconds(10);
     std::uint64_t seed = 1;
     bool load = false;  // Every key is written before the clock starts.
     bool cluster = false;

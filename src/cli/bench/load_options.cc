@@ -1,15 +1,11 @@
-#include <algorithm>
 #include <ranges>
 
-#include "base/format.h"
 #include "cli/bench/load.h"
 #include "cli/options.h"
 #include "load/etcd_conversation.h"
 #include "load/payload.h"
 
 namespace distkv::cli {
-
-using base::fail;
 
 namespace {
 
@@ -26,8 +22,8 @@ Result<load::ValueSize> parse_size(const std::string& text, std::uint64_t bytes_
     const std::uint64_t max =
         dash == text.size() ? min : TRY(parse_whole(text.substr(dash + 1), range));
     if (max < min) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{} begins above its end; use {}-{}", in_quotes(text), max, min));
+        return fail(Errc::kInvalid, "{} begins above its end; use {}-{}", in_quotes(text), max,
+                    min);
     }
     return load::ValueSize{.min = min, .max = max};
 }

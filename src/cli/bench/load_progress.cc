@@ -12,7 +12,7 @@ LoadProgress::~LoadProgress() {
     }
 }
 
-void LoadProgress::show(const load::Tally& tally, time::Duration since_begin) {
+void LoadProgress::show(const load::Tally& tally, Duration since_begin) {
     if (!output_.err_terminal) {
         return;
     }

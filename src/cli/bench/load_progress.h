@@ -1,8 +1,6 @@
 // Shows the current figures of a load: on a terminal, one line that is redrawn each second.
 #pragma once
 
-#include <string>
-
 #include "cli/output.h"
 #include "load/tally.h"
 #include "time/instant.h"
@@ -19,14 +17,14 @@ public:
     LoadProgress& operator=(const LoadProgress&) = delete;
 
     // Call it once a second, with the totals since the beginning.
-    void show(const load::Tally& tally, time::Duration since_begin);
+    void show(const load::Tally& tally, Duration since_begin);
 
 private:
     const Output& output_;
     std::string what_;
     load::Latencies latencies_;  // Up to the last look.
     std::uint64_t done_ = 0;
-    time::Duration looked_{};
+    Duration looked_{};
 };
 
 }  // namespace distkv::cli

@@ -1,6 +1,5 @@
 #include "cli/bench/load_report.h"
 
-#include <algorithm>
 #include <ostream>
 
 #include "cli/text/number_text.h"

@@ -1,8 +1,6 @@
 // The result of a load: a table for people, a line of JSON for machines.
 #pragma once
 
-#include <optional>
-
 #include "cli/bench/load.h"
 #include "cli/output.h"
 #include "load/run.h"

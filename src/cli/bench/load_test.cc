@@ -16,7 +16,6 @@ namespace distkv::cli {
 namespace {
 
 namespace json = boost::json;
-using namespace std::chrono_literals;
 
 json::object report_of(const std::string& line) {
     const Ran ran = run_line(line + " --for 1s --json");

@@ -1,12 +1,9 @@
 #include "cli/dev/banner.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <ostream>
-#include <utility>
 
-#include "base/format.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "geo/geography.h"
@@ -49,7 +46,7 @@ void print_dev_regions(const DevPlan& plan, const std::vector<const Settings*>& 
                                                        coordinates_of(plan, other->region));
             std::string way = proxy != other ? kilometres(metres) : "";
             if (const auto took = round_trip(plan, proxy->region, other->region);
-                took > time::Duration::zero()) {
+                took > Duration::zero()) {
                 way += ", " + short_text(took);
             }
             cells.emplace_back(std::move(way));
@@ -84,7 +81,7 @@ void print_commands(const std::vector<Try>& all, const Output& output) {
 
 }  // namespace
 
-void welcome(const DevPlan& plan, const std::string& data, time::Duration took, bool is_new,
+void welcome(const DevPlan& plan, const std::string& data, Duration took, bool is_new,
              const Output& output) {
     const auto proxies = proxies_of(plan.nodes);
     const Settings& near = *proxies.front();
@@ -163,9 +160,8 @@ Result<void> ReadyFile::write(const DevPlan& plan) const {
     std::error_code error;
     std::filesystem::rename(unfinished, path_, error);
     if (error) {
-        return base::fail(Errc::kInvalid, "--ready-file: cannot write " + path_ + ": " +
-                                              error.message() +
-                                              "; use a file in a directory that exists");
+        return fail(Errc::kInvalid, "--ready-file: cannot write " + path_ + ": " + error.message() +
+                                        "; use a file in a directory that exists");
     }
     return {};
 }

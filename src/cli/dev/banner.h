@@ -1,9 +1,6 @@
 // What `distkv dev` says once it serves: to people, and to scripts.
 #pragma once
 
-#include <string>
-
-#include "base/result.h"
 #include "cli/dev/plan.h"
 #include "cli/output.h"
 #include "time/instant.h"
@@ -11,7 +8,7 @@
 namespace distkv::cli {
 
 // Prints where the nodes are, how far apart, and commands to begin with.
-void welcome(const DevPlan& plan, const std::string& data, time::Duration took, bool is_new,
+void welcome(const DevPlan& plan, const std::string& data, Duration took, bool is_new,
              const Output& output);
 
 // {"http":"127.0.0.1:8009","nodes":[{"region":"us-east","resp":"127.0.0.1:7001",

@@ -4,13 +4,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <cstddef>
 #include <fstream>
-#include <map>
 #include <sstream>
-
-#include "base/format.h"
 
 namespace distkv::cli {
 namespace {
@@ -54,10 +49,9 @@ Result<std::vector<RespNode>> find_dev() {
         }
     }
     if (found.size() > 1) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("`distkv dev` runs more than once; choose with --at {} or --at {}",
-                        found.begin()->first, found.rbegin()->first));
+        return fail(Errc::kInvalid,
+                    "`distkv dev` runs more than once; choose with --at {} or --at {}",
+                    found.begin()->first, found.rbegin()->first);
     }
     std::vector<RespNode> nodes = found.empty() ? std::vector<RespNode>() : found.begin()->second;
     std::ranges::sort(nodes, {}, &RespNode::address);

@@ -3,10 +3,6 @@
 // file, such a name ends with its process, and is seen only where its ports are.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "cli/dev/plan.h"
 #include "os/fd.h"
 

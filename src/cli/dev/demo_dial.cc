@@ -1,11 +1,9 @@
 // `distkv demo dial`: reads one key from afar at every level, while the home writes it.
-#include <algorithm>
 #include <ostream>
 
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "cli/dev/planet.h"
 #include "cli/resp_link.h"
 #include "cli/text/table.h"
@@ -14,14 +12,13 @@
 namespace distkv::cli {
 
 using wire::RespValue;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr const char* kDialKey = "distkv:demo:dial";
 constexpr const char* kFarRegion = "asia-pac";
-constexpr time::Duration kDialPatience = 3s;
-constexpr time::Duration kCutNoticedAfter = 3s;
+constexpr Duration kDialPatience = 3s;
+constexpr Duration kCutNoticedAfter = 3s;
 constexpr std::size_t kDialReads = 5;  // The table shows the one of median latency.
 
 struct DialRow {
@@ -115,13 +112,13 @@ private:
             }
         }
         if (!active.faults.empty()) {
-            co_return base::fail(Errc::kInvalid,
-                                 "the planet has faults; end them with `distkv planet heal`");
+            co_return fail(Errc::kInvalid,
+                           "the planet has faults; end them with `distkv planet heal`");
         }
         if (home_address_.empty() || far_address_.empty()) {
-            co_return base::fail(Errc::kInvalid,
-                                 "the demo needs the region asia-pac, and the home of the keyspace "
-                                 "'default' in another one; a new `distkv dev` has both");
+            co_return fail(Errc::kInvalid,
+                           "the demo needs the region asia-pac, and the home of the keyspace "
+                           "'default' in another one; a new `distkv dev` has both");
         }
         co_return Result<void>();
     }
@@ -130,7 +127,7 @@ private:
         CommandWords words{"SET", kDialKey, std::to_string(count_ + 1)};
         const RespValue reply = CO_TRY(co_await link.ask(std::move(words)));
         if (reply.kind == RespValue::Kind::kError) {
-            co_return base::fail(Errc::kRetry, "the writer got " + printable(reply.text));
+            co_return fail(Errc::kRetry, "the writer got " + printable(reply.text));
         }
         ++count_;
         co_return Result<void>();
@@ -176,7 +173,7 @@ private:
 
     Task<bool> read(RespLink& link, const CommandWords& words, DialRow& row) {
         const std::int64_t acknowledged = count_;
-        const time::MonoTime began = world_.mono_now();
+        const MonoTime began = world_.mono_now();
         if (!co_await link.send(words)) {
             co_return false;
         }
@@ -206,7 +203,7 @@ private:
 
     const AdminClient& client_;
     const Output& output_;
-    world::World& world_ = client_.world();
+    World& world_ = client_.world();
     Login login_ = client_.login();
     std::string home_;
     std::string home_address_;

@@ -51,7 +51,7 @@ Result<std::unique_ptr<os::Node>> hear_signals(os::Together& together) {
                                       .stop_on_signals = true,
                                       .together = &together,
                                       .log_level = base::LogLevel::kOff}));
-    hearer->start([](world::World& world) -> Task<void> {
+    hearer->start([](World& world) -> Task<void> {
         world::Signal never(world.scheduler());
         co_await never.wait();
     });
@@ -71,7 +71,7 @@ Result<void> run(const Dev& options, const Output& output) {
     const auto hearer = TRY(hear_signals(together));
     ScenarioHost scenarios(plan);
     DevNodes nodes(plan, dial, together,
-                   [&scenarios](world::World& world) { return scenarios.routes(world); });
+                   [&scenarios](World& world) { return scenarios.routes(world); });
     DevProxy proxy(plan, together);
     const std::vector<os::Fd> beacons = announce_dev(plan);
     // The nodes are joined below, also if one of these steps fails.

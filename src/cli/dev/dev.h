@@ -1,9 +1,6 @@
 // `distkv dev`: a whole small planet to play with.
 #pragma once
 
-#include <cstdint>
-#include <string>
-
 #include "cli/output.h"
 #include "node/settings/client_networks.h"
 #include "play/scenarios.h"

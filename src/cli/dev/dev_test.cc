@@ -2,12 +2,9 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <optional>
-#include <set>
 
 #include <gtest/gtest.h>
 
@@ -25,8 +22,6 @@
 
 namespace distkv::cli {
 namespace {
-
-using namespace std::chrono_literals;
 
 class Folder {
 public:
@@ -107,7 +102,7 @@ Dev free_ports() {
 admin::HttpCallResult ask(const admin::HttpQuestion& question) {
     admin::HttpCallResult answer;
     auto client = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
-    (*client)->start([&](world::World& world) -> Task<void> {
+    (*client)->start([&](World& world) -> Task<void> {
         auto said = co_await admin::http_call(world, question,
                                               time::Budget::starting(world.mono_now(), 40s));
         EXPECT_TRUE(said.has_value()) << question.target << ": " << said.error().detail;
@@ -118,13 +113,13 @@ admin::HttpCallResult ask(const admin::HttpQuestion& question) {
 }
 
 // Makes a write and returns its stamp.
-time::Hlc written(const std::string& endpoint) {
+Hlc written(const std::string& endpoint) {
     const auto done =
         ask({.endpoint = endpoint, .method = "PUT", .target = "/v1/kv/default/a", .body = "x"});
     const auto field = std::ranges::find(done.fields, "X-DistKV-Time", &admin::HttpText::name);
     const auto at = time::parse_hlc(field == done.fields.end() ? "" : field->value);
     EXPECT_TRUE(at.has_value()) << done.body;
-    return at.value_or(time::Hlc{});
+    return at.value_or(Hlc{});
 }
 
 // Tests each `on_lag` choice with a session that is five seconds ahead, so the far region lags.
@@ -134,7 +129,7 @@ void expect_lag(const std::string& far, base::ClusterId cluster, const std::stri
     const std::size_t at = users.find(access::kKeySetting) + access::kKeySetting.size() + 1;
     const model::SharedSettings settings{
         .texts = {{std::string(access::kKeySetting), users.substr(at, 64)}}};
-    const auto read = [&](const std::string& query, time::Hlc seen) {
+    const auto read = [&](const std::string& query, Hlc seen) {
         return ask(
             {.endpoint = far,
              .target = "/read/a?certificate=true" + query,
@@ -148,7 +143,7 @@ void expect_lag(const std::string& far, base::ClusterId cluster, const std::stri
                    : *found->find("level")->text() + " " + *found->find("region")->text();
     };
     EXPECT_EQ(level(read("&on_lag=wait", written(far))), "session asia-pac");
-    const time::Hlc ahead = written(far).ahead_by(5s);
+    const Hlc ahead = written(far).ahead_by(5s);
     EXPECT_EQ(read("&on_lag=fail", ahead).status, 503);
     EXPECT_EQ(level(read("&on_lag=downgrade", ahead)), "eventual asia-pac");
     EXPECT_EQ(level(read("", ahead)), "strong us-east");

@@ -1,24 +1,17 @@
 #include "cli/dev/faults.h"
 
-#include <algorithm>
 #include <future>
-#include <map>
-#include <string>
-#include <utility>
 
-#include "base/format.h"
 #include "cli/arguments.h"
 #include "geo/geography.h"
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr SpanRange kSlower{.min = 0ms, .max = 10s};
 constexpr SpanRange kSkew{.min = 0ms, .max = 24h};
-constexpr time::Duration kLookAtDiskEvery = 100ms;
+constexpr Duration kLookAtDiskEvery = 100ms;
 constexpr std::uint64_t kMoreThanAnyDisk = std::uint64_t{1} << 62;
 
 // How many regions each fault has, and how it is written.
@@ -61,26 +54,25 @@ Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) const {
     const std::string& name = wanted.fault;
     const auto* const kind = std::ranges::find(kKinds, name, &Kind::name);
     if (kind == std::end(kKinds)) {
-        return base::fail(Errc::kInvalid,
-                          "there is no fault " + in_quotes(name) +
-                              "; use cut, slow, skew, disk-full, disk-hang, kill, revive or heal");
+        return fail(Errc::kInvalid,
+                    "there is no fault " + in_quotes(name) +
+                        "; use cut, slow, skew, disk-full, disk-hang, kill, revive or heal");
     }
     Wanted understood{.fault = kind->name, .regions = {}};
     for (const std::string& called : wanted.regions) {
         if (index_of(called) == regions_.size()) {
-            return base::fail(Errc::kInvalid, "there is no region " + in_quotes(called) +
-                                                  " here; use one of " +
-                                                  admin::plain_text(admin::to_json(regions_)));
+            return fail(Errc::kInvalid, "there is no region " + in_quotes(called) +
+                                            " here; use one of " +
+                                            admin::plain_text(admin::to_json(regions_)));
         }
         if (!understood.regions.insert(index_of(called)).second) {
-            return base::fail(Errc::kInvalid, in_quotes(called) + " is named twice");
+            return fail(Errc::kInvalid, in_quotes(called) + " is named twice");
         }
     }
     const std::size_t count = understood.regions.size();
     if (count < kind->regions_min || count > kind->regions_max) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("{} does not take {} regions; for example: {}", name, count,
-                                      kind->example));
+        return fail(Errc::kInvalid, "{} does not take {} regions; for example: {}", name, count,
+                    kind->example);
     }
     if (name == "slow" || name == "skew") {
         const std::string text = wanted.by.value_or("");
@@ -88,7 +80,7 @@ Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) const {
         const auto by =
             parse_span(text.substr(is_behind ? 1 : 0), name == "slow" ? kSlower : kSkew);
         if (!by) {
-            return base::fail(Errc::kInvalid, "by: " + by.error().detail);
+            return fail(Errc::kInvalid, "by: " + by.error().detail);
         }
         understood.by = is_behind ? -*by : *by;
     }
@@ -101,11 +93,10 @@ Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
         return {};
     }
     if (std::count(dead_.begin(), dead_.end(), true) + 1 == std::ssize(regions_)) {
-        return base::fail(Errc::kInvalid,
-                          name + " is the last living region; revive another one first");
+        return fail(Errc::kInvalid, name + " is the last living region; revive another one first");
     }
     if (name == asked_in) {
-        return base::fail(
+        return fail(
             Errc::kRedirect,
             "a node of " + name +
                 " cannot kill its own region; use the planet's HTTP port (8009 by default)");
@@ -167,13 +158,13 @@ FaultList DevFaults::active() const {
     };
     for (Region one = 0; one < regions_.size(); ++one) {
         for (Region other = one + 1; other < regions_.size(); ++other) {
-            const time::Duration slower{link(one, other).slower};
+            const Duration slower{link(one, other).slower};
             add_if(link(one, other).cut, {"cut", {regions_[one], regions_[other]}});
             add_if(slower != 0ms, {"slow", {regions_[one], regions_[other]}, exact_text(slower)});
         }
     }
     for (Region region = 0; region < regions_.size(); ++region) {
-        const time::Duration ahead{clocks_ahead_.at(region)};
+        const Duration ahead{clocks_ahead_.at(region)};
         add_if(ahead != 0ms, {"skew", {regions_[region]}, exact_text(ahead)});
         add_if(disks_are_full_.at(region), {"disk-full", {regions_[region]}});
         add_if(disks_hang_.at(region), {"disk-hang", {regions_[region]}});
@@ -182,11 +173,11 @@ FaultList DevFaults::active() const {
     return {std::move(faults)};
 }
 
-std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::ways_from(
+std::function<std::optional<Duration>(const os::Endpoint&)> DevFaults::ways_from(
     const DevPlan& plan, const node::Settings& node) const {
     struct Way {
         const Link* link;
-        time::Duration one_way;
+        Duration one_way;
     };
     std::map<std::uint16_t, Way> ways;  // By port: peers are all at one address.
     for (const node::Settings& other : plan.nodes) {
@@ -199,27 +190,27 @@ std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::way
     if (ways.empty()) {
         return nullptr;
     }
-    return [ways = std::move(ways)](const os::Endpoint& to) -> std::optional<time::Duration> {
+    return [ways = std::move(ways)](const os::Endpoint& to) -> std::optional<Duration> {
         const auto found = ways.find(to.port);
         if (found == ways.end()) {
-            return time::Duration::zero();
+            return Duration::zero();
         }
         const auto& [link, one_way] = found->second;
-        return link->cut ? std::nullopt : std::optional(one_way + time::Duration(link->slower) / 2);
+        return link->cut ? std::nullopt : std::optional(one_way + Duration(link->slower) / 2);
     };
 }
 
-std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) const {
+std::function<Duration()> DevFaults::clock_of(const node::Settings& node) const {
     const Region region = index_of(node.region);
     if (region == regions_.size()) {
         return nullptr;
     }
-    return [&ahead = clocks_ahead_.at(region)] { return time::Duration(ahead); };
+    return [&ahead = clocks_ahead_.at(region)] { return Duration(ahead); };
 }
 
 // Nothing is written to fill the user's disk: the node is told to keep more room than any disk has.
 Task<void> DevFaults::strike_disk(const node::Settings& node, node::Running& running) const {
-    world::World& world = running.world;
+    World& world = running.world;
     const Region region = index_of(node.region);
     // The thread that syncs files waits until this is destroyed, which the node's death also does.
     std::optional<std::promise<void>> hang;

@@ -2,17 +2,9 @@
 // clocks, bad disks, and dead regions. The nodes read them from their own threads.
 #pragma once
 
-#include <array>
 #include <atomic>
-#include <functional>
-#include <optional>
-#include <set>
-#include <string_view>
-#include <utility>
-#include <vector>
 
 #include "admin/api/operation.h"
-#include "base/result.h"
 #include "cli/dev/plan.h"
 #include "cli/scenario/file.h"
 #include "cli/server/node.h"
@@ -63,9 +55,9 @@ public:
     [[nodiscard]] FaultList active() const;
 
     // For os::NetworkOptions and os::NodeOptions of that node. The faults must outlive them.
-    [[nodiscard]] std::function<std::optional<time::Duration>(const os::Endpoint&)> ways_from(
+    [[nodiscard]] std::function<std::optional<Duration>(const os::Endpoint&)> ways_from(
         const DevPlan& plan, const node::Settings& node) const;
-    [[nodiscard]] std::function<time::Duration()> clock_of(const node::Settings& node) const;
+    [[nodiscard]] std::function<Duration()> clock_of(const node::Settings& node) const;
     // Runs on the node's only reactor, and gives its disk the faults of its region.
     Task<void> strike_disk(const node::Settings& node, node::Running& running) const;
 
@@ -73,12 +65,12 @@ private:
     using Region = std::size_t;  // An index into `regions_`.
     struct Link {
         std::atomic<bool> cut = false;
-        std::atomic<time::Duration::rep> slower = 0;  // Per round trip.
+        std::atomic<Duration::rep> slower = 0;  // Per round trip.
     };
     struct Wanted {
         std::string_view fault;
         std::set<Region> regions;
-        time::Duration by{};
+        Duration by{};
     };
     [[nodiscard]] Region index_of(std::string_view region) const;
     [[nodiscard]] Result<Wanted> understand(const Fault& wanted) const;
@@ -92,7 +84,7 @@ private:
 
     std::vector<std::string> regions_;
     std::array<std::array<Link, kOwnPlacesMax>, kOwnPlacesMax> links_;
-    std::array<std::atomic<time::Duration::rep>, kOwnPlacesMax> clocks_ahead_{};
+    std::array<std::atomic<Duration::rep>, kOwnPlacesMax> clocks_ahead_{};
     std::array<std::atomic<bool>, kOwnPlacesMax> dead_{};
     std::array<std::atomic<bool>, kOwnPlacesMax> disks_are_full_{};
     std::array<std::atomic<bool>, kOwnPlacesMax> disks_hang_{};

@@ -5,8 +5,6 @@
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
 class Faults : public testing::Test {
 protected:
     Result<void> inject(std::string_view fault) {
@@ -24,7 +22,7 @@ protected:
         EXPECT_EQ(admin::to_json(faults_.active()).line(), before);
     }
     // Returns the delay from one node of the plan to another.
-    [[nodiscard]] std::optional<time::Duration> way(std::size_t from, std::size_t to) const {
+    [[nodiscard]] std::optional<Duration> way(std::size_t from, std::size_t to) const {
         return faults_.ways_from(
             plan_, plan_.nodes[from])(*os::parse_endpoint(plan_.nodes[to].listen_peer));
     }
@@ -122,7 +120,7 @@ TEST_F(Faults, RegionsDieOnceAndOneStays) {
 
 TEST_F(Faults, ARegionThatCannotStartStaysDead) {
     take(R"({"fault":"kill","regions":["us-east"]})");
-    revival_ = base::fail(Errc::kRetry, "its port is taken");
+    revival_ = fail(Errc::kRetry, "its port is taken");
     refused(R"({"fault":"revive","regions":["us-east"]})", "its port is taken");
 }
 

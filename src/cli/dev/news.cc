@@ -1,13 +1,8 @@
 #include "cli/dev/news.h"
 
-#include <map>
-#include <optional>
 #include <ostream>
-#include <string>
-#include <utility>
 
 #include "admin/api/keyspaces.h"
-#include "base/format.h"
 #include "cli/admin/admin_client.h"
 #include "cli/dev/planet.h"
 #include "cli/text/table.h"
@@ -15,12 +10,10 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLookAtFaultsEvery = 100ms;
-constexpr time::Duration kLookAtClusterEvery = 500ms;
+constexpr Duration kLookAtFaultsEvery = 100ms;
+constexpr Duration kLookAtClusterEvery = 500ms;
 
 struct Fact {
     std::string text;
@@ -54,7 +47,7 @@ std::string failover_news(const admin::FailoverInfo& failover) {
 Task<Result<Facts>> facts_at(const AdminClient& client) {
     const auto failovers = CO_TRY(co_await client.ask(admin::kListFailovers));
     if (!failovers.current) {
-        co_return base::fail(Errc::kRetry, "the node is cut off");
+        co_return fail(Errc::kRetry, "the node is cut off");
     }
     const auto keyspaces = CO_TRY(co_await client.ask(admin::kListKeyspaces, {.rpo = false}));
     const auto regions = CO_TRY(co_await client.ask(admin::kListRegions));
@@ -83,7 +76,7 @@ Task<Result<Facts>> facts_at(const AdminClient& client) {
 
 class News {
 public:
-    News(world::World& world, const Output& output) : world_(world), output_(output) {}
+    News(World& world, const Output& output) : world_(world), output_(output) {}
 
     Task<void> follow(const DevFaults& faults) {
         for (Facts known;; co_await world_.sleep_for(kLookAtFaultsEvery)) {
@@ -128,7 +121,7 @@ private:
                     << printable(text) << "." << std::endl;
     }
 
-    world::World& world_;
+    World& world_;
     const Output& output_;
 };
 
@@ -138,7 +131,7 @@ Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::Togethe
                        const Output& output) {
     const auto teller = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
-    teller->start([&](world::World& world) -> Task<void> {
+    teller->start([&](World& world) -> Task<void> {
         News news(world, output);
         world::Scope following(world.scheduler());
         following.spawn("faults", news.follow(faults));

@@ -2,7 +2,6 @@
 // and changes of the home or the protection of a keyspace.
 #pragma once
 
-#include "base/result.h"
 #include "cli/dev/faults.h"
 #include "cli/dev/plan.h"
 #include "cli/output.h"

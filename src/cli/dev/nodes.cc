@@ -1,13 +1,9 @@
 #include "cli/dev/nodes.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <iterator>
-#include <utility>
 
 namespace distkv::cli {
-
-using namespace std::chrono_literals;
 
 DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes)
     : plan_(plan),
@@ -48,7 +44,7 @@ std::future<Result<void>> DevNodes::in_turn(Change change) {
     return outcome;
 }
 
-Task<Result<void>> DevNodes::take(world::World& world, Fault wanted, std::string asked_in) {
+Task<Result<void>> DevNodes::take(World& world, Fault wanted, std::string asked_in) {
     return await_turn(world, [this, wanted, asked_in]() -> Result<void> {
         TRY(faults_.take(wanted, asked_in));
         if (wanted.fault == "heal" && wanted.regions.empty()) {
@@ -60,7 +56,7 @@ Task<Result<void>> DevNodes::take(world::World& world, Fault wanted, std::string
     });
 }
 
-Task<Result<void>> DevNodes::crash(world::World& world, std::size_t number) {
+Task<Result<void>> DevNodes::crash(World& world, std::size_t number) {
     return await_turn(world, [this, number] {
         if (const auto dying = std::move(nodes_.at(number))) {
             dying->kill();
@@ -69,7 +65,7 @@ Task<Result<void>> DevNodes::crash(world::World& world, std::size_t number) {
     });
 }
 
-Task<Result<void>> DevNodes::await_turn(world::World& world, Change change) {
+Task<Result<void>> DevNodes::await_turn(World& world, Change change) {
     auto outcome = in_turn(std::move(change));
     // The other thread cannot wake this node, which may be dead by then.
     while (outcome.wait_for(0s) != std::future_status::ready) {
@@ -83,7 +79,7 @@ Result<void> DevNodes::start_node(std::size_t number) {
         return {};
     }
     const node::Settings& settings = plan_.nodes[number];
-    const auto routes = [this, &settings](world::World& world) {
+    const auto routes = [this, &settings](World& world) {
         auto all = fault_routes(plan_.is_planet() ? &faults_ : nullptr,
                                 [this, &settings, &world](const Fault& wanted) {
                                     return take(world, wanted, settings.region);
@@ -129,8 +125,8 @@ Result<void> DevNodes::revive(std::string_view region) {
         }
         if (const auto started = start_node(i); !started) {
             kill(region);
-            return base::fail(Errc::kRetry,
-                              std::string(region) + " stays dead: " + started.error().detail);
+            return fail(Errc::kRetry,
+                        std::string(region) + " stays dead: " + started.error().detail);
         }
     }
     for (const auto& node : nodes_) {

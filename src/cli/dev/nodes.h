@@ -5,9 +5,6 @@
 #pragma once
 
 #include <future>
-#include <memory>
-#include <string>
-#include <vector>
 
 #include "cli/dev/faults.h"
 #include "cli/dev/plan.h"
@@ -19,7 +16,7 @@ namespace distkv::cli {
 class DevNodes {
 public:
     // Returns routes that each node of a planet has, beside those of faults.
-    using Routes = std::function<std::vector<http::HttpRoute>(world::World&)>;
+    using Routes = std::function<std::vector<http::HttpRoute>(World&)>;
 
     // The arguments must outlive it. Signals must be blocked already: see os::NodeOptions.
     DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes);
@@ -31,14 +28,14 @@ public:
     [[nodiscard]] const DevFaults& faults() const { return faults_; }
 
     // Any thread may call these, with its own world. See DevFaults::take().
-    Task<Result<void>> take(world::World& world, Fault wanted, std::string asked_in);
+    Task<Result<void>> take(World& world, Fault wanted, std::string asked_in);
     // Kills one node of the plan, until all faults are healed or its region is revived.
-    Task<Result<void>> crash(world::World& world, std::size_t number);
+    Task<Result<void>> crash(World& world, std::size_t number);
 
 private:
     using Change = std::function<Result<void>()>;
     std::future<Result<void>> in_turn(Change change);
-    Task<Result<void>> await_turn(world::World& world, Change change);
+    Task<Result<void>> await_turn(World& world, Change change);
 
     // These run in turn.
     Result<void> start_node(std::size_t number);

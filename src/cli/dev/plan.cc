@@ -1,11 +1,7 @@
 #include "cli/dev/plan.h"
 
-#include <algorithm>
-#include <cstdint>
 #include <filesystem>
-#include <set>
 
-#include "base/format.h"
 #include "cli/scenario/file.h"
 #include "os/endpoint.h"
 #include "time/saturate.h"
@@ -14,7 +10,6 @@
 namespace distkv::cli {
 
 using node::Settings;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -143,15 +138,15 @@ std::string trouble_with_ports(const Dev& options) {
 
 Result<void> take_layout(Dev& asked) {
     if (std::error_code missing; std::filesystem::is_directory(asked.file, missing)) {
-        return base::fail(Errc::kInvalid, asked.file +
-                                              " is a folder, not a scenario's file; to keep the "
-                                              "data there, use --data");
+        return fail(Errc::kInvalid, asked.file +
+                                        " is a folder, not a scenario's file; to keep the "
+                                        "data there, use --data");
     }
     asked.layout = TRY(layout_in(asked.file));
     if (asked.nodes > 0 || asked.layout.regions.size() < 2) {
-        return base::fail(Errc::kInvalid,
-                          "a planet needs a file with two places or more; for a cluster in one "
-                          "region, use --nodes without a file");
+        return fail(Errc::kInvalid,
+                    "a planet needs a file with two places or more; for a cluster in one "
+                    "region, use --nodes without a file");
     }
     if (asked.nodes_per_region == 0 && asked.layout.nodes_per_region > 1) {
         asked.nodes_per_region = asked.layout.nodes_per_region;
@@ -162,8 +157,7 @@ Result<void> take_layout(Dev& asked) {
 // The nodes of another planet would be missed, and a new first node would found a second cluster.
 Result<void> check_fits(const Dev& options) {
     if (nodes_in_all(options) > kPlanetNodesMax) {
-        return base::fail(Errc::kInvalid,
-                          "a planet has at most 15 nodes; use --nodes-per-region 1");
+        return fail(Errc::kInvalid, "a planet has at most 15 nodes; use --nodes-per-region 1");
     }
     std::error_code missing;
     std::uint64_t found = 0;
@@ -171,9 +165,9 @@ Result<void> check_fits(const Dev& options) {
         found += std::filesystem::exists(folder.path() / "identity", missing) ? 1 : 0;
     }
     if (found > nodes_there(options, is_planet(options))) {
-        return base::fail(Errc::kInvalid, options.data +
-                                              " has the nodes of another planet; name the file "
-                                              "that it was started with, or use another --data");
+        return fail(Errc::kInvalid, options.data +
+                                        " has the nodes of another planet; name the file "
+                                        "that it was started with, or use another --data");
     }
     return {};
 }
@@ -187,16 +181,15 @@ Result<Dev> settle(Dev asked) {
     const std::uint64_t in_one = nodes_there(asked, false);
     const std::uint64_t in_regions = nodes_there(asked, true);
     if (asked.nodes > 0 && asked.nodes_per_region > 0) {
-        return base::fail(
-            Errc::kInvalid,
-            "--nodes makes a cluster in one region, --nodes-per-region one in several; "
-            "use only one of them");
+        return fail(Errc::kInvalid,
+                    "--nodes makes a cluster in one region, --nodes-per-region one in several; "
+                    "use only one of them");
     }
     if ((asked.nodes > 0 && in_regions > 0) || (asked.nodes_per_region > 0 && in_one > 0)) {
-        return base::fail(Errc::kInvalid, asked.data + " has a cluster in " +
-                                              (in_one > 0 ? "one region; without --nodes-per-region"
-                                                          : "several regions; without --nodes") +
-                                              " it starts again; use another --data for a new one");
+        return fail(Errc::kInvalid, asked.data + " has a cluster in " +
+                                        (in_one > 0 ? "one region; without --nodes-per-region"
+                                                    : "several regions; without --nodes") +
+                                        " it starts again; use another --data for a new one");
     }
     const std::uint64_t regions = asked.layout.regions.size();
     const bool planet = asked.nodes == 0 && in_one == 0;
@@ -207,11 +200,10 @@ Result<Dev> settle(Dev asked) {
     }
     // A majority of the existing nodes is needed again, and the user will want all of them.
     if (said < there) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format(
-                "{} has {}{}, which need each other; use as many or more, or another --data",
-                asked.data, there, planet ? " nodes a region" : " nodes"));
+        return fail(Errc::kInvalid,
+
+                    "{} has {}{}, which need each other; use as many or more, or another --data",
+                    asked.data, there, planet ? " nodes a region" : " nodes");
     }
     TRY(check_fits(asked));
     return asked;
@@ -237,10 +229,10 @@ geo::Coordinates coordinates_of(const DevPlan& plan, const std::string& region) 
     return found == plan.layout.regions.end() ? geo::Coordinates() : found->at;
 }
 
-time::Duration round_trip(const DevPlan& plan, const std::string& one, const std::string& other) {
+Duration round_trip(const DevPlan& plan, const std::string& one, const std::string& other) {
     const geo::Coordinates here = coordinates_of(plan, one);
     const geo::Coordinates there = coordinates_of(plan, other);
-    const time::Duration light = 2 * geo::light_floor(here, there);
+    const Duration light = 2 * geo::light_floor(here, there);
     auto trips = plan.layout.round_trips;  // What is inserted later replaces nothing.
     if (is_in_its_place(one, here) && is_in_its_place(other, there)) {
         trips.emplace(std::set<std::string>{"us-east", "eu-west"}, 80ms);
@@ -248,14 +240,14 @@ time::Duration round_trip(const DevPlan& plan, const std::string& one, const std
         trips.emplace(std::set<std::string>{"eu-west", "asia-pac"}, 212ms);
     }
     const auto link = trips.emplace(std::set{one, other}, time::scaled(light, time::kRouteFactor));
-    return std::chrono::duration_cast<time::Duration>(link.first->second * plan.wan);
+    return std::chrono::duration_cast<Duration>(link.first->second * plan.wan);
 }
 
 Result<void> check_ports(const Dev& options) {
     if (const auto any = os::listen_at({.host = options.listen, .port = 0}); !any) {
-        return base::fail(Errc::kInvalid,
-                          "--listen: " + any.error().detail +
-                              "; use an address of this machine, or 0.0.0.0 for all of them");
+        return fail(Errc::kInvalid,
+                    "--listen: " + any.error().detail +
+                        "; use an address of this machine, or 0.0.0.0 for all of them");
     }
     const std::string trouble = trouble_with_ports(options);
     if (trouble.empty()) {
@@ -267,11 +259,11 @@ Result<void> check_ports(const Dev& options) {
         other.resp = (tries == 0 ? Dev().resp : other.resp + kStep);
         other.http = (tries == 0 ? Dev().http : other.http + kStep);
         if (trouble_with_ports(other).empty()) {
-            return base::fail(Errc::kInvalid, fmt::format("{}; use --resp {} --http {}", trouble,
-                                                          other.resp, other.http));
+            return fail(Errc::kInvalid, "{}; use --resp {} --http {}", trouble, other.resp,
+                        other.http);
         }
     }
-    return base::fail(Errc::kInvalid, trouble + "; --resp and --http choose others");
+    return fail(Errc::kInvalid, trouble + "; --resp and --http choose others");
 }
 
 }  // namespace distkv::cli

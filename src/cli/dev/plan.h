@@ -4,11 +4,6 @@
 // so are their ports: the first nodes of all regions have adjacent ports.
 #pragma once
 
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "cli/dev/dev.h"
 #include "node/settings/settings.h"
 #include "time/instant.h"
@@ -40,7 +35,7 @@ geo::Coordinates coordinates_of(const DevPlan& plan, const std::string& region);
 
 // Returns the round trip between two regions, times `wan`. It is the one that the layout gives, or
 // else the one measured between cloud regions there, or else the usual one for that distance.
-time::Duration round_trip(const DevPlan& plan, const std::string& one, const std::string& other);
+Duration round_trip(const DevPlan& plan, const std::string& one, const std::string& other);
 
 // Returns kInvalid if a port is taken. The error names ports that are free.
 Result<void> check_ports(const Dev& options);

@@ -1,8 +1,6 @@
 // `distkv planet ...`: cuts links, moves clocks and kills regions of a running `distkv dev`.
 #pragma once
 
-#include <string>
-
 #include "cli/admin/verbs.h"
 #include "cli/dev/faults.h"
 

@@ -4,12 +4,10 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 Result<void> DevProxy::start() {
     node_ = TRY(
         os::Node::make({.node = {1}, .together = &together_, .log_level = base::LogLevel::kOff}));
-    node_->start([this](world::World& world) { return run(world); });
+    node_->start([this](World& world) { return run(world); });
     return {};
 }
 
@@ -20,7 +18,7 @@ Result<void> DevProxy::join() {
     return outcome_;
 }
 
-Task<void> DevProxy::run(world::World& world) {
+Task<void> DevProxy::run(World& world) {
     std::vector<node::ProxiedNode> nodes;
     for (const node::Settings& node : plan_.nodes) {
         nodes.push_back({.region = node.region,

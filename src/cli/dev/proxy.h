@@ -2,7 +2,6 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 
 #include "cli/dev/plan.h"
 #include "node/clients/region_proxy.h"
@@ -22,7 +21,7 @@ public:
     Result<void> join();
 
 private:
-    Task<void> run(world::World& world);
+    Task<void> run(World& world);
 
     const DevPlan& plan_;
     os::Together& together_;

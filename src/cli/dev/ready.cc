@@ -1,10 +1,5 @@
 #include "cli/dev/ready.h"
 
-#include <algorithm>
-#include <functional>
-#include <string>
-#include <utility>
-
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
 #include "admin/api/pending.h"
@@ -14,16 +9,14 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 // Nine nodes on two busy cores have needed half a minute.
-constexpr time::Duration kReadyWithin = 3min;
-constexpr time::Duration kAskIfReadyEvery = 50ms;
+constexpr Duration kReadyWithin = 3min;
+constexpr Duration kAskIfReadyEvery = 50ms;
 
 Result<void> expect_that(bool holds, std::string otherwise) {
-    return holds ? Result<void>() : base::fail(Errc::kRetry, std::move(otherwise));
+    return holds ? Result<void>() : fail(Errc::kRetry, std::move(otherwise));
 }
 
 // Returns the entry of the default keyspace, if there is one.
@@ -74,7 +67,7 @@ Task<Result<void>> check_node(const AdminClient& client, const AdminClient& shar
 
 // Repeats `attempt` until it succeeds or the planet's time to start is over. On a slow machine a
 // request may time out and still take effect, so `attempt` must be idempotent.
-Task<Result<void>> until_done(world::World& world, std::function<Task<Result<void>>()> attempt) {
+Task<Result<void>> until_done(World& world, std::function<Task<Result<void>>()> attempt) {
     const time::Budget budget = time::Budget::starting(world.mono_now(), kReadyWithin);
     Result<void> outcome = co_await attempt();
     while (!outcome && !budget.spent(world.mono_now())) {
@@ -85,7 +78,7 @@ Task<Result<void>> until_done(world::World& world, std::function<Task<Result<voi
 }
 
 // Each node has its own copy of the directory, so each is asked.
-Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
+Task<Result<void>> await_nodes(World& world, const DevPlan& plan) {
     Result<void> outcome;
     const AdminClient shared(world, plan.http);
     const auto await_one = [&](const node::Settings& node) -> Task<void> {
@@ -93,8 +86,7 @@ Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
         const Result<void> checked =
             co_await until_done(world, [&] { return check_node(client, shared, plan); });
         if (!checked) {
-            outcome =
-                base::fail(Errc::kRetry, node.region + " is not ready: " + checked.error().detail);
+            outcome = fail(Errc::kRetry, node.region + " is not ready: " + checked.error().detail);
         }
     };
     world::Scope asking(world.scheduler());
@@ -113,7 +105,7 @@ Task<Result<void>> check_in_force(const AdminClient& client) {
             each.state != "dropping") {
             const auto missing = CO_TRY(co_await client.ask(admin::kListPending, {each.name}));
             if (!missing.pending.empty()) {
-                co_return base::fail(Errc::kRetry, missing.pending.front().what);
+                co_return fail(Errc::kRetry, missing.pending.front().what);
             }
         }
     }
@@ -140,7 +132,7 @@ Task<Result<void>> ensure_active_keyspace(const AdminClient& client) {
     co_return Result<void>();
 }
 
-Task<Result<void>> set_up_keyspaces(world::World& world, const DevPlan& plan) {
+Task<Result<void>> set_up_keyspaces(World& world, const DevPlan& plan) {
     const AdminClient client(world, plan.nodes.front().advertise_http);
     CO_TRY(co_await until_done(world, [&] { return keep_an_hour(client); }));
     if (plan.is_planet()) {
@@ -155,8 +147,8 @@ Task<Result<void>> set_up_keyspaces(world::World& world, const DevPlan& plan) {
 Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new) {
     const auto client = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
-    Result<void> outcome = base::fail(Errc::kRetry, "it was stopped");
-    client->start([&](world::World& world) -> Task<void> {
+    Result<void> outcome = fail(Errc::kRetry, "it was stopped");
+    client->start([&](World& world) -> Task<void> {
         outcome = co_await await_nodes(world, plan);
         if (outcome && is_new) {
             outcome = co_await set_up_keyspaces(world, plan);

@@ -2,7 +2,6 @@
 // planet's own keyspaces, and the others would take over if the home of the default one died.
 #pragma once
 
-#include "base/result.h"
 #include "cli/dev/plan.h"
 #include "os/node.h"
 

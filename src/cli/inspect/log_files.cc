@@ -1,6 +1,5 @@
 #include "cli/inspect/log_files.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <ostream>
@@ -25,9 +24,8 @@ Result<std::string> read_file(const fs::path& path) {
     std::ostringstream bytes;
     bytes << file.rdbuf();
     if (!file) {
-        return base::fail(Errc::kInvalid,
-                          "cannot read " + path.string() +
-                              "; check its permissions, and that the node is stopped");
+        return fail(Errc::kInvalid, "cannot read " + path.string() +
+                                        "; check its permissions, and that the node is stopped");
     }
     return std::move(bytes).str();
 }
@@ -44,9 +42,9 @@ Result<std::vector<wal::SegmentBytes>> read_segments(const std::string& director
         }
     }
     if (segments.empty()) {
-        return base::fail(Errc::kInvalid,
-                          "there is no log in " + directory +
-                              "; use the data directory of a node, which has a folder log");
+        return fail(Errc::kInvalid,
+                    "there is no log in " + directory +
+                        "; use the data directory of a node, which has a folder log");
     }
     std::ranges::sort(segments, {}, &wal::SegmentBytes::number);
     return segments;

@@ -2,10 +2,6 @@
 // nothing, and report a damaged directory instead of failing on it.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

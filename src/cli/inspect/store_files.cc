@@ -23,8 +23,8 @@ Result<void> check_is_store(const std::string& directory) {
             return {};
         }
     }
-    return base::fail(Errc::kInvalid, "there is no store in " + directory +
-                                          "; use a directory with a file CURRENT");
+    return fail(Errc::kInvalid,
+                "there is no store in " + directory + "; use a directory with a file CURRENT");
 }
 
 Result<storage::Inspection> inspect(const std::string& directory) {

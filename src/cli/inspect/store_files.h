@@ -2,8 +2,6 @@
 // nothing, and report a damaged directory instead of failing on it.
 #pragma once
 
-#include <string>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

@@ -24,7 +24,7 @@ protected:
         path_ = fs::temp_directory_path() / ("distkv_store_" + std::to_string(::getpid()));
         auto node = os::Node::make({.node = {1}, .log_level = base::LogLevel::kError});
         ASSERT_TRUE(node.has_value());
-        (*node)->start([this](world::World& world) -> Task<void> {
+        (*node)->start([this](World& world) -> Task<void> {
             auto engine = co_await rocks_engine::open(world, {.directory = path_.string()});
             EXPECT_TRUE(engine.has_value());
             storage::Batch batch;

@@ -52,7 +52,7 @@ void print_table(const geo::ServiceTreeReport& report, const Output& output) {
 }
 
 void print_budget_json(const geo::ServiceTreeReport& report, const Output& output) {
-    const auto ms = [](time::Duration duration) { return Json(time::to_millis(duration)); };
+    const auto ms = [](Duration duration) { return Json(time::to_millis(duration)); };
     Json::Array rows;
     for (const geo::ServiceRow& row : report.rows) {
         rows.emplace_back(Json::Object{{"service", printable(row.name)},

@@ -1,8 +1,6 @@
 // `distkv physics budget FILE`: can the timeouts of these services be kept?
 #pragma once
 
-#include <string>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

@@ -1,15 +1,7 @@
 #include "cli/physics/budget_file.h"
 
-#include <algorithm>
-#include <array>
-#include <map>
-#include <set>
-#include <span>
-#include <vector>
-
 #include <toml++/toml.h>
 
-#include "base/format.h"
 #include "base/suggestion.h"
 #include "cli/arguments.h"
 #include "cli/text/table.h"
@@ -17,9 +9,6 @@
 
 namespace distkv::cli {
 namespace {
-
-using base::fail;
-using namespace std::chrono_literals;
 
 constexpr std::size_t kServicesMax = 10'000;
 constexpr std::size_t kDepthMax = 64;
@@ -66,7 +55,7 @@ Result<void> take(const toml::table& table, std::string_view name, const std::st
 }
 
 Result<void> take_span(const toml::table& table, std::string_view name, const std::string& where,
-                       SpanRange range, std::optional<time::Duration>& out) {
+                       SpanRange range, std::optional<Duration>& out) {
     std::optional<std::string> text;
     TRY(take<std::string>(table, name, where, R"("250ms")", text));
     if (text) {
@@ -122,7 +111,7 @@ Result<Node> read_service(const std::string& name, const toml::node& value) {
     Node node;
     node.service.name = name;
     std::optional<std::string> region;
-    std::optional<time::Duration> processing;
+    std::optional<Duration> processing;
     TRY(take<std::string>(*table, "region", where, R"("us-east" or "50.11,8.68")", region));
     TRY(take_span(*table, "processing", where, kProcessing, processing));
     TRY(take_span(*table, "timeout", where, kTimeout, node.service.timeout));
@@ -142,7 +131,7 @@ Result<geo::ServiceTreeOptions> read_options(const toml::table& file) {
                                            "services"};
     TRY(check_keys(file, known, ""));
     geo::ServiceTreeOptions options;
-    std::optional<time::Duration> patience;
+    std::optional<Duration> patience;
     std::optional<std::string> client;
     TRY(take_span(file, "patience", "", kTimeout, patience));
     TRY(take<double>(file, "safety", "", "2.0", options.safety));
@@ -235,8 +224,8 @@ Result<BudgetFile> read(const toml::table& file) {
 Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& name) {
     // Each dot in a key nests a table, and the parser would follow them until its stack overflows.
     if (const auto dots = std::ranges::count(toml_text, '.'); dots > kBudgetDotsMax) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{} has {} dots; the maximum is {}", name, dots, kBudgetDotsMax));
+        return fail(Errc::kInvalid, "{} has {} dots; the maximum is {}", name, dots,
+                    kBudgetDotsMax);
     }
     try {
         const toml::table file = toml::parse(toml_text);
@@ -246,9 +235,8 @@ Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& n
         }
         return budget;
     } catch (const toml::parse_error& error) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{}:{}: {}; distkv physics budget --help shows the format", name,
-                                error.source().begin.line, error.description()));
+        return fail(Errc::kInvalid, "{}:{}: {}; distkv physics budget --help shows the format",
+                    name, error.source().begin.line, error.description());
     }
 }
 

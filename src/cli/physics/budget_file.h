@@ -1,10 +1,6 @@
 // A tree of services, read from a TOML file that a person wrote (docs/examples/budget.toml).
 #pragma once
 
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "geo/service_tree.h"
 
 namespace distkv::cli {

@@ -7,8 +7,6 @@
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
 std::string error_of(std::string_view toml) {
     const auto budget = parse_budget(toml, "f");
     return budget ? "no error" : budget.error().detail;

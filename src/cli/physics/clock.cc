@@ -23,7 +23,7 @@ rest on the monotonic clock.
 
 struct ClockAnswer {
     time::SourcesVerdict verdict;
-    Result<time::Duration> epsilon;
+    Result<Duration> epsilon;
 };
 
 ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
@@ -31,10 +31,10 @@ ClockAnswer judge(const ClockQuestion& question, const MachineClock& machine) {
     options.limit = question.limit;
     options.declared = question.declared;
     ClockAnswer answer{time::judge_sources(machine.readings, options, machine.mono, machine.wall),
-                       base::fail(Errc::kRetry, "")};
+                       fail(Errc::kRetry, "")};
     answer.epsilon = answer.verdict.epsilon
                          ? answer.verdict.epsilon->at(machine.mono)
-                         : Result<time::Duration>(std::unexpected(answer.verdict.epsilon.error()));
+                         : Result<Duration>(std::unexpected(answer.verdict.epsilon.error()));
     return answer;
 }
 

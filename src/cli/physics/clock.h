@@ -1,26 +1,24 @@
 // `distkv clock`: what time it is, how certain that is, and by which source.
 #pragma once
 
-#include <optional>
-
 #include "cli/output.h"
 #include "time/clock_sources.h"
 
 namespace distkv::cli {
 
 struct ClockQuestion {
-    std::optional<time::Duration> declared;
-    time::Duration limit = time::EpsilonOptions{}.limit;
+    std::optional<Duration> declared;
+    Duration limit = time::EpsilonOptions{}.limit;
 };
 
 // What this machine shows at one moment.
 struct MachineClock {
     time::ClockReadings readings;
-    time::MonoTime mono;
-    time::WallTime wall;
+    MonoTime mono;
+    WallTime wall;
 };
 
-inline constexpr time::Duration kClockLimitMax = std::chrono::hours(1);
+inline constexpr Duration kClockLimitMax = std::chrono::hours(1);
 
 // Exit code 1 when there is no epsilon that can be trusted.
 Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output);

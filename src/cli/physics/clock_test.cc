@@ -14,10 +14,9 @@ namespace distkv::cli {
 namespace {
 
 namespace json = boost::json;
-using namespace std::chrono_literals;
 
 MachineClock nobody_vouches() {
-    return {.readings = {}, .mono = time::MonoTime(1h), .wall = time::WallTime(1'800'000'000s)};
+    return {.readings = {}, .mono = MonoTime(1h), .wall = WallTime(1'800'000'000s)};
 }
 
 Ran show(const ClockQuestion& question, const MachineClock& machine, bool json = false) {
@@ -81,7 +80,7 @@ TEST(MomentText, ReadsMoments) {
     EXPECT_EQ(moment->width(), 0s);
     EXPECT_EQ(parse_moment("2026-11-20T10:15:00Z±5ms")->width(), 10ms);
     EXPECT_EQ(parse_moment("2026-11-20T10:15:00Z+-5ms")->width(), 10ms);
-    EXPECT_EQ(parse_moment("1970-01-01T00:00:00.000000001Z")->earliest, time::WallTime(1ns));
+    EXPECT_EQ(parse_moment("1970-01-01T00:00:00.000000001Z")->earliest, WallTime(1ns));
     EXPECT_TRUE(parse_moment("2028-02-29T23:59:59Z"));
     EXPECT_TRUE(parse_moment("2200-12-31T23:59:59Z±24h"));
 }

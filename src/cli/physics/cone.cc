@@ -16,8 +16,6 @@ namespace distkv::cli {
 using wire::Json;
 namespace {
 
-using base::fail;
-
 struct NamedEvent {
     std::string place;
     geo::Event event;
@@ -90,12 +88,12 @@ Result<time::Interval> parse_moment(std::string_view text) {
         sign = text.find("+-");
         sign_bytes = 2;
     }
-    const time::WallTime wall = TRY(time::parse_wall(text.substr(0, sign)));
+    const WallTime wall = TRY(time::parse_wall(text.substr(0, sign)));
     if (sign == std::string_view::npos) {
         return time::Interval::exactly(wall);
     }
-    const time::Duration epsilon = TRY(
-        parse_span(text.substr(sign + sign_bytes), {time::Duration(0), std::chrono::hours(24)}));
+    const Duration epsilon =
+        TRY(parse_span(text.substr(sign + sign_bytes), {Duration(0), std::chrono::hours(24)}));
     return time::Interval::around(wall, epsilon);
 }
 

@@ -1,9 +1,6 @@
 // `distkv physics cone A B`: can one event have influenced the other?
 #pragma once
 
-#include <string>
-
-#include "base/result.h"
 #include "cli/output.h"
 #include "time/interval.h"
 

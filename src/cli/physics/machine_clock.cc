@@ -14,7 +14,7 @@ Exit run_clock(const ClockQuestion& question, const Output& output) {
     if (!node) {
         return complain(output, Exit::kRefused, node.error().detail);
     }
-    (*node)->start([&machine](world::World& world) -> Task<void> {
+    (*node)->start([&machine](World& world) -> Task<void> {
         machine.mono = os::mono_now();  // The sources' clock. A world's also counts a suspend.
         machine.wall = world.wall_now();
         co_return;

@@ -1,10 +1,6 @@
 #include "cli/physics/physics.h"
 
-#include <algorithm>
-#include <array>
-#include <optional>
 #include <ostream>
-#include <utility>
 
 #include "base/suggestion.h"
 #include "cli/arguments.h"
@@ -18,8 +14,6 @@ namespace distkv::cli {
 
 using wire::Json;
 namespace {
-
-using base::fail;
 
 struct Region {
     std::string name;
@@ -137,7 +131,7 @@ void print_distances(const std::vector<Pair>& pairs, const Output& output) {
                  {"expected round trip", Align::kRight},
                  {"slowest percent", Align::kRight}});
     for (const Pair& pair : pairs) {
-        const time::Duration floor = geo::light_floor(pair.metres);
+        const Duration floor = geo::light_floor(pair.metres);
         const bool connected = pair.path.has_value();
         table.row({pair.a.name + " - " + pair.b.name, kilometres(pair.metres), short_text(floor),
                    short_text(2 * floor),
@@ -215,7 +209,7 @@ void print_cut(const geo::CutReport& cut, const Output& output) {
     }
 }
 
-Json milliseconds(time::Duration duration) {
+Json milliseconds(Duration duration) {
     return {time::to_millis(duration)};
 }
 

@@ -2,9 +2,6 @@
 // what a cut cable changes.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 #include "time/timeouts.h"
 

@@ -2,25 +2,20 @@
 
 #include <sys/wait.h>
 
-#include <algorithm>
 #include <ostream>
-#include <set>
 
 #include "admin/api/cluster.h"
-#include "base/format.h"
 #include "cli/resp_link.h"
 #include "cli/text/table.h"
 #include "os/child.h"
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kScriptEndsWithin = 2min;
+constexpr Duration kScriptEndsWithin = 2min;
 // For a script that is still running, the one that heals, and the drops.
-constexpr time::Duration kCleanUpEndsWithin = 10min;
+constexpr Duration kCleanUpEndsWithin = 10min;
 
 // The words are those of `distkv planet`.
 std::vector<std::string> call_of_script(const RealCluster& cluster, const play::Fault& fault) {
@@ -37,11 +32,10 @@ std::vector<std::string> call_of_script(const RealCluster& cluster, const play::
 
 // It waits for the script's exit, not for the end of its output, which a node that the script has
 // started may keep open. That output goes to standard error, so it stays out of the JSON.
-Task<Result<void>> run_script(world::World& world, std::vector<std::string> words,
-                              const Output& output) {
+Task<Result<void>> run_script(World& world, std::vector<std::string> words, const Output& output) {
     os::Child child = CO_TRY(os::Child::start(words));
     const std::string call = fmt::format("`{} {}`", words[0], words[1]);
-    const time::MonoTime due = world.mono_now() + kScriptEndsWithin;
+    const MonoTime due = world.mono_now() + kScriptEndsWithin;
     for (siginfo_t end{}; world.mono_now() < due;) {
         ::waitid(P_PID, static_cast<id_t>(child.pid()), &end, WEXITED | WNOHANG | WNOWAIT);
         const Result<std::string> line = child.hear(0s);
@@ -51,19 +45,18 @@ Task<Result<void>> run_script(world::World& world, std::vector<std::string> word
             co_return Result<void>();
         } else if (end.si_pid != 0) {
             const char* const how = end.si_code == CLD_EXITED ? "exit code" : "signal";
-            co_return base::fail(Errc::kInvalid,
-                                 fmt::format("{} ended with {} {}", call, how, end.si_status));
+            co_return fail(Errc::kInvalid, "{} ended with {} {}", call, how, end.si_status);
         }
         const auto pause = line ? 0s : kLookAtRunEvery;
         co_await world.sleep_for(pause);
     }
-    co_return base::fail(Errc::kInvalid, call + " did not end within two minutes");
+    co_return fail(Errc::kInvalid, call + " did not end within two minutes");
 }
 
 class ClusterStage final : public RealStage {
 public:
-    ClusterStage(world::World& world, RealCluster& cluster,
-                 std::function<void(play::ScenarioLine)> show, const Output& output)
+    ClusterStage(World& world, RealCluster& cluster, std::function<void(play::ScenarioLine)> show,
+                 const Output& output)
         : RealStage(world, cluster.servers, std::move(show)), cluster_(cluster), output_(output) {}
 
     // It is random, so the keyspaces of this run cannot be those of a user, or of another run.
@@ -107,7 +100,7 @@ private:
     template <class T>
     Task<Result<T>> change(Task<Result<T>> step, bool cleans_up) {
         if (world().stopping() && !cleans_up) {
-            co_return base::fail(Errc::kInvalid, "it was interrupted");
+            co_return fail(Errc::kInvalid, "it was interrupted");
         }
         ++changes_;
         Result<T> outcome = co_await std::move(step);
@@ -130,11 +123,11 @@ Task<Result<void>> survey_cluster(const AdminClient& client, RealCluster& cluste
     cluster.login = client.login();
     for (const admin::NodeInfo& node : status.nodes) {
         if (!node.up) {
-            co_return base::fail(
+            co_return fail(
                 Errc::kRetry,
-                fmt::format(
-                    "node {} is down, and a scenario needs all nodes; see `distkv cluster status`",
-                    node.node));
+
+                "node {} is down, and a scenario needs all nodes; see `distkv cluster status`",
+                node.node);
         }
         CO_TRY(co_await RespLink::open(client.world(), node.resp, cluster.login, output));
         const AdminClient there(client.world(), node.http, cluster.login, output);
@@ -156,13 +149,11 @@ Result<ScenarioRun::State> play_on_cluster(RealCluster cluster, const play::Scen
                                           .stop_on_signals = true,
                                           .log_level = base::LogLevel::kOff}));
     Result<ScenarioRun::State> state = ScenarioRun::State::kStopped;
-    node->start([&](world::World& world) -> Task<void> {
+    node->start([&](World& world) -> Task<void> {
         ClusterStage stage(world, cluster, show, output);
-        state = base::fail(
-            Errc::kRetry,
-            fmt::format("the clean-up was cut short; {}drop the keyspaces whose names end in {}",
-                        stage.has_faults() ? "run your script with `heal`, and " : "",
-                        stage.suffix));
+        state = fail(Errc::kRetry,
+                     "the clean-up was cut short; {}drop the keyspaces whose names end in {}",
+                     stage.has_faults() ? "run your script with `heal`, and " : "", stage.suffix);
         state = co_await stage.perform(scenario, [&stage] { return stage.must_stop(); });
     });
     node->join();

@@ -1,14 +1,11 @@
 #include "cli/scenario/file.h"
 
-#include <algorithm>
-#include <set>
 #include <sstream>
 
 #include <toml++/toml.h>
 
 #include "admin/api/keyspaces.h"
 #include "admin/calls.h"
-#include "base/format.h"
 #include "cli/arguments.h"
 #include "cli/read_file.h"
 #include "play/own.h"
@@ -17,7 +14,6 @@ namespace distkv::cli {
 
 using play::OwnScenario;
 using wire::Json;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -25,12 +21,12 @@ constexpr std::size_t kOwnBytesMax = std::size_t{64} << 10;
 constexpr std::ptrdiff_t kOwnDotsMax = 1000;
 
 Result<void> demand(bool holds, std::string otherwise) {
-    return holds ? Result<void>() : base::fail(Errc::kInvalid, std::move(otherwise));
+    return holds ? Result<void>() : fail(Errc::kInvalid, std::move(otherwise));
 }
 
 template <class T>
 Result<T> located(const std::string& where, Result<T> read) {
-    return read ? std::move(read) : base::fail(Errc::kInvalid, where + ": " + read.error().detail);
+    return read ? std::move(read) : fail(Errc::kInvalid, where + ": " + read.error().detail);
 }
 
 // Refuses names that would silently be ignored. `lists` are those that the caller reads itself.
@@ -112,7 +108,7 @@ private:
         TRY(read_toml_table(table, {{"between", ends}, {"round_trip", text}}));
         ends = TRY(regions_named(ends));
         TRY(demand(ends.size() == 2, "between: name two places"));
-        const time::Duration trip = TRY(located("round_trip", parse_span(text, {0s, 1s})));
+        const Duration trip = TRY(located("round_trip", parse_span(text, {0s, 1s})));
         const auto at = [this](const std::string& name) {
             return std::ranges::find(layout_.regions, name, &play::Region::name)->at;
         };
@@ -267,9 +263,8 @@ Result<Json> parse_scenario(const std::string& name, const std::string& text) {
         const toml::table file = toml::parse(text);
         json << toml::json_formatter(file);
     } catch (const toml::parse_error& error) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("{}:{}: {}; docs/guide/scenarios.md shows the format", name,
-                                      error.source().begin.line, error.description()));
+        return fail(Errc::kInvalid, "{}:{}: {}; docs/guide/scenarios.md shows the format", name,
+                    error.source().begin.line, error.description());
     }
     return located(name, wire::parse_json(json.str()));
 }

@@ -1,9 +1,6 @@
 // Reads a user's own scenario from TOML. docs/guide/scenarios.md describes the format.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "cli/scenario/api.h"
 #include "play/scenarios.h"
 

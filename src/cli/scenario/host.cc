@@ -6,8 +6,6 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::size_t kRunLinesMax = 500;
@@ -24,7 +22,7 @@ std::vector<play::Server> servers_of(const DevPlan& plan) {
 
 class ScenarioHost::DevStage final : public RealStage {
 public:
-    DevStage(ScenarioHost& host, world::World& world, DevNodes& nodes)
+    DevStage(ScenarioHost& host, World& world, DevNodes& nodes)
         : RealStage(world, servers_of(host.plan_), std::bind_front(&ScenarioHost::add, &host)),
           nodes_(nodes) {}
 
@@ -45,7 +43,7 @@ private:
 Result<void> ScenarioHost::start(DevNodes& nodes, os::Together& together) {
     node_ = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
-    node_->start([this, &nodes](world::World& world) -> Task<void> {
+    node_->start([this, &nodes](World& world) -> Task<void> {
         DevStage stage(*this, world, nodes);
         co_await play_each(stage);
     });
@@ -83,7 +81,7 @@ Result<void> ScenarioHost::begin(const StartScenario& wanted, admin::Call& call)
 }
 
 // Waits until the run has ended and the planet is healed, or until the next run has begun.
-Task<void> ScenarioHost::stop(world::World& world) {
+Task<void> ScenarioHost::stop(World& world) {
     {
         const std::scoped_lock lock(lock_);
         must_stop_ = true;
@@ -115,7 +113,7 @@ ScenarioList ScenarioHost::list() const {
     return all;
 }
 
-std::vector<http::HttpRoute> ScenarioHost::routes(world::World& world) {
+std::vector<http::HttpRoute> ScenarioHost::routes(World& world) {
     using Answer = Task<Result<ScenarioList>>;
     const auto get = [](ScenarioHost* host, admin::NoFields, admin::Call&) -> Answer {
         co_return host->list();

@@ -3,9 +3,7 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 #include <mutex>
-#include <vector>
 
 #include "cli/dev/nodes.h"
 #include "cli/scenario/api.h"
@@ -19,7 +17,7 @@ public:
     explicit ScenarioHost(const DevPlan& plan) : plan_(plan) {}  // The plan must outlive it.
 
     // The host must outlive the nodes that have these.
-    std::vector<http::HttpRoute> routes(world::World& world);
+    std::vector<http::HttpRoute> routes(World& world);
 
     // A run that was requested earlier begins now. The arguments must live until join() returns.
     Result<void> start(DevNodes& nodes, os::Together& together);
@@ -33,7 +31,7 @@ private:
 
     // Any thread may call these.
     Result<void> begin(const StartScenario& wanted, admin::Call& call);
-    Task<void> stop(world::World& world);
+    Task<void> stop(World& world);
     void add(play::ScenarioLine line);
     [[nodiscard]] ScenarioList list() const;
     [[nodiscard]] std::optional<play::Scenario> running() const;

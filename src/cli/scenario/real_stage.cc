@@ -2,8 +2,6 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 void RealStage::show(play::ScenarioLine line) {
     line.at_ms = static_cast<std::uint64_t>((world_.mono_now() - began_) / 1ms);
     show_(std::move(line));

@@ -1,23 +1,21 @@
 // What the two stages of real nodes have in common: that of `distkv dev`, and a real cluster.
 #pragma once
 
-#include <functional>
-
 #include "cli/scenario/api.h"
 #include "play/scenarios.h"
 
 namespace distkv::cli {
 
 // One thread cannot wake a node of another, which may be dead by then. Nor can a script.
-inline constexpr time::Duration kLookAtRunEvery = std::chrono::milliseconds(50);
+inline constexpr Duration kLookAtRunEvery = std::chrono::milliseconds(50);
 
 class RealStage : public play::Stage {
 public:
-    RealStage(world::World& world, std::vector<play::Server> servers,
+    RealStage(World& world, std::vector<play::Server> servers,
               std::function<void(play::ScenarioLine)> show)
         : world_(world), servers_(std::move(servers)), show_(std::move(show)) {}
 
-    world::World& world() override { return world_; }
+    World& world() override { return world_; }
     [[nodiscard]] const std::vector<play::Server>& servers() const override { return servers_; }
     [[nodiscard]] bool takes_real_time() const override { return true; }
     void show(play::ScenarioLine line) override;
@@ -26,10 +24,10 @@ public:
     Task<ScenarioRun::State> perform(play::Scenario scenario, std::function<bool()> must_stop);
 
 private:
-    world::World& world_;
+    World& world_;
     std::vector<play::Server> servers_;
     std::function<void(play::ScenarioLine)> show_;
-    time::MonoTime began_;
+    MonoTime began_;
 };
 
 }  // namespace distkv::cli

@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/read_file.h"
 #include "cli/scenario/api.h"
@@ -16,11 +15,10 @@
 namespace distkv::cli {
 
 using play::ScenarioLine;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kFollowRunEvery = 250ms;
+constexpr Duration kFollowRunEvery = 250ms;
 
 void print_scenario_line(const ScenarioLine& line, const Output& output) {
     constexpr std::pair<const char*, Tone> kMarks[] = {{"", Tone::kBold},
@@ -75,7 +73,7 @@ Task<Result<void>> follow_scenario(const AdminClient& client, const StartScenari
     ScenarioList now = CO_TRY(co_await client.ask(kStartScenario, wanted));
     for (run.number = now.run.value_or(run).number;;) {
         if (!now.run || now.run->number != run.number) {
-            co_return base::fail(Errc::kInvalid, "the planet has begun another run");
+            co_return fail(Errc::kInvalid, "the planet has begun another run");
         }
         for (std::size_t i = 0; i < now.run->lines.size(); ++i) {
             if (now.run->dropped + i >= run.dropped + run.lines.size()) {
@@ -97,8 +95,8 @@ Result<Exit> run_on_cluster(const ScenarioOptions& options, const StartScenario&
     RealCluster cluster{.script = std::filesystem::canonical(options.faults, missing)};
     if (!options.faults.empty() && (!std::filesystem::is_regular_file(cluster.script, missing) ||
                                     ::access(cluster.script.c_str(), X_OK) != 0)) {
-        return base::fail(Errc::kInvalid, "--faults: cannot run " + in_quotes(options.faults) +
-                                              "; name a file that is executable");
+        return fail(Errc::kInvalid, "--faults: cannot run " + in_quotes(options.faults) +
+                                        "; name a file that is executable");
     }
     const Exit surveyed = TRY(converse(options.at, options.login, output,
                                        [&](const AdminClient& client, const Output& to) {

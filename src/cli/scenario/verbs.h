@@ -2,10 +2,6 @@
 // one on `distkv dev`.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "cli/login.h"
 #include "cli/options.h"
 

@@ -38,24 +38,23 @@ Result<void> write_new(const CertificateFiles& files, const os::Credentials& mad
 Result<CertificateFiles> certify(const Cert& options, bool is_for_user) {
     if (!directory::is_name(options.name) || options.name.front() == '.' ||
         options.name == kAuthority) {
-        return base::fail(Errc::kInvalid, "a certificate cannot be called '" + options.name +
-                                              "'; use a name like " +
-                                              (is_for_user ? "alice" : "node-1") +
-                                              " (up to 64 of a-z 0-9 _ - .)");
+        return fail(Errc::kInvalid, "a certificate cannot be called '" + options.name +
+                                        "'; use a name like " + (is_for_user ? "alice" : "node-1") +
+                                        " (up to 64 of a-z 0-9 _ - .)");
     }
     const CertificateFiles authority = files_of(options, kAuthority);
     const auto signer = read_authority(authority.certificate, authority.key);
     if (!signer) {
-        return base::fail(Errc::kInvalid, signer.error().detail + "; `distkv cert create --out " +
-                                              options.out + "` creates an authority");
+        return fail(Errc::kInvalid, signer.error().detail + "; `distkv cert create --out " +
+                                        options.out + "` creates an authority");
     }
     const auto made = os::make_certificate(*signer, {.name = options.name,
                                                      .days = static_cast<unsigned>(options.days),
                                                      .hosts = options.hosts,
                                                      .is_for_user = is_for_user});
     if (!made) {
-        return base::fail(Errc::kInvalid, authority.certificate + ", " + authority.key + ": " +
-                                              made.error().detail);
+        return fail(Errc::kInvalid,
+                    authority.certificate + ", " + authority.key + ": " + made.error().detail);
     }
     CertificateFiles files = files_of(options, options.name);
     TRY(write_new(files, *made));

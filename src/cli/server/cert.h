@@ -2,10 +2,6 @@
 // node/settings/settings.h).
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

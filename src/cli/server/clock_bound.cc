@@ -1,22 +1,18 @@
 #include "cli/server/clock_bound.h"
 
-#include <utility>
-
 #include "os/clock_sources.h"
 #include "world/off_reactor.h"
 
 namespace distkv::cli {
 
-using world::World;
-
 namespace {
 
 // A shared clock has no error. This much is added, so that there is a wait to see.
-constexpr time::Duration kSharedClockError = std::chrono::milliseconds(5);
+constexpr Duration kSharedClockError = std::chrono::milliseconds(5);
 
 // chronyc may hang, so it does not run on the threads that the store needs.
 Task<Result<time::Epsilon>> read_machine_bound(World& world, time::EpsilonOptions options) {
-    const time::MonoTime asked = world.mono_now();
+    const MonoTime asked = world.mono_now();
     time::ClockReadings readings = co_await world::off_reactor_through(
         world, [&world](World::BlockingWork work) { world.start_computing(std::move(work)); },
         [] { return os::read_clock_sources({.chronyc_limit = std::chrono::milliseconds(500)}); });
@@ -26,7 +22,7 @@ Task<Result<time::Epsilon>> read_machine_bound(World& world, time::EpsilonOption
     co_return time::judge_sources(readings, options, world.mono_now(), world.wall_now()).epsilon;
 }
 
-Task<Result<time::Epsilon>> declare_bound(World& world, time::Duration error) {
+Task<Result<time::Epsilon>> declare_bound(World& world, Duration error) {
     co_return time::Epsilon{
         .bound = error, .as_of = world.mono_now(), .limit = time::EpsilonOptions{}.limit};
 }
@@ -41,10 +37,10 @@ node::ReadClockBound bound_of_machine(const node::Settings& settings) {
     return [options](World& world) { return read_machine_bound(world, options); };
 }
 
-node::ReadClockBound bound_of_shared_clock(std::function<time::Duration()> wall_ahead) {
+node::ReadClockBound bound_of_shared_clock(std::function<Duration()> wall_ahead) {
     return [ahead = std::move(wall_ahead)](World& world) {
-        return declare_bound(
-            world, kSharedClockError + std::chrono::abs(ahead ? ahead() : time::Duration()));
+        return declare_bound(world,
+                             kSharedClockError + std::chrono::abs(ahead ? ahead() : Duration()));
     };
 }
 

@@ -1,8 +1,6 @@
 // Where a node of this program gets the bound on its clock error from.
 #pragma once
 
-#include <functional>
-
 #include "node/assembly.h"
 #include "node/settings/settings.h"
 
@@ -13,6 +11,6 @@ node::ReadClockBound bound_of_machine(const node::Settings& settings);
 
 // For nodes that all read one machine's clock, which then serves as true time. A node's error is
 // what a fault adds to it: `wall_ahead`, which may be null.
-node::ReadClockBound bound_of_shared_clock(std::function<time::Duration()> wall_ahead);
+node::ReadClockBound bound_of_shared_clock(std::function<Duration()> wall_ahead);
 
 }  // namespace distkv::cli

@@ -1,7 +1,5 @@
 #include "cli/server/enter.h"
 
-#include <utility>
-
 #include "base/version.h"
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
@@ -17,14 +15,12 @@ namespace distkv::cli {
 
 using node::Identity;
 using node::Settings;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
 // A placeholder id, until the node has learned its own.
-constexpr base::NodeId kNobodyYet{1};
-constexpr time::Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
+constexpr NodeId kNobodyYet{1};
+constexpr Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
 
 using Entered = Result<std::optional<Identity>>;
 
@@ -92,7 +88,7 @@ Entered join_cluster(const ServerOptions& options, const Identity& identity) {
     const std::string fingerprint = node::fingerprint_in(token);
     // Checked here, so that a token of a cluster with TLS never travels without it.
     if (settings.clients_speak_tls() == fingerprint.empty()) {
-        return base::fail(
+        return fail(
             Errc::kInvalid,
             fingerprint.empty()
                 ? "this node speaks TLS, and needs the cluster.token of a cluster that does too; "
@@ -152,7 +148,7 @@ Task<Result<Identity>> read_identity(World& world, const Settings& settings, boo
         co_return co_await node::finish_recovery(world, std::move(identity));
     }
     if (settings.join.empty() && settings.weight == 0) {
-        co_return base::fail(
+        co_return fail(
             Errc::kInvalid,
             "a node of weight 0 cannot found a cluster; name another node in cluster.join");
     }
@@ -182,16 +178,15 @@ Result<ReactorCounts> count_reactors(const ServerOptions& options, const Identit
             had = CO_TRY(co_await node::count_folders(world));
             co_return identity;
         }))) {
-        return base::fail(Errc::kRetry, "the node was stopped before it had started");
+        return fail(Errc::kRetry, "the node was stopped before it had started");
     }
     const std::size_t running = std::max(had, reactors_wanted(options.settings));
     const std::size_t wanted = options.settings.reactors == 0 ? running : options.settings.reactors;
     if (wanted < had && identity.member->seats.size() <= 1) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("node.reactors cannot be {}: this node has data on {} event loop threads, "
-                        "and no other node to move it to; use {} or more",
-                        wanted, had, had));
+        return fail(Errc::kInvalid,
+                    "node.reactors cannot be {}: this node has data on {} event loop threads, "
+                    "and no other node to move it to; use {} or more",
+                    wanted, had, had);
     }
     return ReactorCounts{wanted, running};
 }

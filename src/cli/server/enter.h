@@ -1,10 +1,6 @@
 // How a process becomes a member of a cluster: it is one already, or it joins, or it founds one.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "cli/server/node.h"
 #include "node/joining/identity.h"
 

@@ -1,26 +1,19 @@
 #include "cli/server/founder.h"
 
-#include <algorithm>
-
-#include "base/format.h"
-
 namespace distkv::cli {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr const char* kClaimedFile = "claimed";
-constexpr time::Duration kCallEvery = 500ms;  // As probes do, and os::NetworkOptions::backoff_max.
-constexpr time::Duration kListensFor = 2 * kCallEvery;
-constexpr time::Duration kUnclaimedAfter = 10s;
-constexpr time::Duration kHeedCallsEvery = 50ms;
-constexpr time::Duration kCallsRemovedFor = 24h;
+constexpr Duration kCallEvery = 500ms;  // As probes do, and os::NetworkOptions::backoff_max.
+constexpr Duration kListensFor = 2 * kCallEvery;
+constexpr Duration kUnclaimedAfter = 10s;
+constexpr Duration kHeedCallsEvery = 50ms;
+constexpr Duration kCallsRemovedFor = 24h;
 
 // Returns whether a call comes within that time.
-Task<bool> is_called(World& world, ForeignCall& call, time::Duration within) {
-    const time::MonoTime due = world.mono_now() + within;
+Task<bool> is_called(World& world, ForeignCall& call, Duration within) {
+    const MonoTime due = world.mono_now() + within;
     for (call.reset(); !call && world.mono_now() < due;) {
         co_await world.sleep_for(kHeedCallsEvery);
     }
@@ -42,8 +35,8 @@ std::string claim_text(const wire::Hello& hello, const node::Settings& settings)
 Task<Result<void>> check_unclaimed(World& world, ForeignCall& call,
                                    const node::Settings& settings) {
     if (co_await is_called(world, call, kListensFor)) {
-        co_return base::fail(Errc::kInvalid, "this node does not found a second cluster: " +
-                                                 claim_text(*call, settings));
+        co_return fail(Errc::kInvalid,
+                       "this node does not found a second cluster: " + claim_text(*call, settings));
     }
     co_return Result<void>();
 }
@@ -95,7 +88,7 @@ Task<void> call_removed_founder(node::Running& running) {
     const auto has_address = [&address](const auto& at) {
         return !at.second.is_removed() && at.second.info.endpoints.peer == address;
     };
-    const time::MonoTime until = world.mono_now() + kCallsRemovedFor;
+    const MonoTime until = world.mono_now() + kCallsRemovedFor;
     while (!address.empty() && !running.probes.is_up(kFounder) && world.mono_now() < until &&
            std::ranges::none_of(state.contents().members, has_address)) {
         static_cast<void>(co_await running.directory.probe(kFounder, {}));

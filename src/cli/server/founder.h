@@ -6,30 +6,27 @@
 // one stops serving when the first calls, unless another node has joined it.
 #pragma once
 
-#include <optional>
-
 #include "node/assembly.h"
 #include "node/settings/settings.h"
 #include "wire/hello.h"
 
 namespace distkv::cli {
 
-inline constexpr base::NodeId kFounder{1};
+inline constexpr NodeId kFounder{1};
 
 // The network puts the latest hello from another cluster here (os::NetworkOptions).
 using ForeignCall = std::optional<wire::Hello>;
 
 // Listens for a second. Returns kInvalid, with what to do, if a cluster calls.
-Task<Result<void>> check_unclaimed(world::World& world, ForeignCall& call,
-                                   const node::Settings& settings);
+Task<Result<void>> check_unclaimed(World& world, ForeignCall& call, const node::Settings& settings);
 
 // Returns true when another cluster claims the address of this founder, and notes that on the disk.
 // Returns false once that does not matter, because the cluster has had a second node.
 Task<bool> is_ever_claimed(node::Running& running, ForeignCall& call);
 
 // Whether the disk has such a note. wait_until_unclaimed() removes it when the calls have ended.
-Task<bool> was_claimed(world::World& world);
-Task<Result<void>> wait_until_unclaimed(world::World& world, ForeignCall& call,
+Task<bool> was_claimed(World& world);
+Task<Result<void>> wait_until_unclaimed(World& world, ForeignCall& call,
                                         const node::Settings& settings);
 
 // Keeps calling a founder that is removed while it is silent, since it may be started again.

@@ -1,12 +1,8 @@
 #include "cli/server/init.h"
 
-#include <algorithm>
-#include <map>
 #include <ostream>
 #include <ranges>
-#include <set>
 
-#include "base/format.h"
 #include "cli/arguments.h"
 #include "cli/server/machine.h"
 #include "cli/server/private_file.h"
@@ -27,34 +23,32 @@ Result<std::vector<Machine>> machines_in(const std::vector<std::string>& regions
     for (const std::string& word : regions) {
         const std::size_t equals = word.find('=');
         if (equals == std::string::npos || equals + 1 == word.size()) {
-            return base::fail(Errc::kInvalid,
-                              in_quotes(word) + " names no host; use us-east=10.0.1.1,10.0.1.2");
+            return fail(Errc::kInvalid,
+                        in_quotes(word) + " names no host; use us-east=10.0.1.1,10.0.1.2");
         }
         for (const auto host : std::views::split(word.substr(equals + 1), ',')) {
             Machine next = TRY(Machine::named(word.substr(0, equals), {host.begin(), host.end()}));
             if (node::is_loopback(next.host)) {
-                return base::fail(Errc::kInvalid,
-                                  "other machines cannot reach " + next.host +
-                                      "; `distkv dev` runs three regions on this machine");
+                return fail(Errc::kInvalid,
+                            "other machines cannot reach " + next.host +
+                                "; `distkv dev` runs three regions on this machine");
             }
             if (std::ranges::count(machines, next.host, &Machine::host) > 0) {
-                return base::fail(Errc::kInvalid,
-                                  next.host + " is named twice; a machine runs one node");
+                return fail(Errc::kInvalid, next.host + " is named twice; a machine runs one node");
             }
             machines.push_back(std::move(next));
         }
     }
     if (machines.size() > directory::kNodesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("a cluster has at most {} nodes", directory::kNodesMax));
+        return fail(Errc::kInvalid, "a cluster has at most {} nodes", directory::kNodesMax);
     }
     return machines;
 }
 
-Result<time::WallTime> time_of_this_machine() {
+Result<WallTime> time_of_this_machine() {
     const auto node = TRY(os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff}));
-    time::WallTime now;
-    node->start([&now](world::World& world) -> Task<void> {
+    WallTime now;
+    node->start([&now](World& world) -> Task<void> {
         now = world.wall_now();
         co_return;
     });
@@ -62,7 +56,7 @@ Result<time::WallTime> time_of_this_machine() {
     return now;
 }
 
-Folder files_for(const std::vector<Machine>& machines, time::WallTime token_expires) {
+Folder files_for(const std::vector<Machine>& machines, WallTime token_expires) {
     const os::Credentials authority = make_cluster_authority();
     const std::string password = os::random_secret() + "\n";
     Folder files{{"ca.pem", authority.certificate}, {"password", password}};

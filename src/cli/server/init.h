@@ -1,10 +1,6 @@
 // `distkv init`: makes a folder for each machine of a new cluster (docs/operate/deploy.md).
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

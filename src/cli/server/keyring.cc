@@ -1,9 +1,7 @@
 #include "cli/server/keyring.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <ranges>
-#include <set>
 
 #include "cli/read_file.h"
 #include "cli/server/private_file.h"
@@ -88,7 +86,7 @@ std::optional<os::TlsOptions> tls_with_clients(const Settings& settings) {
     return tls;
 }
 
-os::CertificateWish wish_of_node(const Settings& settings, base::NodeId node) {
+os::CertificateWish wish_of_node(const Settings& settings, NodeId node) {
     std::set<std::string> hosts{"localhost", "127.0.0.1", "::1"};
     const directory::Endpoints all = node::advertised(settings, {1, 1, 1, 1});
     for (const std::string& address : {all.peer, all.resp, all.http, all.cluster}) {
@@ -115,8 +113,7 @@ Result<void> FileKeyring::write(std::string_view name, const std::string& text) 
     } else if (read(name) != text) {
         return replace_private(path_of(name), text);
     }
-    return error ? base::fail(Errc::kInvalid, path_of(name) + ": " + error.message())
-                 : Result<void>();
+    return error ? fail(Errc::kInvalid, path_of(name) + ": " + error.message()) : Result<void>();
 }
 
 std::string FileKeyring::issuer() const {
@@ -181,7 +178,7 @@ void FileKeyring::set_exceptions(std::set<std::string> revoked, std::set<std::st
 
 Result<node::Keyring::Certificate> FileKeyring::describe(const std::string& text) const {
     const os::CertificateFacts it = TRY(os::describe_certificate(text));
-    return Certificate{it.name, it.key, time::Hlc::at(it.expires), it.is_authority};
+    return Certificate{it.name, it.key, Hlc::at(it.expires), it.is_authority};
 }
 
 Result<node::Keyring::Facts> FileKeyring::facts() {
@@ -205,8 +202,8 @@ Result<node::Keyring::Facts> FileKeyring::facts() {
     const auto is_named = std::bind_front(os::names_host, own);
     const os::CertificateFacts life = TRY(os::describe_certificate(own));
     facts.renew_at = std::ranges::all_of(wish_of_node(settings_, id_).hosts, is_named)
-                         ? time::Hlc::at(life.begins + ((life.expires - life.begins) / 2))
-                         : time::Hlc{};
+                         ? Hlc::at(life.begins + ((life.expires - life.begins) / 2))
+                         : Hlc{};
     facts.admits_users =
         settings_.client_tls_verify != "off" &&
         !find_certificate(
@@ -241,8 +238,7 @@ Result<node::CertificateRequest> FileKeyring::request(bool with_new_key) {
 Result<void> FileKeyring::install(const std::string& certificate) {
     if (!os::belong_together({certificate, requested_key_}) ||
         find_certificate(read(kTrustedFile), std::bind_back(os::has_signed, certificate)).empty()) {
-        return base::fail(Errc::kRetry,
-                          "a signer has answered with a certificate that is not ours");
+        return fail(Errc::kRetry, "a signer has answered with a certificate that is not ours");
     }
     TRY(write(kOwnFile, certificate + requested_key_));
     is_in_force_ = false;
@@ -273,7 +269,7 @@ Result<admin::Authority> FileKeyring::make_authority(const std::vector<admin::Au
 Result<std::string> FileKeyring::authority_key(const admin::Authority& authority) {
     const os::Credentials held{authority.certificate, read(kHeldKeyFile)};
     if (!os::belong_together(held)) {
-        return base::fail(Errc::kRetry, "this node does not hold the key of that authority");
+        return fail(Errc::kRetry, "this node does not hold the key of that authority");
     }
     return held.key;
 }

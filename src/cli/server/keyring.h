@@ -24,12 +24,11 @@ std::optional<os::TlsOptions> tls_with_peers(const node::Settings& settings);
 std::optional<os::TlsOptions> tls_with_clients(const node::Settings& settings);
 
 // Returns what a node with these settings wants in its certificate.
-os::CertificateWish wish_of_node(const node::Settings& settings, base::NodeId node);
+os::CertificateWish wish_of_node(const node::Settings& settings, NodeId node);
 
 class FileKeyring final : public node::Keyring {
 public:
-    FileKeyring(node::Settings settings, base::NodeId node)
-        : settings_(std::move(settings)), id_(node) {}
+    FileKeyring(node::Settings settings, NodeId node) : settings_(std::move(settings)), id_(node) {}
 
     // From now on that node reads the files whenever they change.
     void serve(os::Node& node) { node_ = &node; }
@@ -65,7 +64,7 @@ private:
     Result<void> put_in_force();
 
     const node::Settings settings_;
-    const base::NodeId id_;
+    const NodeId id_;
     os::Node* node_ = nullptr;
     // These two belong to the thread that may block, the next to the reactor.
     std::string requested_key_;

@@ -1,6 +1,5 @@
 #include "cli/server/machine.h"
 
-#include "base/format.h"
 #include "cli/arguments.h"
 #include "directory/region_names.h"
 #include "node/settings/settings.h"
@@ -24,14 +23,14 @@ std::string ports_at(const std::string& host) {
 Result<Machine> Machine::named(const std::string& region, const std::string& host) {
     const std::string name = directory::region_name(region);
     if (name.empty()) {
-        return base::fail(Errc::kInvalid,
-                          in_quotes(region) + " cannot be a region; use a name like eu-west");
+        return fail(Errc::kInvalid,
+                    in_quotes(region) + " cannot be a region; use a name like eu-west");
     }
     if (!os::is_host(host) || node::is_everywhere(host)) {
-        return base::fail(Errc::kInvalid,
-                          in_quotes(host) +
-                              " cannot be a host; use the machine's address or name, without a "
-                              "port, like 10.0.0.1, fd00::1 or db1.example.com");
+        return fail(Errc::kInvalid,
+                    in_quotes(host) +
+                        " cannot be a host; use the machine's address or name, without a "
+                        "port, like 10.0.0.1, fd00::1 or db1.example.com");
     }
     return Machine{.region = name, .host = host};
 }

@@ -1,10 +1,7 @@
 // Writes the settings of a new machine, for `distkv init` and `distkv cluster add`.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::cli {
 

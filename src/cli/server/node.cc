@@ -1,9 +1,7 @@
 #include "cli/server/node.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <future>
-#include <utility>
 
 #include "access/tokens.h"
 #include "access/users.h"
@@ -29,14 +27,12 @@ namespace distkv::cli {
 
 using node::Identity;
 using node::Settings;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kSeatsEvery = 2s;
-constexpr time::Duration kSaveAgainAfter = 5s;
-constexpr time::Duration kWarnAgainAfter = 1h;
+constexpr Duration kSeatsEvery = 2s;
+constexpr Duration kSaveAgainAfter = 5s;
+constexpr Duration kWarnAgainAfter = 1h;
 
 Task<Result<std::unique_ptr<storage::Engine>>> open_store(rocks_engine::RocksOptions options,
                                                           write_buffer::BufferOptions buffer,
@@ -47,10 +43,10 @@ Task<Result<std::unique_ptr<storage::Engine>>> open_store(rocks_engine::RocksOpt
     std::error_code left_to_open;
     if (std::filesystem::exists(options.directory, left_to_open) &&
         !std::filesystem::exists(log, left_to_open)) {
-        co_return base::fail(Errc::kInvalid,
-                             log.string() +
-                                 " is missing. It holds data, not messages: put it back, or empty "
-                                 "the data directory and join as a new node");
+        co_return fail(Errc::kInvalid,
+                       log.string() +
+                           " is missing. It holds data, not messages: put it back, or empty "
+                           "the data directory and join as a new node");
     }
     std::filesystem::create_directories(log, left_to_open);
     auto rocks = CO_TRY(co_await rocks_engine::open(world, std::move(options)));
@@ -114,7 +110,7 @@ Result<void> check_ports(const Settings& settings) {
     }
     return wrong.empty()
                ? Result<void>()
-               : base::fail(
+               : fail(
                      Errc::kInvalid,
                      wrong +
                          "; is a node running there already? If not, use another port in [listen]");
@@ -238,7 +234,7 @@ public:
         if (tls_.with_peers) {
             secrets_.keyring->serve(*node_);
             tls_.expires = [node = node_.get()] {
-                return node->certificates_expire().value_or(time::WallTime::max());
+                return node->certificates_expire().value_or(WallTime::max());
             };
         }
         node_->start([this](World& world) -> Task<void> {
@@ -258,7 +254,7 @@ public:
         return {};
     }
 
-    void wait_until_listening(time::Duration timeout) { listens_.wait_for(timeout); }
+    void wait_until_listening(Duration timeout) { listens_.wait_for(timeout); }
     void stop() { node_->stop(); }
     void kill() { node_->kill(); }
     Result<void> join() {
@@ -307,7 +303,7 @@ private:
         // HTTP clients expect idle connections to be closed.
         assembly.http.silence_max = 2min;
         assembly.resp.shutdown_grace = assembly.http.shutdown_grace =
-            assembly.cluster.shutdown_grace = std::min<time::Duration>(2s, options_.shutdown_grace);
+            assembly.cluster.shutdown_grace = std::min<Duration>(2s, options_.shutdown_grace);
         assembly.shutdown_grace = options_.shutdown_grace;
         assembly.distance_share = options_.distance_share;
         assembly.advertised = [settings, peer = node_->port()](node::Ports ports) {
@@ -482,7 +478,7 @@ Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     return std::unique_ptr<ServerNode>(new ServerNode(std::move(parts)));
 }
 
-void ServerNode::wait_until_listening(time::Duration timeout) {
+void ServerNode::wait_until_listening(Duration timeout) {
     parts_->wait_until_listening(timeout);
 }
 void ServerNode::kill() {

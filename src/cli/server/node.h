@@ -2,11 +2,6 @@
 // several: `distkv dev` does.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-#include <vector>
-
 #include "base/log.h"
 #include "http/route.h"
 #include "node/assembly.h"
@@ -29,13 +24,13 @@ struct ServerOptions {
     // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
     // Needs `start_again`.
     bool checks_for_other_clusters = false;
-    std::size_t memtable_bytes = std::size_t{64} << 20;       // At most.
-    time::Duration shutdown_grace = std::chrono::seconds(5);  // See node::AssemblyOptions.
-    double distance_share = 1;                                // Likewise.
+    std::size_t memtable_bytes = std::size_t{64} << 20;  // At most.
+    Duration shutdown_grace = std::chrono::seconds(5);   // See node::AssemblyOptions.
+    double distance_share = 1;                           // Likewise.
     // See os::NetworkOptions and os::NodeOptions.
-    std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
-    std::function<time::Duration()> wall_ahead = nullptr;
-    std::function<std::vector<http::HttpRoute>(world::World&)> more_routes = nullptr;
+    std::function<std::optional<Duration>(const os::Endpoint&)> extra_delay = nullptr;
+    std::function<Duration()> wall_ahead = nullptr;
+    std::function<std::vector<http::HttpRoute>(World&)> more_routes = nullptr;
     node::Companion companion = nullptr;  // Runs on the first reactor, while the node does.
     // All nodes run on this machine, so its clock serves as true time (clock_bound.h).
     bool shares_its_clock = false;
@@ -54,7 +49,7 @@ public:
     ServerNode& operator=(const ServerNode&) = delete;
 
     // Returns when its ports for clients are open, or after that time.
-    void wait_until_listening(time::Duration timeout);
+    void wait_until_listening(Duration timeout);
 
     void stop();
     // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.

@@ -15,8 +15,8 @@ Result<void> make_private_folder(const std::filesystem::path& folder) {
     if (std::filesystem::create_directories(folder, error)) {
         std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
     }
-    return error ? base::fail(Errc::kInvalid,
-                              "cannot make the folder " + folder.string() + ": " + error.message())
+    return error ? fail(Errc::kInvalid,
+                        "cannot make the folder " + folder.string() + ": " + error.message())
                  : Result<void>();
 }
 
@@ -31,8 +31,8 @@ Result<void> close_to_others(const std::filesystem::path& folder) {
         }
         // The node may have removed the file meanwhile.
         if (error && error != std::errc::no_such_file_or_directory && outcome) {
-            outcome = base::fail(Errc::kInvalid, "other users keep their rights to " +
-                                                     path.string() + ": " + error.message());
+            outcome = fail(Errc::kInvalid, "other users keep their rights to " + path.string() +
+                                               ": " + error.message());
         }
     };
     std::error_code ignored;
@@ -55,7 +55,7 @@ Result<void> write_private(const std::filesystem::path& file, const std::string&
     if (fd) {
         ::unlink(file.c_str());
     }
-    return base::fail(
+    return fail(
         Errc::kInvalid,
         error == EEXIST
             ? file.string() + " exists already, and is not replaced; use another name or folder"
@@ -68,8 +68,7 @@ Result<void> replace_private(const std::filesystem::path& file, const std::strin
     TRY(write_private(next, text));
     const os::Fd folder(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!folder || ::rename(next.c_str(), file.c_str()) != 0 || ::fsync(folder.get()) != 0) {
-        return base::fail(Errc::kInvalid,
-                          "cannot write " + file.string() + ": " + std::strerror(errno));
+        return fail(Errc::kInvalid, "cannot write " + file.string() + ": " + std::strerror(errno));
     }
     return {};
 }

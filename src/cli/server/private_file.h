@@ -2,9 +2,8 @@
 #pragma once
 
 #include <filesystem>
-#include <string>
 
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::cli {
 

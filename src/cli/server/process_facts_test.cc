@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <fstream>
-#include <map>
 
 #include <gtest/gtest.h>
 

@@ -4,11 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <ostream>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "cli/read_file.h"
 #include "node/joining/identity.h"
 #include "os/endpoint.h"
@@ -41,7 +39,7 @@ Task<Result<std::string>> reset(service::Service& service, std::string name) {
     const time::Budget budget = service.budget();
     if (const Result<void> current = co_await service.cluster().change_settings({}, budget);
         !current) {
-        co_return base::fail(Errc::kRetry, current.error().detail + "; nothing was changed");
+        co_return fail(Errc::kRetry, current.error().detail + "; nothing was changed");
     }
     service.users().follow();
     const service::Account* const account = service.users().find(name);
@@ -50,8 +48,8 @@ Task<Result<std::string>> reset(service::Service& service, std::string name) {
         for (const access::User* const user : service.users().all()) {
             names += " " + user->name;
         }
-        co_return base::fail(Errc::kInvalid,
-                             "there is no such user; name one of:" + names.substr(0, 2000));
+        co_return fail(Errc::kInvalid,
+                       "there is no such user; name one of:" + names.substr(0, 2000));
     }
     const std::string password = os::random_secret();
     const std::vector<std::string> rules{"on", "resetpass", ">" + password};
@@ -83,10 +81,10 @@ Task<Result<void>> answer_reset(service::Service& service, world::Stream& stream
 Result<std::string> ask_own_node(const ResetPassword& options) {
     struct stat folder{};
     if (::stat(options.data.c_str(), &folder) == 0 && folder.st_uid != ::geteuid()) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("only the node's own system user may do this; put `sudo -u "
-                                      "'#{}'` before the command",
-                                      folder.st_uid));
+        return fail(Errc::kInvalid,
+                    "only the node's own system user may do this; put `sudo -u "
+                    "'#{}'` before the command",
+                    folder.st_uid);
     }
     const node::Identity identity =
         TRY(node::decode_identity(TRY(read_config_file(options.data + "/identity"))));
@@ -96,8 +94,8 @@ Result<std::string> ask_own_node(const ResetPassword& options) {
     if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(at.data()),
                   static_cast<socklen_t>(at.size())) != 0 ||
         !os::is_own_user(socket)) {
-        return base::fail(Errc::kRetry, "no node of this system user runs on " + options.data +
-                                            " here; start it, or go into its container");
+        return fail(Errc::kRetry, "no node of this system user runs on " + options.data +
+                                      " here; start it, or go into its container");
     }
     ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     ::send(socket.get(), options.user.data(), options.user.size(), MSG_NOSIGNAL);
@@ -107,8 +105,8 @@ Result<std::string> ask_own_node(const ResetPassword& options) {
     const auto answer =
         admin::from_json<ResetAnswer>({text.data(), size < 0 ? 0 : static_cast<std::size_t>(size)});
     if (!answer || answer->password.empty()) {
-        return base::fail(Errc::kUnknown,
-                          answer ? answer->error : "the node has not answered; run this again");
+        return fail(Errc::kUnknown,
+                    answer ? answer->error : "the node has not answered; run this again");
     }
     return answer->password;
 }
@@ -116,7 +114,7 @@ Result<std::string> ask_own_node(const ResetPassword& options) {
 }  // namespace
 
 Task<void> serve_password_resets(node::Running& running, directory::Incarnation incarnation) {
-    world::World& world = running.world;
+    World& world = running.world;
     const auto listener =
         co_await world.streams().listen("local://" + reset_socket_of(incarnation));
     if (!listener) {

@@ -5,8 +5,6 @@
 // both sides ask the kernel who the other one is.
 #pragma once
 
-#include <string>
-
 #include "cli/output.h"
 #include "node/assembly.h"
 

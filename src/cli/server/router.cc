@@ -1,7 +1,5 @@
 #include "cli/server/router.h"
 
-#include <optional>
-
 #include "admin/http_call.h"
 #include "cli/arguments.h"
 #include "cli/login.h"
@@ -13,36 +11,33 @@
 
 namespace distkv::cli {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 // As for other verbs, a node without a scheme speaks TLS if an authority is named.
 Result<node::ProxiedNode> parse_routed_node(const std::string& text, const Router& options) {
     if (text.contains('@') && text.find(':') < text.rfind('@')) {
-        return base::fail(Errc::kInvalid,
-                          "the URL of a node takes no user or password; each client sends its own");
+        return fail(Errc::kInvalid,
+                    "the URL of a node takes no user or password; each client sends its own");
     }
     const std::size_t equals = text.find('=');
     const auto url = parse_server_url(equals == std::string::npos ? "" : text.substr(equals + 1));
     if (!url || url->is_redis() || !url->user.empty()) {
-        return base::fail(
-            Errc::kInvalid,
-            in_quotes(text) + " is not a node; use one like us-east=https://10.0.0.1:8009");
+        return fail(Errc::kInvalid,
+                    in_quotes(text) + " is not a node; use one like us-east=https://10.0.0.1:8009");
     }
     const std::string region = text.substr(0, equals);
     const std::size_t at = region.find('@');
     const auto place = geo::locate(at == std::string::npos ? region : region.substr(at + 1));
     if (!place) {
-        return base::fail(Errc::kInvalid, in_quotes(text) + ": " + place.error().detail);
+        return fail(Errc::kInvalid, in_quotes(text) + ": " + place.error().detail);
     }
     const std::string host = TRY(os::parse_endpoint(url->address)).host;
     const bool has_tls = url->scheme.empty() ? !or_variable(options.ca, "DISTKV_CA").empty()
                                              : url->scheme == "https";
     if (!has_tls && !node::is_loopback(host) && !options.insecure) {
-        return base::fail(Errc::kInvalid, "passwords would travel to " + url->address +
-                                              " in the clear; use https://, or --insecure if the "
-                                              "network is trusted");
+        return fail(Errc::kInvalid, "passwords would travel to " + url->address +
+                                        " in the clear; use https://, or --insecure if the "
+                                        "network is trusted");
     }
     return node::ProxiedNode{.region = geo::spelled(region.substr(0, at)),
                              .at = *place,
@@ -53,8 +48,8 @@ Result<node::ProxiedNode> parse_routed_node(const std::string& text, const Route
 // Returns the address in numbers, so that the one that was judged is the one that is opened.
 Result<std::string> endpoint_of_router(const Router& options) {
     if (options.listen_cert.empty() != options.listen_key.empty()) {
-        return base::fail(Errc::kInvalid,
-                          "a certificate needs its key; give both --listen-cert and --listen-key");
+        return fail(Errc::kInvalid,
+                    "a certificate needs its key; give both --listen-cert and --listen-key");
     }
     const auto addresses = TRY(os::resolve(TRY(os::parse_endpoint(options.listen))));
     std::string address = to_string(addresses.front());
@@ -62,16 +57,15 @@ Result<std::string> endpoint_of_router(const Router& options) {
         return std::string(admin::kTlsScheme) + address;
     }
     if (!address.starts_with("127.") && !address.starts_with("[::1]") && !options.insecure) {
-        return base::fail(Errc::kInvalid,
-                          "other machines can reach " + address +
-                              ", and their passwords would travel in the clear; use --listen-cert "
-                              "and --listen-key, or --insecure if the network is trusted");
+        return fail(Errc::kInvalid,
+                    "other machines can reach " + address +
+                        ", and their passwords would travel in the clear; use --listen-cert "
+                        "and --listen-key, or --insecure if the network is trusted");
     }
     return address;
 }
 
-Task<void> reload_router_certificates(world::World& world, os::Node& process,
-                                      world::Signal& hung_up) {
+Task<void> reload_router_certificates(World& world, os::Node& process, world::Signal& hung_up) {
     for (;;) {
         co_await hung_up.wait();
         const auto reloaded = co_await world::off_reactor(
@@ -86,7 +80,7 @@ Task<void> reload_router_certificates(world::World& world, os::Node& process,
 
 }  // namespace
 
-Task<Result<void>> route_until_stopped(world::World& world, node::RegionProxy& proxy) {
+Task<Result<void>> route_until_stopped(World& world, node::RegionProxy& proxy) {
     CO_TRY(co_await proxy.start());
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
@@ -117,7 +111,7 @@ Result<Exit> run_router(const Router& options, const Output& output) {
              }
          }}));
     Result<void> outcome;
-    process->start([&](world::World& world) -> Task<void> {
+    process->start([&](World& world) -> Task<void> {
         node::RegionProxy proxy(
             world,
             {.endpoint = *endpoint, .connections_max = options.connections, .silence_max = 2min},

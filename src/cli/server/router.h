@@ -1,10 +1,6 @@
 // `distkv router`: one HTTP port in front of nodes of several regions, as a process of its own.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 #include "node/clients/region_proxy.h"
 
@@ -24,6 +20,6 @@ struct Router {
 Result<Exit> run_router(const Router& options, const Output& output);
 
 // Fails if the port cannot be opened.
-Task<Result<void>> route_until_stopped(world::World& world, node::RegionProxy& proxy);
+Task<Result<void>> route_until_stopped(World& world, node::RegionProxy& proxy);
 
 }  // namespace distkv::cli

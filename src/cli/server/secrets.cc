@@ -33,10 +33,10 @@ Result<os::Credentials> first_authority(const Settings& settings, const node::Me
     if (member.node == kFounder && member.seats.size() <= 1) {
         return make_cluster_authority();
     }
-    return base::fail(Errc::kInvalid,
-                      "this node needs TLS now, and its cluster has no authority; make one with "
-                      "`distkv cert create`, name it in tls.ca and tls.ca_key on all nodes, and "
-                      "restart them together");
+    return fail(Errc::kInvalid,
+                "this node needs TLS now, and its cluster has no authority; make one with "
+                "`distkv cert create`, name it in tls.ca and tls.ca_key on all nodes, and "
+                "restart them together");
 }
 
 }  // namespace
@@ -88,8 +88,7 @@ Result<void> make_secrets(const Settings& settings) {
     return save_secrets(settings, secrets, kFounder);
 }
 
-Result<void> save_secrets(const Settings& settings, const ClusterSecrets& secrets,
-                          base::NodeId node) {
+Result<void> save_secrets(const Settings& settings, const ClusterSecrets& secrets, NodeId node) {
     if (settings.makes_its_certificate() && !secrets.authority.empty()) {
         TRY(FileKeyring(settings, node).begin({secrets.authority, secrets.authority_key}));
     }
@@ -138,7 +137,7 @@ Result<std::string> read_secret(const std::string& file) {
     std::string text = TRY(read_config_file(file));
     text.erase(text.find_last_not_of("\r\n") + 1);
     if (text.empty()) {
-        return base::fail(Errc::kInvalid, file + " is empty; it must hold a secret");
+        return fail(Errc::kInvalid, file + " is empty; it must hold a secret");
     }
     return text;
 }

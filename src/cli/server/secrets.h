@@ -8,8 +8,6 @@
 // All functions block.
 #pragma once
 
-#include <string>
-
 #include "cli/server/keyring.h"
 #include "node/joining/admission.h"
 #include "node/joining/identity.h"
@@ -27,7 +25,7 @@ Result<void> check_tls_settings(const node::Settings& settings);
 Result<void> make_secrets(const node::Settings& settings);  // For a founder.
 // Afterwards the node has a certificate only if the secrets include the authority's key.
 Result<void> save_secrets(const node::Settings& settings, const node::ClusterSecrets& secrets,
-                          base::NodeId node);
+                          NodeId node);
 
 struct OpenSecrets {
     node::Admission admission;

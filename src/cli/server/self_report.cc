@@ -1,11 +1,8 @@
 #include "cli/server/self_report.h"
 
-#include <algorithm>
-#include <deque>
 #include <mutex>
 
 #include "admin/api/operation.h"
-#include "base/format.h"
 #include "base/version.h"
 #include "directory/places/pins.h"
 

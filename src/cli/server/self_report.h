@@ -2,10 +2,6 @@
 // end of its log. None of it has keys, values or secrets.
 #pragma once
 
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "base/log.h"
 #include "http/route.h"
 #include "node/assembly.h"

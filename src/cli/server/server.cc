@@ -3,8 +3,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <string_view>
-
 #include "cli/dev/faults.h"
 #include "cli/login.h"
 #include "cli/read_file.h"
@@ -55,7 +53,7 @@ Exit complain_of_settings(const Output& output, std::string_view mistakes) {
 }
 
 // A service manager starts the node again, unless the exit code blames its files.
-Exit complain_of_failure(const Output& output, const base::Error& why) {
+Exit complain_of_failure(const Output& output, const Error& why) {
     const bool blames_files =
         why.detail.contains(control::kKnowsMore) || why.detail.contains(control::kIsOutgrown);
     return complain(output, blames_files ? Exit::kBadUsage : Exit::kRefused, why.detail);
@@ -67,14 +65,14 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
         return complain_of_settings(output, settings.error().detail);
     }
     base::LogDial dial(settings->log_level);
-    const auto node = ServerNode::start(
-        {.settings = *settings,
-         .log_dial = dial,
-         .stop_on_signals = true,
-         .read_again = [&options] { return read_settings(options); },
-         .start_again = [&again] { again = true; },
-         .checks_for_other_clusters = true,
-         .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});
+    const auto node =
+        ServerNode::start({.settings = *settings,
+                           .log_dial = dial,
+                           .stop_on_signals = true,
+                           .read_again = [&options] { return read_settings(options); },
+                           .start_again = [&again] { again = true; },
+                           .checks_for_other_clusters = true,
+                           .more_routes = [](World&) { return fault_routes(nullptr, nullptr); }});
     if (!node) {
         return complain_of_failure(output, node.error());
     }

@@ -1,9 +1,6 @@
 // `distkv server`: a node of a cluster.
 #pragma once
 
-#include <map>
-#include <string>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

@@ -1,12 +1,8 @@
 #include "cli/server/verbs.h"
 
 #include <ranges>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include "admin/api/cluster.h"
-#include "base/limits.h"
 #include "cli/dev/dev.h"
 #include "cli/help_text.h"
 #include "cli/options.h"
@@ -32,8 +28,8 @@ Result<node::ClientNetworks> parse_networks(const std::string& text) {
     }
     auto networks = node::parse_client_networks(each);
     return networks ? std::move(networks)
-                    : base::fail(Errc::kInvalid,
-                                 in_quotes(text) + " is not valid; use " + networks.error().detail);
+                    : fail(Errc::kInvalid,
+                           in_quotes(text) + " is not valid; use " + networks.error().detail);
 }
 
 void add_init_verb(Verb program) {
@@ -98,8 +94,8 @@ void add_dev_verb(Verb program) {
                 [](const std::string& text) -> Result<std::uint64_t> {
                     return text == "1" || text == "3"
                                ? Result<std::uint64_t>(text == "1" ? 1 : 3)
-                               : base::fail(Errc::kInvalid,
-                                            in_quotes(text) + " is not valid; use 1 or 3");
+                               : fail(Errc::kInvalid,
+                                      in_quotes(text) + " is not valid; use 1 or 3");
                 })
         .parsed(
             {"--wan", "real|none|FACTOR"}, into.wan,

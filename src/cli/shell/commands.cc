@@ -1,9 +1,5 @@
 #include "cli/shell/commands.h"
 
-#include <algorithm>
-#include <map>
-
-#include "base/format.h"
 #include "cli/arguments.h"
 #include "commands/words.h"
 #include "resp/command_table.h"
@@ -82,8 +78,8 @@ Result<CommandWords> words_of_line(std::string line) {
             case kEnd:
                 return words;
             case kUnbalancedQuotes:
-                return base::fail(Errc::kInvalid,
-                                  "a quote is not closed, or no blank follows it; write \"a b\"");
+                return fail(Errc::kInvalid,
+                            "a quote is not closed, or no blank follows it; write \"a b\"");
         }
     }
 }

@@ -3,12 +3,6 @@
 // was typed.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "cli/resp_link.h"
 
 namespace distkv::cli {

@@ -2,13 +2,10 @@
 
 #include <histedit.h>
 
-#include <algorithm>
 #include <clocale>
 #include <csignal>
 #include <cstdio>
-#include <utility>
 
-#include "base/check.h"
 #include "cli/shell/commands.h"
 #include "cli/text/table.h"
 

@@ -2,9 +2,7 @@
 // libedit.
 #pragma once
 
-#include <memory>
-#include <optional>
-#include <string>
+#include "base/prelude.h"
 
 namespace distkv::cli {
 

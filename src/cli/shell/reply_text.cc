@@ -3,7 +3,6 @@
 #include <cmath>
 #include <ranges>
 
-#include "base/format.h"
 #include "cli/text/table.h"
 #include "wire/base64.h"
 #include "wire/json_string.h"

@@ -1,8 +1,6 @@
 // Replies as text, in three forms. Only the first is safe for a terminal.
 #pragma once
 
-#include <string>
-
 #include "wire/json.h"
 #include "wire/resp/resp_reply.h"
 

@@ -1,10 +1,7 @@
 #include "cli/shell/session.h"
 
-#include <algorithm>
 #include <ostream>
-#include <utility>
 
-#include "base/format.h"
 #include "cli/shell/commands.h"
 #include "cli/shell/editor.h"
 #include "cli/shell/reply_text.h"
@@ -14,16 +11,14 @@
 
 namespace distkv::cli {
 
-using base::fail;
 using wire::Json;
 using wire::RespValue;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLookForInterruptEvery = 50ms;
-constexpr time::Duration kCatchUpWithin = 2ms;
-constexpr time::Duration kLastReplyWithin = 2s;
+constexpr Duration kLookForInterruptEvery = 50ms;
+constexpr Duration kCatchUpWithin = 2ms;
+constexpr Duration kLastReplyWithin = 2s;
 
 // Commands whose effect a new connection gets too.
 constexpr std::string_view kSettingCommands[] = {
@@ -104,7 +99,7 @@ Task<Result<void>> ShellSession::connect() {
     co_return link_ ? Result<void>() : outcome;
 }
 
-std::unexpected<base::Error> ShellSession::lose(const std::string& why) {
+std::unexpected<Error> ShellSession::lose(const std::string& why) {
     link_.reset();
     has_lost_transaction_ = has_lost_transaction_ || is_in_multi_ || is_watching_ || has_begun_;
     is_in_multi_ = is_watching_ = has_begun_ = false;
@@ -164,7 +159,7 @@ Task<Result<void>> ShellSession::run(CommandWords words) {
 Task<Result<void>> ShellSession::execute(CommandWords words) {
     const auto longer =
         certifies_ && !is_in_multi_ && !has_begun_ ? with_certificate(words) : std::nullopt;
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     const RespValue whole = CO_TRY(co_await exchange(longer ? *longer : words, words));
     const bool is_pair = longer && whole.items.size() == 2;
     const RespValue& reply = is_pair ? whole.items[0] : whole;

@@ -5,10 +5,6 @@
 // carried over, so its remaining commands are refused.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "cli/resp_link.h"
 
 namespace distkv::cli {
@@ -21,7 +17,7 @@ public:
         std::vector<CommandWords> settings;  // Each connection begins with these commands.
         bool is_interactive = false;
     };
-    ShellSession(world::World& world, Options options, const Output& output)
+    ShellSession(World& world, Options options, const Output& output)
         : world_(world), options_(std::move(options)), output_(output) {}
 
     // Does nothing if it is connected. After a lost connection it says what is gone.
@@ -43,15 +39,15 @@ private:
     Task<Result<void>> stop_listening(std::string command);
     [[nodiscard]] bool has_begun_after(const CommandWords& words) const;
     void note_effect(const CommandWords& words, const wire::RespValue& reply);
-    std::unexpected<base::Error> lose(const std::string& why);
+    std::unexpected<Error> lose(const std::string& why);
 
     struct Answered {
-        time::Duration after;
+        Duration after;
         const wire::RespValue* certificate = nullptr;
     };
     void print(const wire::RespValue& reply, std::optional<Answered> answered = {}) const;
 
-    world::World& world_;
+    World& world_;
     Options options_;
     const Output& output_;
     std::optional<RespLink> link_;

@@ -4,7 +4,6 @@
 #include <ostream>
 
 #include "admin/api/cluster.h"
-#include "base/format.h"
 #include "cli/admin/admin_client.h"
 #include "cli/dev/beacon.h"
 #include "cli/shell/commands.h"
@@ -16,8 +15,6 @@
 #include "service/consistency.h"
 
 namespace distkv::cli {
-
-using base::fail;
 
 namespace {
 
@@ -175,7 +172,7 @@ bool is_interactive(const ShellOptions& options, const Output& output) {
     return options.command.empty() && output.in_terminal && output.out_colours;
 }
 
-Task<Result<void>> serve_shell(world::World& world, const ShellOptions& options, ShellTarget target,
+Task<Result<void>> serve_shell(World& world, const ShellOptions& options, ShellTarget target,
                                Login login, const Output& output) {
     if (target.nodes.empty()) {
         const AdminClient client(world, target.url.address, login, output);
@@ -204,7 +201,7 @@ Result<Exit> run_shell(const ShellOptions& options, const Output& output) {
     const auto node = TRY(calling_node(login));
     Result<void> outcome;
     // The reactor has only this task, which may therefore block while it waits for a line.
-    node->start([&](world::World& world) -> Task<void> {
+    node->start([&](World& world) -> Task<void> {
         allow_terminal_signals();
         outcome = co_await serve_shell(world, options, target, login, output);
     });

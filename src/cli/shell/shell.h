@@ -1,9 +1,6 @@
 // `distkv cli`: sends commands to a server, from a person, from its arguments or from a pipe.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "cli/login.h"
 #include "cli/options.h"
 #include "cli/resp_link.h"

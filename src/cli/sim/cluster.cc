@@ -1,9 +1,5 @@
 #include "cli/sim/cluster.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "scenario/cluster/run.h"
 
 namespace distkv::cli {

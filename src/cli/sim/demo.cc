@@ -1,10 +1,7 @@
 #include "cli/sim/demo.h"
 
 #include <iomanip>
-#include <map>
 #include <ostream>
-#include <string>
-#include <utility>
 
 #include "cli/text/number_text.h"
 #include "cli/text/stopwatch.h"
@@ -14,9 +11,6 @@
 
 namespace distkv::cli {
 namespace {
-
-using base::NodeId;
-using namespace std::chrono_literals;
 
 constexpr NodeId kVirginia{1};
 constexpr NodeId kTokyo{3};

@@ -1,8 +1,6 @@
 // `distkv sim demo`: one run of whole nodes with a fixed plan of faults, told for people.
 #pragma once
 
-#include <cstdint>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

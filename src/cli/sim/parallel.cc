@@ -1,17 +1,12 @@
 #include "cli/sim/parallel.h"
 
-#include <algorithm>
 #include <atomic>
-#include <memory>
 #include <semaphore>
-#include <vector>
 
 #include "os/worker.h"
 
 namespace distkv::cli {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr auto kLookEvery = 100ms;
 

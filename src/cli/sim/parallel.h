@@ -2,9 +2,6 @@
 // nothing, so the result cannot depend on how many run at a time.
 #pragma once
 
-#include <cstddef>
-#include <functional>
-
 #include "sim/report.h"
 
 namespace distkv::cli {

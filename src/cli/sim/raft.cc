@@ -1,7 +1,5 @@
 #include "cli/sim/raft.h"
 
-#include <utility>
-
 #include "scenario/raft/run.h"
 #include "sim/weather.h"
 

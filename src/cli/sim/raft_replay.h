@@ -1,8 +1,6 @@
 // `distkv raft replay`: a group of consensus cores does, line by line, what a file says.
 #pragma once
 
-#include <string>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

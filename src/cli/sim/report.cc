@@ -1,9 +1,7 @@
 #include "cli/sim/report.h"
 
-#include <algorithm>
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/arguments.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -22,7 +20,7 @@ constexpr std::size_t kViolationsShown = 10;
 // The width of the names in front of figures.
 constexpr std::size_t kFigureWidth = 20;
 
-double per_second(double amount, time::Duration wall) {
+double per_second(double amount, Duration wall) {
     return amount / std::max(time::to_seconds(wall), 1e-6);
 }
 

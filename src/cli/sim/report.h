@@ -2,9 +2,6 @@
 // verdict.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "cli/sim/swarm.h"
 #include "sim/report.h"
 
@@ -14,7 +11,7 @@ struct SwarmSummary {
     const SwarmOptions& options;
     const Scenario& scenario;
     sim::SwarmReport swarm;
-    time::Duration wall{};
+    Duration wall{};
 };
 
 // One seed, as a line of JSON.

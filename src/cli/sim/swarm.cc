@@ -1,9 +1,7 @@
 #include "cli/sim/swarm.h"
 
-#include <algorithm>
 #include <fstream>
 #include <ostream>
-#include <utility>
 
 #include "cli/arguments.h"
 #include "cli/sim/parallel.h"
@@ -14,8 +12,6 @@
 
 namespace distkv::cli {
 namespace {
-
-using base::fail;
 
 Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     if (options.length < scenario.length_min) {

@@ -2,11 +2,6 @@
 // `distkv sim` share this.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <string>
-#include <vector>
-
 #include "cli/output.h"
 #include "sim/report.h"
 #include "sim/trace.h"
@@ -17,7 +12,7 @@ namespace distkv::cli {
 struct SwarmOptions {
     std::uint64_t seed = 1;
     std::uint64_t seeds = 1;
-    time::Duration length = std::chrono::seconds(60);
+    Duration length = std::chrono::seconds(60);
     std::size_t jobs = 2;
     bool calm = false;
     bool strict = false;
@@ -27,14 +22,14 @@ struct SwarmOptions {
 
 // Each bounds the work or the memory that one command may ask for.
 inline constexpr std::uint64_t kSeedsMax = 1'000'000;
-inline constexpr time::Duration kSimulatedMin = std::chrono::seconds(60);
-inline constexpr time::Duration kSimulatedMax = std::chrono::hours(24);
+inline constexpr Duration kSimulatedMin = std::chrono::seconds(60);
+inline constexpr Duration kSimulatedMax = std::chrono::hours(24);
 inline constexpr std::size_t kJobsMax = 256;  // At most one job per core is used.
 
 struct Scenario {
     std::string name;
     std::string size;  // "5 nodes"
-    time::Duration length_min{};
+    Duration length_min{};
     std::string length_why;  // Less is too short for ...
 
     // Runs on any thread. `lines` takes the trace, if one is written.

@@ -18,7 +18,6 @@ namespace distkv::cli {
 namespace {
 
 namespace json = boost::json;
-using namespace std::chrono_literals;
 
 // A file of this process alone.
 std::string scratch(const std::string& name) {

@@ -1,9 +1,7 @@
 #include "cli/text/number_text.h"
 
-#include <array>
 #include <cstdlib>
 
-#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::cli {
@@ -40,19 +38,17 @@ std::string counted(std::uint64_t number, const char* noun) {
     return grouped(number) + " " + noun + (number == 1 ? "" : "s");
 }
 
-std::string short_text(time::Duration duration) {
-    using namespace std::chrono_literals;
+std::string short_text(Duration duration) {
     // Keeps one decimal of the unit that to_text() will choose.
     std::int64_t step = 1;
-    for (const time::Duration unit :
-         {time::Duration(1us), time::Duration(1ms), time::Duration(1s)}) {
+    for (const Duration unit : {Duration(1us), Duration(1ms), Duration(1s)}) {
         if (std::llabs(duration.count()) >= unit.count()) {
             step = unit.count() / 10;
         }
     }
     const std::int64_t half = duration.count() < 0 ? -step / 2 : step / 2;
-    const time::Duration rounded((duration.count() + half) / step * step);
-    if (std::llabs(rounded.count()) < time::Duration(1min).count()) {
+    const Duration rounded((duration.count() + half) / step * step);
+    if (std::llabs(rounded.count()) < Duration(1min).count()) {
         return time::to_text(rounded);
     }
     const std::int64_t minutes = rounded / 1min;

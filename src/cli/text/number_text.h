@@ -1,9 +1,6 @@
 // Numbers as people read them: "1,234,567", "5,452 km", "12.3".
 #pragma once
 
-#include <cstdint>
-#include <string>
-
 #include "time/instant.h"
 
 namespace distkv::cli {
@@ -19,6 +16,6 @@ std::string size_text(std::uint64_t bytes);
 std::string counted(std::uint64_t number, const char* noun);
 
 // Keeps only the leading digits: "71.3ms", "1.2s", "20m14s". exact_text() is for machines.
-std::string short_text(time::Duration duration);
+std::string short_text(Duration duration);
 
 }  // namespace distkv::cli

@@ -2,21 +2,18 @@
 
 #include <ostream>
 
-#include "base/format.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr time::Duration kRedrawEvery = 200ms;
-constexpr time::Duration kLineEvery = 30s;
+constexpr Duration kRedrawEvery = 200ms;
+constexpr Duration kLineEvery = 30s;
 constexpr std::uint64_t kBarWidth = 28;
 constexpr std::size_t kLineWidth = 79;  // A line that wraps cannot be drawn over.
 
-std::string minutes_seconds(time::Duration duration) {
+std::string minutes_seconds(Duration duration) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
     return fmt::format("{}m{}{}s", seconds / 60, seconds % 60 < 10 ? "0" : "", seconds % 60);
 }
@@ -29,7 +26,7 @@ Progress::~Progress() {
     }
 }
 
-bool Progress::is_due(time::Duration elapsed) {
+bool Progress::is_due(Duration elapsed) {
     if (elapsed < next_) {
         return false;
     }
@@ -37,7 +34,7 @@ bool Progress::is_due(time::Duration elapsed) {
     return true;
 }
 
-void Progress::show(std::uint64_t done, time::Duration elapsed) {
+void Progress::show(std::uint64_t done, Duration elapsed) {
     if (!is_due(elapsed)) {
         return;
     }
@@ -46,15 +43,14 @@ void Progress::show(std::uint64_t done, time::Duration elapsed) {
     if (done > 0 && done < total_) {
         const double left = static_cast<double>(elapsed.count()) *
                             static_cast<double>(total_ - done) / static_cast<double>(done);
-        line +=
-            ", about " + minutes_seconds(time::Duration(static_cast<std::int64_t>(left))) + " left";
+        line += ", about " + minutes_seconds(Duration(static_cast<std::int64_t>(left))) + " left";
     }
     const std::uint64_t filled = total_ == 0 ? 0 : kBarWidth * done / total_;
     const std::string bar = std::string(filled, '#') + std::string(kBarWidth - filled, '.');
     draw(output_.err_terminal ? "[" + bar + "] " + line : line);
 }
 
-void Progress::say(std::string_view words, time::Duration elapsed) {
+void Progress::say(std::string_view words, Duration elapsed) {
     if (is_due(elapsed)) {
         const std::string line = what_ + ", " + minutes_seconds(elapsed) + ": " + printable(words);
         draw(output_.err_terminal ? line.substr(0, kLineWidth) : line);

@@ -2,10 +2,6 @@
 // elsewhere a line now and then. Always on the error stream, so that results stay clean.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-
 #include "cli/output.h"
 #include "time/instant.h"
 
@@ -21,18 +17,18 @@ public:
     Progress& operator=(const Progress&) = delete;
 
     // Call it often; it draws only now and then.
-    void show(std::uint64_t done, time::Duration elapsed);
+    void show(std::uint64_t done, Duration elapsed);
     // Instead of show(), for work that is better told in words than by a count.
-    void say(std::string_view words, time::Duration elapsed);
+    void say(std::string_view words, Duration elapsed);
 
 private:
-    bool is_due(time::Duration elapsed);
+    bool is_due(Duration elapsed);
     void draw(const std::string& line);
 
     const Output& output_;
     std::string what_;
     std::uint64_t total_;
-    time::Duration next_ = time::Duration(2'000'000'000);
+    Duration next_ = Duration(2'000'000'000);
     bool drawn_ = false;
 };
 

@@ -1,11 +1,9 @@
 #include "cli/text/stopwatch.h"
 
-#include <chrono>
-
 namespace distkv::cli {
 namespace {
 
-time::Duration since_boot() {
+Duration since_boot() {
     return std::chrono::steady_clock::now().time_since_epoch();
 }
 
@@ -13,7 +11,7 @@ time::Duration since_boot() {
 
 Stopwatch::Stopwatch() : began_(since_boot()) {}
 
-time::Duration Stopwatch::elapsed() const {
+Duration Stopwatch::elapsed() const {
     return since_boot() - began_;
 }
 

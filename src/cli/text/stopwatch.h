@@ -8,10 +8,10 @@ namespace distkv::cli {
 class Stopwatch {
 public:
     Stopwatch();
-    [[nodiscard]] time::Duration elapsed() const;
+    [[nodiscard]] Duration elapsed() const;
 
 private:
-    time::Duration began_;
+    Duration began_;
 };
 
 }  // namespace distkv::cli

@@ -1,9 +1,6 @@
 #include "cli/text/table.h"
 
-#include <algorithm>
 #include <ostream>
-
-#include "base/check.h"
 
 namespace distkv::cli {
 namespace {

@@ -2,12 +2,6 @@
 // under the titles. Widths are counted in screen columns, not in bytes.
 #pragma once
 
-#include <cstdint>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "cli/output.h"
 
 namespace distkv::cli {

@@ -9,8 +9,6 @@
 namespace distkv::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Table, WidthsAreThoseOfTheScreen) {
     EXPECT_EQ(display_width("abc"), 3U);
     EXPECT_EQ(display_width("São"), 3U);

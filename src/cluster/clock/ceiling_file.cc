@@ -1,9 +1,5 @@
 #include "clock/ceiling_file.h"
 
-#include <algorithm>
-#include <optional>
-#include <utility>
-
 #include "base/codec.h"
 #include "base/crc32c.h"
 
@@ -16,7 +12,7 @@ constexpr std::size_t kFileBytesMax = 64;
 
 }  // namespace
 
-Bytes encode_ceiling(time::Hlc ceiling) {
+Bytes encode_ceiling(Hlc ceiling) {
     base::Encoder out;
     out.fixed(kVersion);
     ceiling.encode(out);
@@ -24,28 +20,27 @@ Bytes encode_ceiling(time::Hlc ceiling) {
     return std::move(out).take();
 }
 
-Result<time::Hlc> decode_ceiling(ByteView bytes) {
+Result<Hlc> decode_ceiling(ByteView bytes) {
     base::Decoder in(bytes);
     static_cast<void>(TRY(in.version(kVersion)));  // There is only one so far.
-    const time::Hlc ceiling = TRY(time::Hlc::decode(in));
+    const Hlc ceiling = TRY(Hlc::decode(in));
     const std::uint32_t expected = base::crc32c(bytes.substr(0, bytes.size() - in.rest().size()));
     const std::uint32_t found = TRY(in.fixed<std::uint32_t>());
     TRY(in.finish());
     if (found != expected) {
-        return base::fail(Errc::kCorrupt,
-                          "the checksum of the clock's saved upper bound does not match");
+        return fail(Errc::kCorrupt, "the checksum of the clock's saved upper bound does not match");
     }
     return ceiling;
 }
 
-CeilingFile::CeilingFile(world::World& world, const std::string& name)
+CeilingFile::CeilingFile(World& world, const std::string& name)
     : world_(world), copies_{name + ".a", name + ".b", name + ".c"} {}
 
-Task<Result<time::Hlc>> CeilingFile::load() {
-    std::optional<time::Hlc> highest;
+Task<Result<Hlc>> CeilingFile::load() {
+    std::optional<Hlc> highest;
     std::string damage;
     for (const std::string& copy : copies_) {
-        const Result<time::Hlc> found = co_await load_copy(copy);
+        const Result<Hlc> found = co_await load_copy(copy);
         if (found) {
             highest = std::max(highest.value_or(*found), *found);
         } else if (found.error().code != Errc::kNotFound) {
@@ -53,20 +48,20 @@ Task<Result<time::Hlc>> CeilingFile::load() {
         }
     }
     if (highest || damage.empty()) {
-        co_return highest.value_or(time::Hlc{});
+        co_return highest.value_or(Hlc{});
     }
-    co_return base::fail(Errc::kCorrupt, "no copy of the clock's saved upper bound can be read (" +
-                                             damage +
-                                             "): without it this node's clock could go back. "
-                                             "Restore the file, or join as a new node");
+    co_return fail(Errc::kCorrupt, "no copy of the clock's saved upper bound can be read (" +
+                                       damage +
+                                       "): without it this node's clock could go back. "
+                                       "Restore the file, or join as a new node");
 }
 
-Task<Result<time::Hlc>> CeilingFile::load_copy(std::string path) {
+Task<Result<Hlc>> CeilingFile::load_copy(std::string path) {
     const Bytes bytes = CO_TRY(co_await world_.disk().read_all(std::move(path), kFileBytesMax));
     co_return decode_ceiling(bytes);
 }
 
-Task<Result<void>> CeilingFile::save(time::Hlc ceiling) {
+Task<Result<void>> CeilingFile::save(Hlc ceiling) {
     const bool is_in_place = std::exchange(are_whole_, false);
     const Bytes bytes = encode_ceiling(ceiling);
     for (const std::string& copy : copies_) {

@@ -11,9 +11,6 @@
 // copy, which is why there is a third: two then remain. Release 1.0 knows only the first two.
 #pragma once
 
-#include <string>
-
-#include "base/result.h"
 #include "time/hlc.h"
 #include "world/world.h"
 
@@ -22,25 +19,25 @@ namespace distkv::clock {
 class CeilingFile {
 public:
     // `name`: the file's name without the ending of the copy.
-    CeilingFile(world::World& world, const std::string& name);
+    CeilingFile(World& world, const std::string& name);
 
     // Returns zero if no copy exists. Fails with kCorrupt if none can be read: it is then
     // unknown how far the clock had come, and the node must not stamp.
-    Task<Result<time::Hlc>> load();
+    Task<Result<Hlc>> load();
 
     // On an error each copy may hold either ceiling; the old one still counts.
-    Task<Result<void>> save(time::Hlc ceiling);
+    Task<Result<void>> save(Hlc ceiling);
 
 private:
-    Task<Result<time::Hlc>> load_copy(std::string path);
+    Task<Result<Hlc>> load_copy(std::string path);
     Task<Result<void>> overwrite(std::string path, Bytes bytes);
 
-    world::World& world_;
+    World& world_;
     std::string copies_[3];
     bool are_whole_ = false;  // The last save() of this start has succeeded.
 };
 
-Bytes encode_ceiling(time::Hlc ceiling);
-Result<time::Hlc> decode_ceiling(ByteView bytes);
+Bytes encode_ceiling(Hlc ceiling);
+Result<Hlc> decode_ceiling(ByteView bytes);
 
 }  // namespace distkv::clock

@@ -1,8 +1,6 @@
 // The durable ceiling under crashes and damage.
 #include "clock/ceiling_file.h"
 
-#include <functional>
-
 #include <gtest/gtest.h>
 
 #include "base/digits.h"
@@ -12,13 +10,11 @@ namespace distkv::clock {
 namespace {
 
 using sim::Planet;
-using world::World;
-using namespace std::chrono_literals;
 
 TEST(CeilingFile, AfterACrashAtAnyMomentItHoldsWhatWasPromisedOrLater) {
     for (std::uint64_t seed = 0; seed < 300; ++seed) {
-        time::Hlc promised;
-        time::Hlc asked;
+        Hlc promised;
+        Hlc asked;
         int starts = 0;
         Planet planet(sim::one_calm_node(20s, seed), [&](World& world) -> Task<void> {
             CeilingFile file(world, "clock");
@@ -29,15 +25,15 @@ TEST(CeilingFile, AfterACrashAtAnyMomentItHoldsWhatWasPromisedOrLater) {
                 EXPECT_LE(*found, asked) << "seed " << seed;
                 co_await world.sleep_for(1h);
             }
-            EXPECT_EQ(*found, time::Hlc{});
+            EXPECT_EQ(*found, Hlc{});
             for (;;) {
-                asked = time::Hlc{asked.word + 1};
+                asked = Hlc{asked.word + 1};
                 EXPECT_TRUE((co_await file.save(asked)).has_value());
                 promised = asked;
             }
         });
         sim::Node& node = planet.node({1});
-        const time::Duration crash_after = 100us + time::Duration(17us) * seed;
+        const Duration crash_after = 100us + Duration(17us) * seed;
         planet.stage().events.schedule_in(crash_after, [&node] { node.crash(); });
         planet.stage().events.schedule_in(crash_after + 1s, [&node] { node.start(); });
         planet.run();
@@ -48,7 +44,7 @@ TEST(CeilingFile, AfterACrashAtAnyMomentItHoldsWhatWasPromisedOrLater) {
 TEST(CeilingFile, WhatWasPromisedOnAFailingDiskOutlastsAFurtherDamage) {
     int promises = 0;
     for (std::uint64_t seed = 0; seed < 200; ++seed) {
-        time::Hlc promised;
+        Hlc promised;
         int starts = 0;
         sim::PlanetOptions options = sim::one_calm_node(20s, seed);
         options.weather->disk_write_error_ppm = 100'000;
@@ -56,7 +52,7 @@ TEST(CeilingFile, WhatWasPromisedOnAFailingDiskOutlastsAFurtherDamage) {
             CeilingFile file(world, "clock");
             if (++starts > 1) {
                 const auto found = co_await file.load();
-                EXPECT_GE(found.value_or(time::Hlc{}), promised) << "seed " << seed;
+                EXPECT_GE(found.value_or(Hlc{}), promised) << "seed " << seed;
                 co_await world.sleep_for(1h);
             }
             for (std::uint64_t asked = 1;; ++asked) {
@@ -70,7 +66,7 @@ TEST(CeilingFile, WhatWasPromisedOnAFailingDiskOutlastsAFurtherDamage) {
         sim::Node& node = planet.node({1});
         planet.stage().events.schedule_in(1s, [&] {
             node.crash();
-            static_cast<void>(promised == time::Hlc{} || node.disk().flip_bit());
+            static_cast<void>(promised == Hlc{} || node.disk().flip_bit());
             node.start();
         });
         planet.run();
@@ -81,7 +77,7 @@ TEST(CeilingFile, WhatWasPromisedOnAFailingDiskOutlastsAFurtherDamage) {
 
 // Loads after `flips` bits were flipped at random places of the saved copies.
 void load_after_flips(std::uint64_t seed, int flips,
-                      const std::function<void(const Result<time::Hlc>&)>& judge) {
+                      const std::function<void(const Result<Hlc>&)>& judge) {
     Planet planet(sim::one_calm_node(20s, seed), [&](World& world) -> Task<void> {
         CeilingFile file(world, "clock");
         EXPECT_TRUE((co_await file.save({77})).has_value());
@@ -100,9 +96,8 @@ void load_after_flips(std::uint64_t seed, int flips,
 
 TEST(CeilingFile, OneDamagedCopyLosesNothing) {
     for (std::uint64_t seed = 0; seed < 50; ++seed) {
-        load_after_flips(seed, 1, [](const auto& found) {
-            EXPECT_EQ(found.value_or(time::Hlc{}), time::Hlc{77});
-        });
+        load_after_flips(seed, 1,
+                         [](const auto& found) { EXPECT_EQ(found.value_or(Hlc{}), Hlc{77}); });
     }
 }
 
@@ -111,7 +106,7 @@ TEST(CeilingFile, TheLossOfAllCopiesIsReportedAndNeverGuessed) {
     for (std::uint64_t seed = 0; seed < 50; ++seed) {
         load_after_flips(seed, 9, [&refused](const auto& found) {
             if (found) {
-                EXPECT_EQ(*found, time::Hlc{77});
+                EXPECT_EQ(*found, Hlc{77});
             } else {
                 EXPECT_EQ(found.error().code, Errc::kCorrupt);
                 EXPECT_NE(found.error().detail.find("join as a new node"), std::string::npos);

@@ -1,8 +1,5 @@
 // Any file is read or refused, without a crash. What is read encodes to the same bytes.
-#include <cstddef>
-#include <cstdint>
 
-#include "base/check.h"
 #include "clock/ceiling_file.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

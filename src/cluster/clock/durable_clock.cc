@@ -1,30 +1,23 @@
 #include "clock/durable_clock.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-#include "base/mutant.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
 namespace distkv::clock {
 
 using world::Mark;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLookEvery = 300ms;  // Well below half of the ceiling's window.
-constexpr time::Duration kDiskRetryAfter = 50ms;
+constexpr Duration kLookEvery = 300ms;  // Well below half of the ceiling's window.
+constexpr Duration kDiskRetryAfter = 50ms;
 constexpr std::uint64_t kIncarnations = (std::uint64_t{1} << 56) - 1;  // Eight bytes as a varint.
 constexpr int kReadAttempts = 4;
-constexpr time::Duration kReadApartMax = time::ClockWatchOptions{}.tolerance;
+constexpr Duration kReadApartMax = time::ClockWatchOptions{}.tolerance;
 
 }  // namespace
 
-DurableClock::DurableClock(world::World& world, CeilingFile file, time::Hlc floor,
-                           time::Duration unquestioned)
+DurableClock::DurableClock(World& world, CeilingFile file, Hlc floor, Duration unquestioned)
     : world_(world),
       file_(std::move(file)),
       floor_(floor),
@@ -34,15 +27,15 @@ DurableClock::DurableClock(world::World& world, CeilingFile file, time::Hlc floo
       unquestioned_(unquestioned),
       wanted_(world.scheduler()),
       raised_(world.scheduler()) {
-    if (floor > time::Hlc::at(world.wall_now())) {
+    if (floor > Hlc::at(world.wall_now())) {
         world.mark(Mark::kHlcRestartAboveWall);
     }
 }
 
 Task<void> DurableClock::catch_up() {
-    const time::Duration ahead = clock_.last().physical() - stamping_wall();
-    const time::Duration window = time::HlcClockOptions{}.ceiling_window;
-    co_await world_.sleep_for(std::clamp(ahead, time::Duration::zero(), window));
+    const Duration ahead = clock_.last().physical() - stamping_wall();
+    const Duration window = time::HlcClockOptions{}.ceiling_window;
+    co_await world_.sleep_for(std::clamp(ahead, Duration::zero(), window));
 }
 
 // Meanwhile, the time runs on from where an earlier run may have been.
@@ -65,24 +58,24 @@ void DurableClock::go_on_alone() {
     }
 }
 
-time::Duration DurableClock::behind_wall() {
+Duration DurableClock::behind_wall() {
     const time::ClockReading now = read_clocks();
-    return std::max(now.wall - time_at(now), time::Duration::zero());
+    return std::max(now.wall - time_at(now), Duration::zero());
 }
 
-void DurableClock::go_by_wall(time::Standing standing, time::Duration ahead) {
+void DurableClock::go_by_wall(time::Standing standing, Duration ahead) {
     lead_.reset();
     doubt_.confirmed();
     settle(standing, ahead);
 }
 
-void DurableClock::use_cluster_time(time::Standing standing, time::Duration ahead) {
+void DurableClock::use_cluster_time(time::Standing standing, Duration ahead) {
     const time::ClockReading now = read_clocks();
     lead_ = now.wall.time_since_epoch() - ahead - now.mono.time_since_epoch();
     settle(standing, ahead);
 }
 
-void DurableClock::settle(time::Standing standing, time::Duration ahead) {
+void DurableClock::settle(time::Standing standing, Duration ahead) {
     standing_ = standing;
     strayed_ = ahead;
     lags_ = false;
@@ -98,7 +91,7 @@ Task<void> DurableClock::keep() {
         co_await begin();
     }
     while (rest_ == Rest::kNotWanted) {
-        const time::WallTime wall = stamping_wall();
+        const WallTime wall = stamping_wall();
         if (clock_.needs_ceiling(wall)) {
             static_cast<void>(co_await raise(clock_.wanted_ceiling(wall)));
             continue;
@@ -139,7 +132,7 @@ Task<void> DurableClock::begin() {
 }
 
 // Returns false if the write failed, after a pause that lets the disk recover.
-Task<bool> DurableClock::raise(time::Hlc ceiling) {
+Task<bool> DurableClock::raise(Hlc ceiling) {
     writing_since_ = world_.mono_now();
     const Result<void> saved = co_await file_.save(ceiling);
     writing_since_.reset();
@@ -154,8 +147,8 @@ Task<bool> DurableClock::raise(time::Hlc ceiling) {
     co_return true;
 }
 
-time::Duration DurableClock::writing_for() const {
-    return writing_since_ ? world_.mono_now() - *writing_since_ : time::Duration::zero();
+Duration DurableClock::writing_for() const {
+    return writing_since_ ? world_.mono_now() - *writing_since_ : Duration::zero();
 }
 
 Task<Result<void>> DurableClock::wait_until_wanted() {
@@ -163,16 +156,15 @@ Task<Result<void>> DurableClock::wait_until_wanted() {
     co_return Result<void>();
 }
 
-Result<time::Hlc> DurableClock::stamp_now() {
+Result<Hlc> DurableClock::stamp_now() {
     return stamp_at(stamping_wall());
 }
 
-Result<time::Hlc> DurableClock::stamp_at(time::WallTime wall) {
+Result<Hlc> DurableClock::stamp_at(WallTime wall) {
     if (!may_stamp_) {
-        return base::fail(Errc::kRetry,
-                          "the clock has not been compared with those of other nodes");
+        return fail(Errc::kRetry, "the clock has not been compared with those of other nodes");
     }
-    Result<time::Hlc> stamp = clock_.now(wall);
+    Result<Hlc> stamp = clock_.now(wall);
     if (!stamp && stamp.error().code == Errc::kRetry) {
         world_.mark(Mark::kHlcWaitedForCeiling);
         wanted_.wake_all();
@@ -180,9 +172,9 @@ Result<time::Hlc> DurableClock::stamp_at(time::WallTime wall) {
     return stamp;
 }
 
-Task<Result<time::Hlc>> DurableClock::stamp() {
+Task<Result<Hlc>> DurableClock::stamp() {
     for (;;) {
-        Result<time::Hlc> stamp = stamp_now();
+        Result<Hlc> stamp = stamp_now();
         if (stamp || stamp.error().code != Errc::kRetry) {
             co_return stamp;
         }
@@ -193,11 +185,11 @@ Task<Result<time::Hlc>> DurableClock::stamp() {
 // Two clocks cannot be read at once, and a thread may lose its processor in between. So the wall is
 // read between two readings of the monotonic clock, again if those are apart, and the best is kept.
 time::ClockReading DurableClock::read_clocks() {
-    time::ClockReading best{.apart = time::Duration::max()};
+    time::ClockReading best{.apart = Duration::max()};
     for (int attempt = 0; attempt < kReadAttempts && best.apart > kReadApartMax; ++attempt) {
-        const time::MonoTime before = world_.mono_now();
-        const time::WallTime wall = world_.wall_now();
-        const time::Duration apart = world_.mono_now() - before;
+        const MonoTime before = world_.mono_now();
+        const WallTime wall = world_.wall_now();
+        const Duration apart = world_.mono_now() - before;
         if (apart < best.apart) {
             best = {.mono = before, .wall = wall, .apart = apart};
         }
@@ -212,7 +204,7 @@ time::ClockReading DurableClock::read_clocks() {
 }
 
 void DurableClock::watch(const time::ClockReading& reading) {
-    const std::optional<time::Duration> jump = watch_.feed(reading.mono, reading.wall);
+    const std::optional<Duration> jump = watch_.feed(reading.mono, reading.wall);
     if (!jump) {
         return;
     }
@@ -229,8 +221,8 @@ void DurableClock::watch(const time::ClockReading& reading) {
     world_.log().warn("wall_clock_jumped", {{"by_us", time::to_micros(*jump)}});
 }
 
-time::WallTime DurableClock::time_at(const time::ClockReading& reading) const {
-    return lead_ ? time::WallTime(reading.mono.time_since_epoch() + *lead_)
+WallTime DurableClock::time_at(const time::ClockReading& reading) const {
+    return lead_ ? WallTime(reading.mono.time_since_epoch() + *lead_)
                  : doubt_.stamping(reading.wall);
 }
 
@@ -238,7 +230,7 @@ time::WallTime DurableClock::time_at(const time::ClockReading& reading) const {
 
 Task<void> DurableClock::read_bound(Task<Result<time::Epsilon>> reading) {
     static_cast<void>(read_clocks());  // Notices the jumps so far.
-    const time::Duration jumped = jumped_;
+    const Duration jumped = jumped_;
     bound_ = co_await std::move(reading);
     jumped_before_ = jumped;
     if (bound_) {
@@ -247,39 +239,38 @@ Task<void> DurableClock::read_bound(Task<Result<time::Epsilon>> reading) {
 }
 
 bool DurableClock::is_wall_measured() {
-    const time::MonoTime now = read_clocks().mono;
+    const MonoTime now = read_clocks().mono;
     return bound_ && bound_->source != time::ClockSource::kDeclared && jumped_ == jumped_before_ &&
            bound_->at(now);
 }
 
-Result<time::Duration> DurableClock::epsilon_at(const time::ClockReading& reading) const {
+Result<Duration> DurableClock::epsilon_at(const time::ClockReading& reading) const {
     time::Epsilon bound = TRY(bound_);
     bound.bound = time::saturating_add(bound.bound, jumped_ - jumped_before_);
-    const time::Duration epsilon = TRY(bound.at(reading.mono));
+    const Duration epsilon = TRY(bound.at(reading.mono));
     // A declared bound knows nothing of the wall. The other nodes may have proved it wrong.
-    const time::Duration off = std::chrono::abs(time::distance(time_at(reading), reading.wall));
+    const Duration off = std::chrono::abs(time::distance(time_at(reading), reading.wall));
     if (!asks() && off > epsilon) {
-        return base::fail(Errc::kRetry, "it is off the cluster's time by " + time::to_text(off));
+        return fail(Errc::kRetry, "it is off the cluster's time by " + time::to_text(off));
     }
     return epsilon;
 }
 
 Result<time::Interval> DurableClock::interval() {
     const time::ClockReading reading = read_clocks();
-    const Result<time::Duration> epsilon = epsilon_at(reading);
+    const Result<Duration> epsilon = epsilon_at(reading);
     if (!epsilon) {
-        return base::fail(
-            Errc::kRetry,
-            fmt::format("commit-wait needs a bound on the clock error of node {}: run chrony or "
-                        "ClockBound there, set its clock.error_ms, or set commit_wait=false ({})",
-                        world_.node(), epsilon.error().detail));
+        return fail(Errc::kRetry,
+                    "commit-wait needs a bound on the clock error of node {}: run chrony or "
+                    "ClockBound there, set its clock.error_ms, or set commit_wait=false ({})",
+                    world_.node(), epsilon.error().detail);
     }
     const time::Interval now = time::Interval::around(reading.wall, *epsilon);
     earliest_ = now.earliest;
     return now;
 }
 
-std::optional<time::Duration> DurableClock::epsilon() {
+std::optional<Duration> DurableClock::epsilon() {
     if (!bound_) {
         return std::nullopt;
     }
@@ -287,7 +278,7 @@ std::optional<time::Duration> DurableClock::epsilon() {
     return now ? std::optional(now->width() / 2) : std::nullopt;
 }
 
-time::WallTime DurableClock::earliest() {
+WallTime DurableClock::earliest() {
     static_cast<void>(interval());
     return earliest_;
 }

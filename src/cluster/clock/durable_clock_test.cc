@@ -1,8 +1,6 @@
 // The clock of a node that starts again and again.
 #include "clock/durable_clock.h"
 
-#include <set>
-
 #include <gtest/gtest.h>
 
 #include "sim/one_node.h"
@@ -11,12 +9,9 @@
 namespace distkv::clock {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 // Runs one life of the node: it starts, learns from its peers that its wall clock is `wall_ahead`
 // ahead, and stamps once.
-Task<time::Hlc> live(World& world, time::Duration wall_ahead, std::set<std::uint64_t>& lives) {
+Task<Hlc> live(World& world, Duration wall_ahead, std::set<std::uint64_t>& lives) {
     CeilingFile file(world, "clock");
     const auto floor = co_await file.load();
     DurableClock clock(world, std::move(file), *floor, 500ms);
@@ -30,16 +25,16 @@ Task<time::Hlc> live(World& world, time::Duration wall_ahead, std::set<std::uint
     clock.use_cluster_time(time::Standing::kAgreed, wall_ahead);
     const auto stamp = co_await clock.stamp();
     EXPECT_TRUE(stamp.has_value());
-    co_return stamp.value_or(time::Hlc{});
+    co_return stamp.value_or(Hlc{});
 }
 
 TEST(DurableClock, StampsDoNotRunAheadHoweverOftenItStarts) {
-    for (const time::Duration wall_ahead : {0s, 3600s}) {
+    for (const Duration wall_ahead : {0s, 3600s}) {
         EXPECT_TRUE(sim::run_on_one_node([&](World& world) -> Task<void> {
-            time::Hlc last;
+            Hlc last;
             std::set<std::uint64_t> lives;
             for (int n = 0; n < 20; ++n) {
-                const time::Hlc stamp = co_await live(world, wall_ahead, lives);
+                const Hlc stamp = co_await live(world, wall_ahead, lives);
                 EXPECT_GT(stamp, last);
                 EXPECT_LT(stamp.physical() - (world.wall_now() - wall_ahead), 10ms);
                 last = stamp;
@@ -67,19 +62,19 @@ TEST(DurableClock, EachStartIsAnotherIncarnation) {
 
 TEST(DurableClock, AfterARestTheNextStartNeedNotWait) {
     EXPECT_TRUE(sim::run_on_one_node([&](World& world) -> Task<void> {
-        time::Hlc last;
+        Hlc last;
         for (int n = 0; n < 5; ++n) {
             CeilingFile file(world, "clock");
             const auto floor = co_await file.load();
             DurableClock clock(world, std::move(file), *floor, 500ms);
-            const time::MonoTime began = world.mono_now();
+            const MonoTime began = world.mono_now();
             co_await clock.catch_up();
             EXPECT_LT(world.mono_now() - began, 1ms);
             world::Scope scope(world.scheduler());
             scope.spawn("keep", clock.keep());
             const auto stamp = co_await clock.stamp();
-            EXPECT_GT(stamp.value_or(time::Hlc{}), last);
-            last = stamp.value_or(time::Hlc{});
+            EXPECT_GT(stamp.value_or(Hlc{}), last);
+            last = stamp.value_or(Hlc{});
             EXPECT_TRUE((co_await clock.stop_stamping()).has_value());
             EXPECT_FALSE(clock.stamp_now());
         }
@@ -91,7 +86,7 @@ TEST(DurableClock, OneThatIsStoppedWhileItCatchesUpNeverBegins) {
     EXPECT_TRUE(sim::run_on_one_node([&](World& world) -> Task<void> {
         CeilingFile file(world, "clock");
         EXPECT_TRUE((co_await file.load()).has_value());
-        const time::Hlc floor = time::Hlc::at(world.wall_now()).ahead_by(200ms);
+        const Hlc floor = Hlc::at(world.wall_now()).ahead_by(200ms);
         DurableClock clock(world, std::move(file), floor, 500ms);
         clock.ask_first();
         world::Scope scope(world.scheduler());

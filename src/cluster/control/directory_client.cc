@@ -1,9 +1,5 @@
 #include "control/directory_client.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/mutant.h"
 #include "control/probes/peer_clocks.h"
 #include "directory/feature_level.h"
 #include "world/deadline.h"
@@ -11,31 +7,28 @@
 
 namespace distkv::control {
 
-using base::NodeId;
 using directory::Answer;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kCallTimeout = 1s;  // Per node; the next one may know better.
-constexpr time::Duration kAgainAfter = 60ms;
-constexpr time::Duration kRenewEvery = 500ms;
+constexpr Duration kCallTimeout = 1s;  // Per node; the next one may know better.
+constexpr Duration kAgainAfter = 60ms;
+constexpr Duration kRenewEvery = 500ms;
 
 Result<void> readable(const Bytes& command) {
     const auto decoded = directory::decode_command(command);
-    return decoded
-               ? Result<void>()
-               : base::fail(Errc::kInvalid, "the command is invalid: " + decoded.error().detail);
+    return decoded ? Result<void>()
+                   : fail(Errc::kInvalid, "the command is invalid: " + decoded.error().detail);
 }
 
-bool is_worth_another_try(const base::Error& error) {
+bool is_worth_another_try(const Error& error) {
     return error.code == Errc::kRetry || error.code == Errc::kUnknown ||
            error.code == Errc::kRedirect;
 }
 
 }  // namespace
 
-DirectoryClient::DirectoryClient(world::World& world, multiraft::Host& host, peer::Calls& calls,
+DirectoryClient::DirectoryClient(World& world, multiraft::Host& host, peer::Calls& calls,
                                  clock::DurableClock& clock, DirectoryCopy& copy,
                                  AddressBook& addresses, Probed probed)
     : world_(world),
@@ -70,7 +63,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         if (next == NodeId{}) {
             next = any_node();
         }
-        Result<Reply> reply = base::fail(Errc::kRetry, "no other node is known");
+        Result<Reply> reply = fail(Errc::kRetry, "no other node is known");
         if (leads_in_term() != 0) {
             const Result<Answer> answer = co_await world::with_deadline(
                 world_.scheduler(), budget.deadline(), propose(command));
@@ -88,8 +81,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         }
         if (budget.spent(world_.mono_now())) {
             co_return std::unexpected(
-                reply ? base::Error{Errc::kRetry, "the metadata group has no leader"}
-                      : reply.error());
+                reply ? Error{Errc::kRetry, "the metadata group has no leader"} : reply.error());
         }
         if (reply) {
             addresses_.learn(reply->seats);
@@ -103,7 +95,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
 }
 
 Task<Result<Reply>> DirectoryClient::ask(NodeId node, const Bytes& question, time::Budget budget) {
-    const time::Duration timeout = std::min(kCallTimeout, budget.left(world_.mono_now()));
+    const Duration timeout = std::min(kCallTimeout, budget.left(world_.mono_now()));
     const Bytes answer = CO_TRY(co_await calls_.ask(world::control_address(node),
                                                     peer::Service::kDirectory, question, timeout));
     co_return decode_reply(answer);
@@ -115,7 +107,7 @@ Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
     const Reply reply = CO_TRY(co_await ask(node, question, budget));
     addresses_.learn(reply.seats);
     if (!reply.clocks) {
-        co_return base::fail(Errc::kCorrupt, "the reply to a probe has no clock reading");
+        co_return fail(Errc::kCorrupt, "the reply to a probe has no clock reading");
     }
     co_return *reply.clocks;
 }
@@ -130,7 +122,7 @@ Task<bool> DirectoryClient::is_answering(NodeId node, time::Budget budget) {
 
 Task<Result<void>> DirectoryClient::catch_up() {
     const std::uint64_t life = copy_.life();
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     if (world_.is_first_reactor()) {
         static_cast<void>(
             CO_TRY(co_await host_.read(kDirectoryGroup, multiraft::ReadKind::kReadIndex)));
@@ -142,7 +134,7 @@ Task<Result<void>> DirectoryClient::catch_up() {
         CO_TRY(co_await reactors_.ask(world::kFirstReactor, work));
     }
     if (copy_.life() != life) {
-        co_return base::fail(Errc::kRetry, "this node's copy of the cluster's metadata was reset");
+        co_return fail(Errc::kRetry, "this node's copy of the cluster's metadata was reset");
     }
     fresh_in_life_ = life;
     copy_.note_current(began);
@@ -152,9 +144,9 @@ Task<Result<void>> DirectoryClient::catch_up() {
 Task<Result<void>> DirectoryClient::catch_up(time::Budget budget) {
     while (!co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up())) {
         if (budget.left(world_.mono_now()) <= kAgainAfter) {
-            co_return base::fail(Errc::kRetry,
-                                 "this node cannot reach the leader of the metadata group; `distkv "
-                                 "cluster status` lists unreachable nodes");
+            co_return fail(Errc::kRetry,
+                           "this node cannot reach the leader of the metadata group; `distkv "
+                           "cluster status` lists unreachable nodes");
         }
         co_await world_.sleep_for(kAgainAfter);
     }
@@ -206,7 +198,7 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
     }
     const NodeId instead = leader();
     if (instead == NodeId{} || instead == world_.node()) {
-        co_return base::fail(Errc::kRetry, "the metadata group has no known leader");
+        co_return fail(Errc::kRetry, "the metadata group has no known leader");
     }
     co_return Reply{.ask_instead = instead, .answer = {}, .seats = addresses_.seats()};
 }
@@ -214,7 +206,7 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
 Result<Reply> DirectoryClient::serve_probe(NodeId from, const Probe& probe) {
     const directory::Member* member = state().find(from);
     if (member != nullptr && member->is_removed()) {
-        return base::fail(Errc::kInvalid, removal_of(from));
+        return fail(Errc::kInvalid, removal_of(from));
     }
     probed_(from, probe);
     Reply reply;
@@ -237,7 +229,7 @@ Task<Result<Answer>> DirectoryClient::propose(directory::Command command) {
     const raft::Position at = CO_TRY(co_await host_.propose(kDirectoryGroup, raft::Body(encoded)));
     const auto answer = copy_.answer_at(at.index);
     if (!answer) {
-        co_return base::fail(Errc::kUnknown, "the result of the command is no longer kept");
+        co_return fail(Errc::kUnknown, "the result of the command is no longer kept");
     }
     Result<Answer> result = *answer;
     if (const auto* join = std::get_if<directory::Join>(&command); join != nullptr && result) {

@@ -2,8 +2,6 @@
 // other nodes' questions about it. The other reactors ask through the first.
 #pragma once
 
-#include <functional>
-
 #include "clock/durable_clock.h"
 #include "control/directory_copy.h"
 #include "control/probes/address_book.h"
@@ -18,8 +16,8 @@ using directory::kDirectoryGroup;
 class DirectoryClient {
 public:
     // The constructor starts serving Service::kDirectory. `probed` gets the probes of other nodes.
-    using Probed = std::function<void(base::NodeId, const Probe&)>;
-    DirectoryClient(world::World& world, multiraft::Host& host, peer::Calls& calls,
+    using Probed = std::function<void(NodeId, const Probe&)>;
+    DirectoryClient(World& world, multiraft::Host& host, peer::Calls& calls,
                     clock::DurableClock& clock, DirectoryCopy& copy, AddressBook& addresses,
                     Probed probed);
 
@@ -48,20 +46,20 @@ public:
     [[nodiscard]] std::uint64_t leads_in_term() const;
 
     // Sends a probe to a node, and learns the seats that it knows. Returns its clock readings.
-    Task<Result<ClockFacts>> probe(base::NodeId node, Probe probe);
+    Task<Result<ClockFacts>> probe(NodeId node, Probe probe);
     // Whether the node answers a call now. Probes take seconds to show a death.
-    Task<bool> is_answering(base::NodeId node, time::Budget budget);
+    Task<bool> is_answering(NodeId node, time::Budget budget);
 
 private:
-    Task<Result<Bytes>> serve(base::NodeId from, Bytes question);
+    Task<Result<Bytes>> serve(NodeId from, Bytes question);
     Task<Result<Reply>> serve_submit(directory::Command command);
-    Result<Reply> serve_probe(base::NodeId from, const Probe& probe);
+    Result<Reply> serve_probe(NodeId from, const Probe& probe);
     Task<Result<directory::Answer>> propose(directory::Command command);
-    Task<Result<Reply>> ask(base::NodeId node, const Bytes& question, time::Budget budget);
-    [[nodiscard]] base::NodeId leader() const;
-    [[nodiscard]] base::NodeId any_node();
+    Task<Result<Reply>> ask(NodeId node, const Bytes& question, time::Budget budget);
+    [[nodiscard]] NodeId leader() const;
+    [[nodiscard]] NodeId any_node();
 
-    world::World& world_;
+    World& world_;
     multiraft::Host& host_;
     peer::Calls& calls_;
     clock::DurableClock& clock_;
@@ -73,7 +71,7 @@ private:
 };
 
 // What a node answers to the probes of one that is no member any more.
-inline std::string removal_of(base::NodeId node) {
+inline std::string removal_of(NodeId node) {
     return "node " + to_string(node) + " has been removed";
 }
 

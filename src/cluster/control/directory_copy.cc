@@ -1,10 +1,5 @@
 #include "control/directory_copy.h"
 
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::control {
 
 namespace {
@@ -19,7 +14,7 @@ std::optional<Result<directory::Answer>> DirectoryCopy::answer_at(std::uint64_t 
     return found == answers_.end() ? std::nullopt : std::optional(found->second);
 }
 
-bool DirectoryCopy::permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const {
+bool DirectoryCopy::permits(GroupId home, std::uint64_t epoch, MonoTime now) const {
     const directory::Branch* const branch = state_.find(home);
     if (MUTANT(control_permits_too_briefly)) {
         now += kDirectoryPermission * 3 / 4;
@@ -29,7 +24,7 @@ bool DirectoryCopy::permits(base::GroupId home, std::uint64_t epoch, time::MonoT
 }
 
 // Permission travels as a moment, so a reactor that hears of it late gains no time.
-void DirectoryCopy::note_current(time::MonoTime at) {
+void DirectoryCopy::note_current(MonoTime at) {
     permits_until_ = std::max(permits_until_, at + kDirectoryPermission);
     if (is_shared_) {
         others_.tell_others([at](DirectoryCopy& there) { there.note_current(at); });
@@ -47,7 +42,7 @@ void DirectoryCopy::reset() {
     if (is_shared_) {
         others_.tell_others([](DirectoryCopy& there) { there.reset(); });
     }
-    permits_until_ = time::MonoTime::min();
+    permits_until_ = MonoTime::min();
     state_ = {};
     ++life_;
     answers_.clear();

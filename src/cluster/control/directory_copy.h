@@ -6,10 +6,6 @@
 // Each reactor has a copy. The first one tells the others of every change, in order.
 #pragma once
 
-#include <algorithm>
-#include <map>
-#include <optional>
-
 #include "directory/state.h"
 #include "world/counterparts.h"
 #include "world/signal.h"
@@ -20,12 +16,11 @@ namespace distkv::control {
 // A read of the directory permits the homes that it names to answer for this long from its start.
 // That outlasts an election of the directory between the farthest places on Earth: 4.2 s of silence
 // and four round trips of 350 ms, beside the pauses between reads.
-inline constexpr time::Duration kDirectoryPermission = std::chrono::seconds(8);
+inline constexpr Duration kDirectoryPermission = std::chrono::seconds(8);
 
 class DirectoryCopy {
 public:
-    explicit DirectoryCopy(world::World& world)
-        : changed_(world.scheduler()), others_(world, *this) {}
+    explicit DirectoryCopy(World& world) : changed_(world.scheduler()), others_(world, *this) {}
     DirectoryCopy(const DirectoryCopy&) = delete;
     DirectoryCopy& operator=(const DirectoryCopy&) = delete;
 
@@ -42,11 +37,11 @@ public:
     [[nodiscard]] std::optional<Result<directory::Answer>> answer_at(std::uint64_t index) const;
 
     // Notes that the copy has all that the directory had decided at that moment.
-    void note_current(time::MonoTime at);
-    [[nodiscard]] bool was_current_since(time::MonoTime at) const {
+    void note_current(MonoTime at);
+    [[nodiscard]] bool was_current_since(MonoTime at) const {
         return permits_until_ >= at + kDirectoryPermission;
     }
-    [[nodiscard]] bool permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const;
+    [[nodiscard]] bool permits(GroupId home, std::uint64_t epoch, MonoTime now) const;
 
     // The first reactor calls this once all have a copy.
     void share();
@@ -59,7 +54,7 @@ public:
 private:
     directory::State state_;
     std::uint64_t life_ = 1;
-    time::MonoTime permits_until_ = time::MonoTime::min();
+    MonoTime permits_until_ = MonoTime::min();
     std::map<std::uint64_t, Result<directory::Answer>> answers_;  // The last few, by index.
     world::Signal changed_;
     bool is_shared_ = false;

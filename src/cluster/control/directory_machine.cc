@@ -1,7 +1,5 @@
 #include "control/directory_machine.h"
 
-#include "base/check.h"
-
 namespace distkv::control {
 
 Result<void> DirectoryMachine::apply(std::span<const raft::Entry> entries,

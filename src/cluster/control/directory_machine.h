@@ -8,8 +8,7 @@ namespace distkv::control {
 
 class DirectoryMachine : public multiraft::BlobMachine {
 public:
-    DirectoryMachine(world::World& world, std::string path, DirectoryCopy& copy,
-                     std::uint64_t level_known)
+    DirectoryMachine(World& world, std::string path, DirectoryCopy& copy, std::uint64_t level_known)
         : BlobMachine(world, std::move(path)), copy_(copy), level_known_(level_known) {}
 
     // kInvalid, kCorrupt: this node does not know a command. Skipping it would make this copy

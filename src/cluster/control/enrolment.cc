@@ -1,21 +1,14 @@
 #include "control/enrolment.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
 #include "control/knows_more.h"
 
 namespace distkv::control {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kJoinTimeout = 5s;
-constexpr time::Duration kJoinAgainAfter = 200ms;
-constexpr time::Duration kLookForLossEvery = 1s;
+constexpr Duration kJoinTimeout = 5s;
+constexpr Duration kJoinAgainAfter = 200ms;
+constexpr Duration kLookForLossEvery = 1s;
 
 // The first replica id that the directory issues.
 constexpr raft::ReplicaId kFirstReplica{1};
@@ -58,9 +51,9 @@ Task<Result<void>> Enrolment::run() {
 // newer software, the cluster would count on features that this one lacks.
 Task<Result<void>> Enrolment::update() {
     // Stamp it above the last known report, whatever clock stamped that one.
-    time::Hlc said = CO_TRY(co_await clock_.stamp());
+    Hlc said = CO_TRY(co_await clock_.stamp());
     if (const directory::Member* const known = client_.state().find(world_.node())) {
-        said = std::max(said, time::Hlc{known->said.word + 1});
+        said = std::max(said, Hlc{known->said.word + 1});
     }
     const directory::UpdateMember command{.node = world_.node(),
                                           .incarnation = options_.incarnation,
@@ -132,7 +125,7 @@ Task<Result<void>> Enrolment::found() {
 }
 
 Task<Result<void>> Enrolment::join() {
-    const time::Hlc now = CO_TRY(co_await clock_.stamp());
+    const Hlc now = CO_TRY(co_await clock_.stamp());
     const directory::Join join{.incarnation = options_.incarnation,
                                .region = options_.region,
                                .info = options_.info,
@@ -140,10 +133,9 @@ Task<Result<void>> Enrolment::join() {
     const directory::Answer answer = CO_TRY(
         co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinTimeout)));
     if (answer.node != world_.node()) {
-        co_return base::fail(
-            Errc::kInvalid,
-            fmt::format("this data directory belongs to node {}, but was started as node {}",
-                        answer.node, world_.node()));
+        co_return fail(Errc::kInvalid,
+                       "this data directory belongs to node {}, but was started as node {}",
+                       answer.node, world_.node());
     }
     co_return co_await take_seat(answer.replica);
 }
@@ -152,13 +144,13 @@ Task<Result<void>> Enrolment::join() {
 Task<Result<void>> Enrolment::rejoin() {
     const multiraft::GroupView& here = *host_.find(kDirectoryGroup);
     if (here.applied.at.index < here.core.commit()) {
-        co_return base::fail(Errc::kRetry, "the metadata group has not applied its log yet");
+        co_return fail(Errc::kRetry, "the metadata group has not applied its log yet");
     }
     const directory::Answer answer = CO_TRY(
         co_await client_.submit(directory::Rejoin::of(world_.node(), client_.state().contents()),
                                 time::Budget::starting(world_.mono_now(), kJoinTimeout)));
     if (answer.node != world_.node()) {
-        co_return base::fail(Errc::kInvalid, std::string(kKnowsMore));
+        co_return fail(Errc::kInvalid, std::string(kKnowsMore));
     }
     world_.log().error("directory_diverged",
                        {{"why",

@@ -2,9 +2,6 @@
 // to join. This runs at each start, and is harmless for a node that is already a member.
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "clock/durable_clock.h"
 #include "control/directory_client.h"
 
@@ -22,7 +19,7 @@ struct EnrolmentOptions {
 
 class Enrolment {
 public:
-    Enrolment(world::World& world, multiraft::Host& host, clock::DurableClock& clock,
+    Enrolment(World& world, multiraft::Host& host, clock::DurableClock& clock,
               DirectoryClient& client, EnrolmentOptions options)
         : world_(world),
           host_(host),
@@ -46,7 +43,7 @@ private:
     [[nodiscard]] bool is_lost() const;
     [[nodiscard]] bool is_known() const;
 
-    world::World& world_;
+    World& world_;
     multiraft::Host& host_;
     clock::DurableClock& clock_;
     DirectoryClient& client_;

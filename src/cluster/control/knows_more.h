@@ -2,7 +2,7 @@
 // act on that history for a few seconds, so the program asks not to be restarted.
 #pragma once
 
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::control {
 

@@ -1,10 +1,6 @@
 #include "control/question.h"
 
-#include <algorithm>
-#include <functional>
-
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::control {
 
@@ -20,7 +16,7 @@ ClockFields clock_fields_of(const std::optional<ClockFacts>& clocks) {
         return ClockFields::kNothing;
     }
     const bool by_wall =
-        clocks->goes_by == time::Duration{} && clocks->standing == time::Standing::kAgreed;
+        clocks->goes_by == Duration{} && clocks->standing == time::Standing::kAgreed;
     return by_wall ? ClockFields::kWall : ClockFields::kOtherTime;
 }
 

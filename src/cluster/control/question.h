@@ -23,14 +23,6 @@
 //             bytes what it goes by minus its wall, and a byte standing (time/agreed_time.h)
 #pragma once
 
-#include <optional>
-#include <string>
-#include <variant>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "control/probes/conditions.h"
 #include "directory/command.h"
 #include "time/agreed_time.h"
@@ -39,10 +31,10 @@ namespace distkv::control {
 
 // Where a node is, and which replica of the directory's group it has.
 struct Seat {
-    base::NodeId node;
+    NodeId node;
     raft::ReplicaId replica;
     std::string endpoint;
-    time::Hlc said;  // When the node itself reported this. Zero: unknown. Not sent in a Reply.
+    Hlc said;  // When the node itself reported this. Zero: unknown. Not sent in a Reply.
 
     bool operator==(const Seat&) const = default;
 };
@@ -55,15 +47,15 @@ struct Submit {
     bool operator==(const Submit&) const = default;
 };
 struct Led {
-    base::GroupId group;
+    GroupId group;
     std::uint64_t requests_per_s = 0;
     bool operator==(const Led&) const = default;
 };
 // The stamps on a node that are ahead of the time (clock::kAheadFrom); zero where none is.
 struct StampsAhead {
-    time::Hlc of_clock = {};
-    base::GroupId group = {};  // The node leads this group, and none that is further ahead.
-    time::Hlc of_group = {};
+    Hlc of_clock = {};
+    GroupId group = {};  // The node leads this group, and none that is further ahead.
+    Hlc of_group = {};
 
     void join(const StampsAhead& other);
     bool operator==(const StampsAhead&) const = default;
@@ -80,14 +72,14 @@ using Question = std::variant<Submit, Probe>;
 struct ClockFacts {
     std::uint64_t incarnation = 0;  // The incarnation of the node's clocks.
     time::ClockReading reading;
-    time::Duration goes_by{};  // The time that the node goes by, minus its wall.
+    Duration goes_by{};  // The time that the node goes by, minus its wall.
     time::Standing standing = time::Standing::kAgreed;
 
     bool operator==(const ClockFacts&) const = default;
 };
 
 struct Reply {
-    base::NodeId ask_instead;
+    NodeId ask_instead;
     directory::Answer answer;
     std::vector<Seat> seats;  // For an asker that may know fewer of them.
     std::optional<ClockFacts> clocks;

@@ -7,16 +7,16 @@
 namespace distkv::control {
 namespace {
 
-const Question kSubmit = Submit{directory::Activate{directory::NodeId{3}}};
+const Question kSubmit = Submit{directory::Activate{NodeId{3}}};
 const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
 const Question kWithCondition = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};
 const Reply kReply{.ask_instead = {2},
                    .answer = {.changed = true, .node = {3}, .replica = {9}, .number = 5},
                    .seats = {{.node = {2}, .replica = {4}, .endpoint = "a:1"}},
                    .clocks = ClockFacts{.incarnation = 1,
-                                        .reading = {.mono = time::MonoTime(time::Duration(2)),
-                                                    .wall = time::WallTime(time::Duration(3)),
-                                                    .apart = time::Duration(4)}}};
+                                        .reading = {.mono = MonoTime(Duration(2)),
+                                                    .wall = WallTime(Duration(3)),
+                                                    .apart = Duration(4)}}};
 
 TEST(ControlQuestion, GoldenBytes) {
     EXPECT_EQ(encode(kSubmit), Bytes("\x01\x01\x01\x05\x03", 5));
@@ -31,7 +31,7 @@ TEST(ControlQuestion, GoldenBytes) {
 // The node uses a time that differs from its wall clock.
 TEST(ControlQuestion, GoldenBytesOfAnotherTime) {
     Reply reply = kReply;
-    reply.clocks->goes_by = time::Duration(5);
+    reply.clocks->goes_by = Duration(5);
     reply.clocks->standing = time::Standing::kAlone;
     const Bytes before = encode(kReply);
     Bytes told = before + Bytes("\x05\0\0\0\0\0\0\0\x01", 9);

@@ -1,28 +1,21 @@
 // One attempt at a question: on this reactor, on another of this node, or on another node. Each
 // failure also corrects the guess of who leads.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "coordinator/errand.h"
 namespace distkv::coordinator {
-
-using base::GroupId;
-using base::NodeId;
 
 namespace {
 
 // The timeout of one attempt, on top of the time that the distance takes. Then the coordinator asks
 // another node. A healthy leader is faster.
-constexpr time::Duration kAttempt = std::chrono::seconds(1);
+constexpr Duration kAttempt = std::chrono::seconds(1);
 
 // One round trip to the leader, and two from there to a majority: for a ceiling, and for the write.
 // Those two count double: two replicas are at most as far apart as their distances from here added.
 constexpr int kRoundTrips = 5;
 
 // A large request takes long even at a healthy leader, and each retry would add to the load.
-time::Duration time_for_size(const Asked& asked) {
+Duration time_for_size(const Asked& asked) {
     constexpr std::int64_t kOpsOfAttempt = 1000;
     const auto* request = std::get_if<model::Request>(&asked);
     return kAttempt * (request == nullptr ? 0 : std::ssize(request->ops) / kOpsOfAttempt);
@@ -56,8 +49,8 @@ bool has_replica_on(const directory::Branch* branch, NodeId node) {
 
 }  // namespace
 
-time::Duration Coordinator::timeout_for(GroupId group) const {
-    time::Duration farthest{};
+Duration Coordinator::timeout_for(GroupId group) const {
+    Duration farthest{};
     if (const directory::Branch* branch = parts_.directory().find(group)) {
         for (const auto& [id, replica] : branch->replicas) {
             farthest =
@@ -79,7 +72,7 @@ void Errand::hold(std::shared_ptr<Trip> trip) {
     context_ = level_context_of(trip_->asked);
 }
 
-void Errand::send(NodeId node, time::MonoTime now) {
+void Errand::send(NodeId node, MonoTime now) {
     CHECK(node != NodeId{});
     partition::Partitions& partitions = owner_.parts_.partitions;
     node_ = node;
@@ -90,7 +83,7 @@ void Errand::send(NodeId node, time::MonoTime now) {
     if (is_here && read_at_once(partitions, *trip_)) {
         return take(std::move(trip_->answer));
     }
-    const time::Duration timeout =
+    const Duration timeout =
         std::min(owner_.timeout_for(where_.group) + time_for_size(trip_->asked), budget_.left(now));
     if (node != world_.node() || to.reactor.value >= world_.reactor_count()) {
         return task_.spawn("call", call(to, timeout));
@@ -108,8 +101,7 @@ void Errand::send(NodeId node, time::MonoTime now) {
 void Errand::send_by_lane(base::ReactorId to) {
     trip_->due = due_;
     if (!owner_.lanes_.send(to, trip_)) {
-        return take(
-            base::fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded"));
+        return take(fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded"));
     }
     trip_->sender = this;
     if (context_ != nullptr) {
@@ -144,7 +136,7 @@ void Errand::time_out() {
         hold(std::make_shared<Trip>(Trip{.asked = trip_->asked}));
         leave_lane();
     }
-    trip_->answer = base::fail(Errc::kUnknown, std::string(kNoAnswerInTime));
+    trip_->answer = fail(Errc::kUnknown, std::string(kNoAnswerInTime));
     take_local({});
 }
 
@@ -162,12 +154,12 @@ void Errand::take_local(NodeId leader) {
     take(std::move(trip_->answer));
 }
 
-Task<void> Errand::call(world::Address to, time::Duration timeout) {
+Task<void> Errand::call(world::Address to, Duration timeout) {
     const Asked& asked = trip_->asked;
     // Silence would use up the time in which the nearest replica could answer.
     if (may_do_without_home(asked) && owner_.is_out_of_reach(node_)) {
         owner_.forget_guess(where_.group, node_);
-        co_return take(base::fail(Errc::kRetry, fmt::format("node {} is out of reach", node_)));
+        co_return take(fail(Errc::kRetry, "node {} is out of reach", node_));
     }
     take(read_answer(co_await owner_.parts_.calls.ask(to, peer::Service::kPartitions,
                                                       encode(where_.group, asked), timeout,
@@ -188,7 +180,7 @@ Result<Answered> Errand::read_answer(const Result<Bytes>& bytes) {
     Answer answer = TRY(decode_answer(*bytes));
     if (auto* const elsewhere = std::get_if<Elsewhere>(&answer)) {
         owner_.redirect_guess(group, node_, elsewhere->node);
-        return base::fail(Errc::kRedirect, std::move(elsewhere->why));
+        return fail(Errc::kRedirect, std::move(elsewhere->why));
     }
     if (auto* const explained = std::get_if<Explained>(&answer)) {
         if (whole_ != nullptr) {
@@ -199,8 +191,7 @@ Result<Answered> Errand::read_answer(const Result<Bytes>& bytes) {
     auto answered =
         std::visit([&](const auto& query) { return match(query, answer); }, trip_->asked);
     if (!answered) {
-        return base::fail(Errc::kCorrupt,
-                          fmt::format("the reply of node {} does not match the request", node_));
+        return fail(Errc::kCorrupt, "the reply of node {} does not match the request", node_);
     }
     // Any other answer may be a follower's.
     if (need_of(trip_->asked).who == consistency::Answerer::kHomeLeader) {

@@ -6,8 +6,6 @@
 // that is already in trouble.
 #pragma once
 
-#include <cstdint>
-
 #include "base/rng.h"
 #include "time/instant.h"
 
@@ -37,15 +35,15 @@ public:
     explicit Backoff(base::Rng& rng) : rng_(rng) {}
 
     // Returns a random time between half of the next pause and all of it.
-    time::Duration next(RetryBudget& budget) {
+    Duration next(RetryBudget& budget) {
         pause_ = budget.take() ? std::min(2 * pause_, kPauseMax) : kPauseMax;
-        return time::Duration(rng_.between(pause_.count() / 2, pause_.count()));
+        return Duration(rng_.between(pause_.count() / 2, pause_.count()));
     }
 
 private:
-    static constexpr time::Duration kPauseMax = std::chrono::milliseconds(500);
+    static constexpr Duration kPauseMax = std::chrono::milliseconds(500);
     base::Rng& rng_;
-    time::Duration pause_ = std::chrono::milliseconds(5);
+    Duration pause_ = std::chrono::milliseconds(5);
 };
 
 }  // namespace distkv::coordinator

@@ -6,18 +6,16 @@
 namespace distkv::coordinator {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Backoff, DoublesWithJitterUpToALimit) {
     base::Rng rng(1);
     RetryBudget budget;
     Backoff backoff(rng);
-    time::Duration pause = 10ms;
+    Duration pause = 10ms;
     for (int n = 0; n < 12; ++n) {
-        const time::Duration next = backoff.next(budget);
+        const Duration next = backoff.next(budget);
         EXPECT_GE(next, pause / 2) << n;
         EXPECT_LE(next, pause) << n;
-        pause = std::min<time::Duration>(2 * pause, 500ms);
+        pause = std::min<Duration>(2 * pause, 500ms);
     }
 }
 

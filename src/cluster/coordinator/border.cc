@@ -1,15 +1,8 @@
 #include "coordinator/border.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "directory/places/pins.h"
 
 namespace distkv::coordinator {
-
-using base::NodeId;
-using model::KeyspaceId;
 
 namespace {
 
@@ -55,7 +48,7 @@ Border::Border(NodeId here, peer::Calls& calls, std::function<const directory::S
 std::vector<KeyspaceId> Border::pinned_among(peer::About about) const {
     const directory::State& state = directory_();
     std::vector<KeyspaceId> pinned;
-    for (const base::GroupId group : about) {
+    for (const GroupId group : about) {
         const directory::Branch* const branch = state.find(group);
         if (branch != nullptr && state.find(branch->keyspace)->pin.is_set() &&
             std::ranges::count(pinned, branch->keyspace) == 0) {
@@ -76,11 +69,9 @@ Result<void> Border::check(NodeId node, KeyspaceId keyspace) const {
     }
     const directory::State& state = directory_();
     const directory::Keyspace& its = *state.find(keyspace);
-    return base::fail(
-        Errc::kInvalid,
-        fmt::format("PINNED keyspace '{}' stays in {}, and this node is outside; connect to {}",
-                    its.name, directory::list_of(state, its.pin.regions),
-                    nodes_inside(state, its)));
+    return fail(Errc::kInvalid,
+                "PINNED keyspace '{}' stays in {}, and this node is outside; connect to {}",
+                its.name, directory::list_of(state, its.pin.regions), nodes_inside(state, its));
 }
 
 Result<void> Border::check_here(KeyspaceId keyspace) {

@@ -2,8 +2,6 @@
 // node's calls, and keeps the *ledger*: what they have carried of each pinned keyspace, and where.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <tuple>
 
 #include "directory/state.h"
@@ -13,29 +11,27 @@ namespace distkv::coordinator {
 
 class Border {
 public:
-    Border(base::NodeId here, peer::Calls& calls,
-           std::function<const directory::State&()> directory);
+    Border(NodeId here, peer::Calls& calls, std::function<const directory::State&()> directory);
     Border(const Border&) = delete;
     Border& operator=(const Border&) = delete;
 
     // Whether that node may see keys and values of the keyspace. An unknown one has no pin.
-    [[nodiscard]] bool admits(base::NodeId node, model::KeyspaceId keyspace) const;
+    [[nodiscard]] bool admits(NodeId node, KeyspaceId keyspace) const;
 
     // For a client's request. kInvalid begins with PINNED, and names the nodes that serve it.
-    Result<void> check_here(model::KeyspaceId keyspace);
+    Result<void> check_here(KeyspaceId keyspace);
 
     // Counts since the node started. The region is that of the other node, or this node's own if it
     // was outside itself. A call that carries several keyspaces counts in full for each.
-    using Way = std::tuple<model::KeyspaceId, peer::Service, model::RegionId>;
+    using Way = std::tuple<KeyspaceId, peer::Service, model::RegionId>;
     [[nodiscard]] const std::map<Way, peer::Traffic>& ledger() const { return ledger_; }
 
 private:
-    [[nodiscard]] std::vector<model::KeyspaceId> pinned_among(peer::About about) const;
-    [[nodiscard]] Result<void> check(base::NodeId node, model::KeyspaceId keyspace) const;
-    void note(base::NodeId other, peer::Service service, model::KeyspaceId keyspace,
-              const peer::Traffic& more);
+    [[nodiscard]] std::vector<KeyspaceId> pinned_among(peer::About about) const;
+    [[nodiscard]] Result<void> check(NodeId node, KeyspaceId keyspace) const;
+    void note(NodeId other, peer::Service service, KeyspaceId keyspace, const peer::Traffic& more);
 
-    base::NodeId here_;
+    NodeId here_;
     std::function<const directory::State&()> directory_;
     std::map<Way, peer::Traffic> ledger_;
 };

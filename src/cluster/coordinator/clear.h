@@ -10,7 +10,7 @@ namespace distkv::coordinator {
 inline constexpr std::string_view kMayHaveCounters =
     "ERR FLUSHDB might delete escrow counters; send it to an upgraded node";
 
-Task<Result<model::Reply>> clear_here(partition::Partitions& partitions, base::GroupId group,
+Task<Result<model::Reply>> clear_here(partition::Partitions& partitions, GroupId group,
                                       const model::Request& request);
 
 }  // namespace distkv::coordinator

@@ -1,13 +1,8 @@
 #include "coordinator/coordinator.h"
 
-#include <utility>
-
 #include "directory/branch.h"
 
 namespace distkv::coordinator {
-
-using base::GroupId;
-using base::NodeId;
 
 Coordinator::Coordinator(Parts parts)
     : parts_(std::move(parts)),
@@ -25,7 +20,7 @@ Task<Result<Bytes>> Coordinator::serve(peer::Call& call, Bytes bytes) {
     Question question = CO_TRY(decode_question(bytes, &how));
     const GroupId group = question.group;
     CO_TRY(parts_.calls.will_carry(call, about(group, question.asked)));
-    const time::MonoTime began = parts_.world.pass_began();
+    const MonoTime began = parts_.world.pass_began();
     Result<Answered> answer = co_await ask_here(parts_.partitions, group, question.asked);
     auto* const reply = answer ? std::get_if<model::Reply>(&*answer) : nullptr;
     if (reply != nullptr && explanation_of(question.asked) != nullptr) {

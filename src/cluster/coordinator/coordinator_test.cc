@@ -54,7 +54,7 @@ TEST(Coordinator, AWriteGoesByTheModeOfItsPartitionAndNotByThatOfItsKeyspace) {
                                    : directory::Primary{});
         cluster.change(directory::SetPolicy{kKeyspace, 1, policy});
         for (const model::RegionId region : {kHere, kFar}) {
-            const base::GroupId group = cluster.group_of("a", region);
+            const GroupId group = cluster.group_of("a", region);
             const world::Address leader = cluster.leader_of(group);
             partition::GroupState state = cluster.record_of("a", region).state;
             ++state.policy_version;
@@ -120,7 +120,7 @@ TEST(Coordinator, ARemovedNodeIsNotTakenForTheLeaderForEver) {
     in_each_form({}, [](SmallCluster& cluster, Asking how) {
         const world::Address from = cluster.home_of("a");
         const world::Address gone = cluster.home_of("c");
-        const base::GroupId group = cluster.group_of("d");
+        const GroupId group = cluster.group_of("d");
         const directory::Branch branch = cluster.branch_of("d");
         cluster.change(directory::Place{group, branch.change, gone.node, branch.initial.front()});
         cluster.change(
@@ -254,9 +254,9 @@ TEST(Coordinator, ASessionHearsOfItsLossBeforeAnythingIsSent) {
 TEST(Coordinator, ASessionRecordsAWriteThatSkipsTheStandbys) {
     in_each_way({}, [](SmallCluster& cluster, world::Address from, Asking how) {
         cluster.say(from, "INCR a", how);
-        EXPECT_EQ(how.context.session->unprotected, time::Hlc{});
+        EXPECT_EQ(how.context.session->unprotected, Hlc{});
         how.context.write_level = model::WriteLevel::kQuorum;
-        const time::Hlc at = cluster.await(cluster.send(from, ops_of("INCR a"), how)).value().at;
+        const Hlc at = cluster.await(cluster.send(from, ops_of("INCR a"), how)).value().at;
         EXPECT_EQ(*how.context.session, (model::SessionToken{.seen = at, .unprotected = at}));
     });
 }
@@ -266,7 +266,7 @@ TEST(Coordinator, ASessionRecordsTheActiveRegionThatHasAnswered) {
         for (const char* const line : {"SET a 1", "INCR a", "GET a"}) {
             *how.context.session = {};
             const auto reply = cluster.await(cluster.send(from, ops_of(line), how)).value();
-            EXPECT_NE(reply.answers.at(0).version.hlc, time::Hlc{}) << line;
+            EXPECT_NE(reply.answers.at(0).version.hlc, Hlc{}) << line;
             EXPECT_GE(how.context.session->regions.of(kHere), reply.answers[0].version.hlc) << line;
         }
     });

@@ -1,30 +1,21 @@
 // Where a question goes from one attempt to the next, and what its answer adds to the session.
 #include "coordinator/errand.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "base/overloaded.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
 namespace distkv::coordinator {
 
-using base::GroupId;
-using base::NodeId;
 using consistency::Next;
-using time::MonoTime;
 
 namespace {
 
 // The pause between two questions to a branch that has not caught up.
-constexpr time::Duration kLook = std::chrono::milliseconds(20);
+constexpr Duration kLook = std::chrono::milliseconds(20);
 
 // A read that may do without the home gives it this long. An attempt is not cut short.
-constexpr time::Duration kHomeMissedAfter = std::chrono::milliseconds(500);
+constexpr Duration kHomeMissedAfter = std::chrono::milliseconds(500);
 
 // A node that cannot follow the directory retries only as often as it takes to find a leader.
 constexpr int kRetriesIfLeftBehind = 3;
@@ -48,18 +39,18 @@ bool is_final(Errc code) {
 
 // A client's orphan may still be applied, so its outcome stays unknown. The sender of a repair
 // needs to know that the repair is an orphan itself.
-bool is_orphaned_repair(const model::Request* request, const base::Error& error) {
+bool is_orphaned_repair(const model::Request* request, const Error& error) {
     return error.code == Errc::kOrphaned && request != nullptr &&
            request->id.incarnation == partition::kRepairIncarnation;
 }
 
-std::unexpected<base::Error> giving_up(const base::Error& last, bool may_have_happened) {
+std::unexpected<Error> giving_up(const Error& last, bool may_have_happened) {
     if (may_have_happened) {
         const char* const why =
             is_final(last.code) ? "one attempt got no reply, and its retry failed: " : "";
-        return base::fail(Errc::kUnknown, why + last.detail);
+        return fail(Errc::kUnknown, why + last.detail);
     }
-    return base::fail(is_final(last.code) ? last.code : Errc::kRetry, last.detail);
+    return fail(is_final(last.code) ? last.code : Errc::kRetry, last.detail);
 }
 
 struct KeyspaceOf {
@@ -67,22 +58,22 @@ struct KeyspaceOf {
         const base::OneOf<model::Request, model::Scan, model::JournalQuery> auto& one) const {
         return one.context.keyspace;
     }
-    model::KeyspaceId operator()(const auto& one) const { return one.keyspace; }
+    KeyspaceId operator()(const auto& one) const { return one.keyspace; }
 };
 
 // A home that refuses while it is wanted elsewhere is probably handing over. The news of that takes
 // up to two round trips, and an attempt that is under way then only delays the one that succeeds.
 // The limit is for a home that stays after all.
-time::Duration hand_over_time(time::Duration round_trip) {
-    return std::min<time::Duration>(2 * round_trip, std::chrono::milliseconds(750));
+Duration hand_over_time(Duration round_trip) {
+    return std::min<Duration>(2 * round_trip, std::chrono::milliseconds(750));
 }
 
 // After a redirect that names no other leader, the home may have left the group `former` before
 // the directory here knows it. Asking there again would waste a round trip, so the caller allows
 // that long. If `former` is set, the pause ends as soon as the route changes.
-Task<void> await_retry(world::World& world, time::Duration pause, time::Budget budget,
-                       GroupId former, auto route) {
-    const time::MonoTime again = std::min(world.mono_now() + pause, budget.deadline());
+Task<void> await_retry(World& world, Duration pause, time::Budget budget, GroupId former,
+                       auto route) {
+    const MonoTime again = std::min(world.mono_now() + pause, budget.deadline());
     if (former == GroupId{}) {
         co_await world.sleep_until(again);
         co_return;
@@ -106,22 +97,22 @@ bool may_publish(const model::Op& op) {
 
 }  // namespace
 
-void Errands::submit(std::shared_ptr<Trip> trip, model::SlotId slot, time::Budget budget,
+void Errands::submit(std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
                      std::size_t number) {
     all_.emplace_back(*this, std::move(trip), slot, budget, number).begin();
 }
 
 void Errands::submit_to(NodeId node, GroupId group, std::shared_ptr<Trip> trip,
                         time::Budget budget) {
-    Errand& errand = all_.emplace_back(*this, std::move(trip), model::SlotId(), budget, 0);
+    Errand& errand = all_.emplace_back(*this, std::move(trip), SlotId(), budget, 0);
     errand.is_single_ = true;
     errand.where_.group = group;
     errand.send(node, began_);
 }
 
-Result<time::Hlc> Errands::stamp() {
+Result<Hlc> Errands::stamp() {
     clock::DurableClock& clock = owner_.parts_.clock;
-    Result<time::Hlc> stamp = has_read_clock_ ? clock.stamp_again() : clock.stamp_now();
+    Result<Hlc> stamp = has_read_clock_ ? clock.stamp_again() : clock.stamp_now();
     has_read_clock_ = stamp.has_value();
     return stamp;
 }
@@ -146,8 +137,8 @@ Task<void> Errands::join() {
     }
 }
 
-Errand::Errand(Errands& errands, std::shared_ptr<Trip> trip, model::SlotId slot,
-               time::Budget budget, std::size_t number)
+Errand::Errand(Errands& errands, std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
+               std::size_t number)
     : errands_(errands),
       owner_(errands.owner_),
       world_(errands.world_),
@@ -168,7 +159,7 @@ void Errand::begin() {
             return end(std::unexpected(std::move(checked).error()));
         }
         if (request_->id.sequence == 0 && (writes_ || may_be_driven(*request_))) {
-            if (const Result<time::Hlc> stamp = errands_.stamp()) {
+            if (const Result<Hlc> stamp = errands_.stamp()) {
                 name(*stamp);
             } else if (writes_) {
                 return task_.spawn("stamp", await_stamp());
@@ -180,18 +171,18 @@ void Errand::begin() {
 }
 
 Task<void> Errand::await_stamp() {
-    const Result<time::Hlc> stamp = co_await world::with_deadline(
-        world_.scheduler(), budget_.deadline(), owner_.parts_.clock.stamp());
+    const Result<Hlc> stamp = co_await world::with_deadline(world_.scheduler(), budget_.deadline(),
+                                                            owner_.parts_.clock.stamp());
     if (!stamp) {
-        co_return end(base::fail(
-            Errc::kRetry, "this node's clock cannot issue timestamps; its disk may be stuck"));
+        co_return end(
+            fail(Errc::kRetry, "this node's clock cannot issue timestamps; its disk may be stuck"));
     }
     name(*stamp);
     set_out();
     attempt(used_until_ = world_.mono_now());
 }
 
-void Errand::name(time::Hlc stamp) {
+void Errand::name(Hlc stamp) {
     request_->id = owner_.id_of(stamp);
     owns_id_ = true;
     if (writes_) {
@@ -258,12 +249,12 @@ Result<Errand::Route> Errand::route_home() {
     }
     const Route home = TRY(owner_.route_write(*context_, slot_));
     if (context_->passes_closed && !home.is_closed && request_ != nullptr && request_->clears) {
-        return base::fail(Errc::kInvalid, "only a keyspace with access=closed is emptied so");
+        return fail(Errc::kInvalid, "only a keyspace with access=closed is emptied so");
     }
     // The home of a partition that has become primary remembers only its own answers.
     if (home.rules().has_home && context_->was_active && is_repeated &&
         context_->branch != home.group) {
-        return base::fail(Errc::kInvalid, "the mode of the partition has changed");
+        return fail(Errc::kInvalid, "the mode of the partition has changed");
     }
     home_ = home.group;
     if (home.rules().has_peers) {
@@ -371,7 +362,7 @@ void Errand::explain(model::Span span, const Result<Answered>& answer) {
 }
 
 // Decides from the last error where to go next, and how soon. `took` is the time of that attempt.
-Task<void> Errand::try_again(time::Duration took) {
+Task<void> Errand::try_again(Duration took) {
     if (is_at_follower_ || avoids_copying()) {
         co_return attempt(world_.mono_now());
     }
@@ -381,7 +372,7 @@ Task<void> Errand::try_again(time::Duration took) {
     if (writes_ && owns_id_ && !request_->is_repeated &&
         last_.detail == partition::kTooOldToDeduplicate) {
         last_ = {Errc::kRetry, "later writes to its partition have overtaken the request"};
-        if (const Result<time::Hlc> stamp = owner_.parts_.clock.stamp_now()) {
+        if (const Result<Hlc> stamp = owner_.parts_.clock.stamp_now()) {
             name(*stamp);
         }
     }
@@ -403,16 +394,16 @@ Task<void> Errand::try_again(time::Duration took) {
         const bool is_misled = is_first && is_redirect && owner_.likely_leader(group) != node_;
         const Next next = consistency::after_lag(*context_, group == home_, is_misled);
         if (next == Next::kFail) {
-            co_return end(base::fail(Errc::kRedirect, last_.detail));
+            co_return end(fail(Errc::kRedirect, last_.detail));
         }
         is_nearby_ = next == Next::kNearby;
-        const time::Duration look = !is_first && is_nearby_ ? kLook : time::Duration::zero();
+        const Duration look = !is_first && is_nearby_ ? kLook : Duration::zero();
         co_await world_.sleep_for(look);
         co_return attempt(world_.mono_now());
     }
     const auto route = [this] { return route_home(); };
     const bool moved = is_redirect && owner_.likely_leader(group) == node_;
-    const auto pause = std::max(backoff_.next(owner_.retries_), moved ? took : time::Duration{});
+    const auto pause = std::max(backoff_.next(owner_.retries_), moved ? took : Duration{});
     const GroupId watched = moved ? group : GroupId{};
     co_await await_retry(world_, pause, budget_, watched, route);
     const directory::State& state = owner_.parts_.directory();

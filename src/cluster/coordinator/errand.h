@@ -12,14 +12,8 @@
 // ends before submit() returns.
 #pragma once
 
-#include <functional>
 #include <list>
-#include <map>
-#include <memory>
 #include <memory_resource>
-#include <optional>
-#include <set>
-#include <string_view>
 
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
@@ -32,7 +26,7 @@ class Errands;
 
 class Errand {
 public:
-    Errand(Errands& errands, std::shared_ptr<Trip> trip, model::SlotId slot, time::Budget budget,
+    Errand(Errands& errands, std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
            std::size_t number);
     ~Errand();
     Errand(const Errand&) = delete;
@@ -48,37 +42,37 @@ private:
     // errand.cc
     void begin();
     Task<void> await_stamp();
-    void name(time::Hlc stamp);
+    void name(Hlc stamp);
     void set_out();
-    void attempt(time::MonoTime now);
+    void attempt(MonoTime now);
     Result<Route> route_home();
-    [[nodiscard]] Result<Route> route_without_level(model::KeyspaceId keyspace) const;
+    [[nodiscard]] Result<Route> route_without_level(KeyspaceId keyspace) const;
     void follow_split();
     void name_previous_message();
-    void check_home(time::MonoTime now);
-    base::NodeId pick();
+    void check_home(MonoTime now);
+    NodeId pick();
     void take(Result<Answered>&& answer);
     void record(const Answered& answer) const;
     void explain(model::Span span, const Result<Answered>& answer);
-    Task<void> try_again(time::Duration took);
+    Task<void> try_again(Duration took);
     bool avoids_copying();
     void give_up();
     void end(Result<Answered>&& answer);
 
     // attempt.cc
     void hold(std::shared_ptr<Trip> trip);
-    void send(base::NodeId node, time::MonoTime now);
+    void send(NodeId node, MonoTime now);
     void send_by_lane(base::ReactorId to);
     void leave_lane();
     void time_out();
-    void take_local(base::NodeId leader);
-    Task<void> call(world::Address to, time::Duration timeout);
+    void take_local(NodeId leader);
+    Task<void> call(world::Address to, Duration timeout);
     Result<Answered> read_answer(const Result<Bytes>& bytes);
 
     Errands& errands_;
     Coordinator& owner_;
-    world::World& world_;
-    const model::SlotId slot_;
+    World& world_;
+    const SlotId slot_;
     const time::Budget budget_;
     const std::size_t number_;
 
@@ -103,22 +97,22 @@ private:
     std::size_t steps_explained_ = 0;  // Those of earlier attempts.
 
     // The latest attempt.
-    base::GroupId home_;  // In an active keyspace the client's own branch counts as the home.
+    GroupId home_;  // In an active keyspace the client's own branch counts as the home.
     Route where_;
-    base::NodeId node_;
+    NodeId node_;
     std::uint64_t admitted_ = 0;  // See Coordinator::admit().
     bool is_nearby_ = false;      // Else it goes to the home.
     bool is_at_follower_ = false;
-    time::MonoTime sent_;
-    time::MonoTime due_ = time::MonoTime::max();  // Set only while it waits on this node.
+    MonoTime sent_;
+    MonoTime due_ = MonoTime::max();  // Set only while it waits on this node.
 
     // What the failed attempts have left.
     int failures_ = 0;
-    base::Error last_{Errc::kRetry, {}};
-    std::set<base::GroupId> copying_;
-    std::optional<time::MonoTime> home_asked_at_;
-    std::map<base::NodeId, time::Duration> used_;  // By each node, with the pauses before.
-    time::MonoTime used_until_;
+    Error last_{Errc::kRetry, {}};
+    std::set<GroupId> copying_;
+    std::optional<MonoTime> home_asked_at_;
+    std::map<NodeId, Duration> used_;  // By each node, with the pauses before.
+    MonoTime used_until_;
     Backoff backoff_{world_.rng()};
 
     // These are last, so they end before what they use.
@@ -139,11 +133,10 @@ public:
 
     // Tries the trip's question at the slot's partition, until it is answered or the budget is
     // spent. `number` is for ReplyTo.
-    void submit(std::shared_ptr<Trip> trip, model::SlotId slot, time::Budget budget,
+    void submit(std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
                 std::size_t number = 0);
     // Makes one attempt at that node. The caller has routed the question.
-    void submit_to(base::NodeId node, base::GroupId group, std::shared_ptr<Trip> trip,
-                   time::Budget budget);
+    void submit_to(NodeId node, GroupId group, std::shared_ptr<Trip> trip, time::Budget budget);
 
     // Returns when all errands have ended. This function holds the timer of their attempts on this
     // node, so the caller must await it, or those attempts never time out.
@@ -153,13 +146,13 @@ private:
     friend class Errand;
     static constexpr std::size_t kListedErrandBytes = sizeof(Errand) + (2 * sizeof(void*));
 
-    Result<time::Hlc> stamp();
+    Result<Hlc> stamp();
     Task<Result<void>> await_change();
 
     Coordinator& owner_;
-    world::World& world_ = owner_.parts_.world;
+    World& world_ = owner_.parts_.world;
     ReplyTo reply_to_;
-    time::MonoTime began_ = world_.mono_now();
+    MonoTime began_ = world_.mono_now();
     bool has_read_clock_ = false;
     std::optional<Outstanding> first_;  // The first write's number keeps all later answers, too.
     std::size_t open_ = 0;              // The errands that have not ended.

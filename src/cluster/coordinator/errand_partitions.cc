@@ -1,5 +1,4 @@
 // What an errand must mind because its keyspace has several partitions, or has come to have them.
-#include <algorithm>
 
 #include "coordinator/errand.h"
 #include "model/feature_level.h"
@@ -13,7 +12,7 @@ namespace {
 bool has_all_keys(model::SlotRange slots, const partition::TxnCall& call) {
     const auto* const fetch = std::get_if<partition::Fetch>(&call.step);
     const auto is_there = [slots](const auto& wanted) {
-        const model::SlotId slot = model::slot_of(wanted.first);
+        const SlotId slot = model::slot_of(wanted.first);
         return slots.from <= slot && slot < slots.until;
     };
     return std::ranges::all_of(
@@ -35,7 +34,7 @@ void Errand::follow_split() {
 }
 
 // Transactions stop as soon as a keyspace is to become active, and those under way can end.
-Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) const {
+Result<Errand::Route> Errand::route_without_level(KeyspaceId keyspace) const {
     const Route home = TRY(owner_.route(keyspace, slot_));
     const auto* const step = std::get_if<partition::TxnCall>(&trip_->asked);
     if (step == nullptr) {
@@ -51,7 +50,7 @@ Result<Errand::Route> Errand::route_without_level(model::KeyspaceId keyspace) co
             "different {hash tags},");
     }
     if (begins && failures_ > 0 && !has_all_keys(TRY(owner_.slots_at(keyspace, slot_)), *step)) {
-        return base::fail(Errc::kRetry, "the partition has split");
+        return fail(Errc::kRetry, "the partition has split");
     }
     return home;
 }

@@ -1,9 +1,5 @@
 // Single questions, and the checks that each request passes before its first attempt.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "commands/scripts.h"
 #include "commands/table.h"
 #include "coordinator/errand.h"
@@ -14,7 +10,6 @@
 
 namespace distkv::coordinator {
 
-using base::GroupId;
 using model::Op;
 using model::Reply;
 using model::Request;
@@ -22,11 +17,11 @@ using model::Request;
 namespace {
 
 // No round trip between regions takes light longer than this.
-constexpr time::Duration kAroundTheWorld = std::chrono::milliseconds(201);
+constexpr Duration kAroundTheWorld = std::chrono::milliseconds(201);
 
 // Refuses at once a deadline that not even light could meet.
 Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, const Request& request,
-                            time::Duration left) {
+                            Duration left) {
     const directory::State& directory = parts.directory();
     const directory::Member* const here = directory.find(parts.world.node());
     const directory::Branch* const home = directory.find(group);
@@ -38,29 +33,27 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
     }
     const directory::Region& there = regions.at(home->region);
     const auto way = directory::light_floor(regions.at(here->region), there);
-    const auto needed = std::chrono::duration_cast<time::Duration>(
-        2 * way.value_or(time::Duration()) * parts.distance_share);
-    if (needed == time::Duration::zero() || needed <= left) {
+    const auto needed =
+        std::chrono::duration_cast<Duration>(2 * way.value_or(Duration()) * parts.distance_share);
+    if (needed == Duration::zero() || needed <= left) {
         return {};
     }
-    return base::fail(
-        Errc::kInvalid,
-        fmt::format("the deadline cannot be met: {} is left, and light needs {} for a round trip "
-                    "to {}; allow more time{}",
-                    time::to_text(left), time::to_text(needed), there.name,
-                    request.writes() ? "" : ", or use a level that a nearby region can serve"));
+    return fail(Errc::kInvalid,
+                "the deadline cannot be met: {} is left, and light needs {} for a round trip "
+                "to {}; allow more time{}",
+                time::to_text(left), time::to_text(needed), there.name,
+                request.writes() ? "" : ", or use a level that a nearby region can serve");
 }
 
 // The past of a prefix does not move between a parent and its child. A partition cannot tell that,
 // and would answer that the key did not exist. directory/places/freed_prefixes.h notes the drops.
 Result<void> check_past_of_prefixes(const directory::State& directory, const Request& request) {
-    const time::Hlc as_of = request.context.as_of.value();
-    const auto refuse = [as_of](time::Hlc since, std::string_view what) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format(
-                "the history of this prefix begins at {}, when a child was {}; {} is too old",
-                since.physical(), what, as_of.physical()));
+    const Hlc as_of = request.context.as_of.value();
+    const auto refuse = [as_of](Hlc since, std::string_view what) {
+        return fail(Errc::kInvalid,
+
+                    "the history of this prefix begins at {}, when a child was {}; {} is too old",
+                    since.physical(), what, as_of.physical());
     };
     if (const directory::Keyspace* const keyspace = directory.find(request.context.keyspace);
         keyspace != nullptr && !keyspace->prefix.empty() && as_of < keyspace->created) {
@@ -71,7 +64,7 @@ Result<void> check_past_of_prefixes(const directory::State& directory, const Req
     const auto& texts = directory.contents().settings.texts;
     for (auto note = texts.lower_bound(notes);
          note != texts.end() && note->first.starts_with(notes); ++note) {
-        const time::Hlc dropped = TRY(time::parse_hlc(note->second));
+        const Hlc dropped = TRY(time::parse_hlc(note->second));
         const auto has_prefix = [&](ByteView key) {
             return key.starts_with(ByteView(note->first).substr(notes.size()));
         };
@@ -99,8 +92,7 @@ bool Coordinator::has_strong_script(const model::Context& context, std::span<con
                    .strongest_level == model::Level::kStrong;
 }
 
-Result<void> Coordinator::prepare(Request& request, model::SlotId slot, bool writes,
-                                  time::MonoTime now) {
+Result<void> Coordinator::prepare(Request& request, SlotId slot, bool writes, MonoTime now) {
     model::Context& context = request.context;
     TRY(model::check(request));
     if (context.as_of) {
@@ -114,7 +106,7 @@ Result<void> Coordinator::prepare(Request& request, model::SlotId slot, bool wri
         const bool would_not_wait =
             need.takes_anything() || context.on_partition == model::OnPartition::kAvailable;
         if (would_not_wait && is_out_of_reach(TRY(route_write(context, slot)).group)) {
-            return base::fail(
+            return fail(
                 Errc::kRetry,
                 "only the home can combine keys of several partitions, and it is out of reach; "
                 "give them one {hash tag}, or use MGET at the level prefix");
@@ -132,7 +124,7 @@ Result<void> Coordinator::prepare(Request& request, model::SlotId slot, bool wri
             add_heat(context.keyspace, op);
         }
     }
-    const time::Duration left = context.budget.left(now);
+    const Duration left = context.budget.left(now);
     return left >= kAroundTheWorld
                ? Result<void>()
                : check_deadline(parts_, TRY(route_write(context, slot)).group, request, left);
@@ -147,22 +139,22 @@ Task<Result<Answered>> Coordinator::ask(Destination to, Asked asked, time::Budge
     if (const auto* const once = std::get_if<OnceAt>(&to)) {
         errands.submit_to(once->node, once->group, std::move(trip), budget);
     } else {
-        errands.submit(std::move(trip), std::get<model::SlotId>(to), budget);
+        errands.submit(std::move(trip), std::get<SlotId>(to), budget);
     }
     co_await errands.join();
     co_return answer;
 }
 
 Task<Result<Reply>> Coordinator::execute(Request request) {
-    const std::optional<model::SlotId> slot = request.slot();
+    const std::optional<SlotId> slot = request.slot();
     if (!slot) {
-        co_return base::fail(Errc::kInvalid, "a request needs at least one operation");
+        co_return fail(Errc::kInvalid, "a request needs at least one operation");
     }
     const time::Budget budget = request.context.budget;
     co_return answer_to<Request>(co_await ask(*slot, std::move(request), budget));
 }
 
-void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
+void Coordinator::add_heat(KeyspaceId keyspace, const Op& op) {
     const directory::State& directory = parts_.directory();
     for (const ByteView key : commands::keys_named_by(op)) {
         if (const auto group = directory.branch_of(keyspace, model::slot_of(key))) {
@@ -173,11 +165,11 @@ void Coordinator::add_heat(model::KeyspaceId keyspace, const Op& op) {
 }
 
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, Bytes key,
-                                                    time::Hlc until, std::uint64_t versions_max) {
+                                                    Hlc until, std::uint64_t versions_max) {
     if (model::is_hidden(key)) {
         co_return model::reserved_key();
     }
-    const model::SlotId slot = model::slot_of(key);
+    const SlotId slot = model::slot_of(key);
     model::PastQuery query{.keyspace = context.keyspace,
                            .policy_version = 0,
                            .key = std::move(key),
@@ -193,12 +185,12 @@ Task<Result<model::JournalPage>> Coordinator::read_journal(model::JournalQuery q
 
 Task<Result<partition::TxnReply>> Coordinator::ask_partition(partition::TxnCall call,
                                                              time::Budget budget) {
-    const model::SlotId slot = call.slot;
+    const SlotId slot = call.slot;
     co_return answer_to<partition::TxnCall>(co_await ask(slot, std::move(call), budget));
 }
 
-model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
-    CHECK(stamp != time::Hlc{});  // A sequence of 0 means that a request has no id.
+model::ProposalId Coordinator::id_of(Hlc stamp) const {
+    CHECK(stamp != Hlc{});  // A sequence of 0 means that a request has no id.
     return {.coordinator =
                 model::ProposalId::coordinator_at(parts_.world.node(), parts_.world.reactor()),
             .incarnation = parts_.clock.incarnation(),
@@ -223,8 +215,8 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
     co_return answer_to<model::EventQuery>(std::move(answer));
 }
 
-std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,
-                                                     model::SlotId slot, ByteView key) {
+std::optional<model::ValueView> Coordinator::get_now(const model::Context& context, SlotId slot,
+                                                     ByteView key) {
     const Result<Route> where = route_read(context, slot);
     if (!where || model::is_hidden(key) ||
         (where->rules().has_peers &&

@@ -1,10 +1,6 @@
 // Operations on many partitions, as a pipeline or an MGET has them. They are split into one request
 // for each partition, and their answers are put back in order.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "coordinator/errand.h"
 #include "coordinator/stages.h"
 #include "model/feature_level.h"
@@ -21,7 +17,7 @@ struct Coordinator::Split {
     struct Part {  // The operations of one request.
         std::span<const Place> places;
         bool writes = false;
-        time::Hlc holds_until = {};  // Of its reply.
+        Hlc holds_until = {};  // Of its reply.
     };
 
     // A command that needs room adds something, and answers with a number or an id.
@@ -103,9 +99,9 @@ struct Coordinator::Split {
         places.clear();
         places.reserve(ops.size());
         for (std::size_t i = 0; i < ops.size(); ++i) {
-            const model::SlotId slot = model::slot_of(ops[stay_together ? 0 : i].key);
-            places.push_back({directory.branch_of(context.keyspace, slot).value_or(base::GroupId()),
-                              i, slot, model::writes(ops[i].action)});
+            const SlotId slot = model::slot_of(ops[stay_together ? 0 : i].key);
+            places.push_back({directory.branch_of(context.keyspace, slot).value_or(GroupId()), i,
+                              slot, model::writes(ops[i].action)});
         }
     }
 
@@ -124,7 +120,7 @@ struct Coordinator::Split {
             return false;
         }
         std::vector<Place> first;
-        std::vector<model::SlotId> held;
+        std::vector<SlotId> held;
         for (const Place& one : places) {
             const bool may_go =
                 !one.writes && std::ranges::count(held, one.slot) == 0 && is_near(one);
@@ -260,16 +256,15 @@ struct Coordinator::Split {
 
     [[nodiscard]] bool is_too_large() const { return reply_bytes > context.reply_bytes_max; }
     [[nodiscard]] Result<Reply> too_large() const {
-        return base::fail(Errc::kInvalid, model::reply_too_large(context.reply_bytes_max));
+        return fail(Errc::kInvalid, model::reply_too_large(context.reply_bytes_max));
     }
 
     // Each partition answers at its own safe time, and says since when that answer holds. The
     // moment is the least of those times. Only a partition whose answer is later is read again.
     Task<void> read_at_one_moment() {
         co_await run([](const Part&) { return true; });
-        const time::Hlc moment =
-            std::ranges::min_element(parts, {}, &Part::holds_until)->holds_until;
-        if (moment == time::Hlc{}) {  // A part has failed, or was downgraded.
+        const Hlc moment = std::ranges::min_element(parts, {}, &Part::holds_until)->holds_until;
+        if (moment == Hlc{}) {  // A part has failed, or was downgraded.
             co_return fail_together();
         }
         const auto is_later = [&](const Part& part) {
@@ -309,8 +304,7 @@ struct Coordinator::Split {
         co_await read_at_one_moment();
         // A part that was read again hides writes. Their stamps do not tell how old they are, since
         // a partition may stamp ahead of the others, as it does after its home has moved.
-        const bool may_be_older =
-            context.moment != time::Hlc{} && need.age_max != consistency::kAnyAge;
+        const bool may_be_older = context.moment != Hlc{} && need.age_max != consistency::kAnyAge;
         if (done.front() && oldest <= need.age_max && !may_be_older) {
             co_return;
         }
@@ -359,7 +353,7 @@ struct Coordinator::Split {
         for (const Part& next : parts) {
             co_await run([&next](const Part& part) { return &part == &next; });
             const Result<Done>& first = done[next.places[0].op];
-            context.seen = std::max(context.seen, first ? first->at : time::Hlc{});
+            context.seen = std::max(context.seen, first ? first->at : Hlc{});
         }
     }
 
@@ -386,10 +380,10 @@ struct Coordinator::Split {
             std::ranges::fill(done, Done{.is_left = true, .needs_stages = true});
             return;
         }
-        part.holds_until = reply ? reply->holds_until : time::Hlc{};
-        if (prefers_snapshot && reply && context.moment == time::Hlc{}) {
-            oldest = std::max<time::Duration>(
-                oldest, reply->age_us ? time::Duration(std::chrono::microseconds(*reply->age_us))
+        part.holds_until = reply ? reply->holds_until : Hlc{};
+        if (prefers_snapshot && reply && context.moment == Hlc{}) {
+            oldest = std::max<Duration>(
+                oldest, reply->age_us ? Duration(std::chrono::microseconds(*reply->age_us))
                                       : consistency::kAnyAge);
         }
         if (MUTANT(coordinator_answers_the_neighbour) && reply &&
@@ -422,7 +416,7 @@ struct Coordinator::Split {
     bool is_transaction = false;  // They do so in place of the stages of a pipeline.
     bool may_end_early = false;
     bool prefers_snapshot = false;  // Reads of several partitions take one, if one is nearby.
-    time::Duration oldest{};        // The age of a snapshot.
+    Duration oldest{};              // The age of a snapshot.
     std::size_t reply_bytes = 0;    // Of the parts that only read.
 };
 

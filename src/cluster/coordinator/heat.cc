@@ -2,13 +2,11 @@
 
 namespace distkv::coordinator {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::uint64_t kSampleEvery = 128;
 constexpr std::uint64_t kSamplesOfEachWeight = 8;
-constexpr time::Duration kHeatPeriod = 5s;
+constexpr Duration kHeatPeriod = 5s;
 constexpr std::size_t kHotKeysMax = 128;
 constexpr std::uint64_t kHotReadsPerSecond = 200;
 
@@ -25,7 +23,7 @@ bool Heat::draw_next() {
     return true;
 }
 
-void Heat::advance(time::MonoTime now) {
+void Heat::advance(MonoTime now) {
     if (now - turned_at_ >= 2 * kHeatPeriod) {
         former_ = present_ = {};
         turned_at_ = now;
@@ -38,7 +36,7 @@ void Heat::advance(time::MonoTime now) {
 }
 
 // In a full table each key loses a count (Misra and Gries, 1982). One with 1 % of the uses stays.
-void Heat::add(const Partition& partition, ByteView key, bool writes, time::MonoTime now) {
+void Heat::add(const Partition& partition, ByteView key, bool writes, MonoTime now) {
     advance(now);
     const auto kind = writes ? &Uses::writes : &Uses::reads;
     auto& keys = present_.keys;
@@ -55,12 +53,12 @@ void Heat::add(const Partition& partition, ByteView key, bool writes, time::Mono
     }
 }
 
-std::uint64_t Heat::rate_of(std::uint64_t uses, time::MonoTime now) const {
-    const time::Duration span = now - turned_at_ + (former_.partitions.empty() ? 0s : kHeatPeriod);
-    return uses * 1000 / static_cast<std::uint64_t>(std::max<time::Duration>(span, 1s) / 1ms);
+std::uint64_t Heat::rate_of(std::uint64_t uses, MonoTime now) const {
+    const Duration span = now - turned_at_ + (former_.partitions.empty() ? 0s : kHeatPeriod);
+    return uses * 1000 / static_cast<std::uint64_t>(std::max<Duration>(span, 1s) / 1ms);
 }
 
-Heat::Table Heat::rates(time::MonoTime now) {
+Heat::Table Heat::rates(MonoTime now) {
     advance(now);
     const auto join = [&](auto both, const auto& more) {
         for (const auto& [name, uses] : more) {
@@ -86,7 +84,7 @@ Heat::Table Heat::rates(time::MonoTime now) {
     return all;
 }
 
-bool Heat::is_hot(const Partition& partition, time::MonoTime now) {
+bool Heat::is_hot(const Partition& partition, MonoTime now) {
     advance(now);
     std::uint64_t reads = 0;
     for (const Table* const table : {&former_, &present_}) {

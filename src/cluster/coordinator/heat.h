@@ -1,10 +1,6 @@
 // Finds the partitions and keys that this node's clients use most, from a sample of their requests.
 #pragma once
 
-#include <map>
-#include <utility>
-
-#include "base/bytes.h"
 #include "base/rng.h"
 #include "model/key_name.h"
 #include "time/instant.h"
@@ -19,7 +15,7 @@ public:
         std::uint64_t reads = 0;
         std::uint64_t writes = 0;
     };
-    using Partition = std::pair<model::KeyspaceId, model::SlotId>;  // With its first slot.
+    using Partition = std::pair<KeyspaceId, SlotId>;  // With its first slot.
     struct Table {
         std::map<Partition, Uses> partitions;
         std::map<std::pair<Partition, Bytes>, Uses> keys;  // Only frequent ones.
@@ -29,17 +25,17 @@ public:
 
     // Call this for each operation. If it returns true, add() its keys.
     bool samples() { return --until_sample_ == 0 && draw_next(); }
-    void add(const Partition& partition, ByteView key, bool writes, time::MonoTime now);
+    void add(const Partition& partition, ByteView key, bool writes, MonoTime now);
 
     // Returns estimates for each second, over the last 5 to 10 s. Those of partitions add up.
-    Table rates(time::MonoTime now);
+    Table rates(MonoTime now);
     // Whether its reads are worth spreading. That costs each replica its polls.
-    bool is_hot(const Partition& partition, time::MonoTime now);
+    bool is_hot(const Partition& partition, MonoTime now);
 
 private:
     bool draw_next();
-    void advance(time::MonoTime now);
-    [[nodiscard]] std::uint64_t rate_of(std::uint64_t uses, time::MonoTime now) const;
+    void advance(MonoTime now);
+    [[nodiscard]] std::uint64_t rate_of(std::uint64_t uses, MonoTime now) const;
 
     base::Rng rng_;
     std::uint16_t until_sample_ = 1;  // Invariant: at least 1.
@@ -48,7 +44,7 @@ private:
     std::uint16_t drawn_ = 0;  // Samples of this period, until their weight is at its greatest.
     Table present_;            // The samples since `turned_at_`,
     Table former_;             // and those of the period before.
-    time::MonoTime turned_at_{};
+    MonoTime turned_at_{};
 };
 
 }  // namespace distkv::coordinator

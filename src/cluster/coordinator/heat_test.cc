@@ -5,13 +5,11 @@
 namespace distkv::coordinator {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Heat, FindsOneKeyAmongManyAndForgetsIt) {
     Heat heat(base::Rng(1));
     const Heat::Partition read{{1}, {0}};
     const Heat::Partition written{{1}, {256}};
-    time::MonoTime now{100s};
+    MonoTime now{100s};
     for (int i = 0; i < 800'000; ++i, now += 10us) {
         const bool writes = i % 8 != 0;
         if (heat.samples()) {
@@ -30,9 +28,8 @@ TEST(Heat, FindsOneKeyAmongManyAndForgetsIt) {
 TEST(Heat, ALoadThatIsSpreadEvenlyAddsUp) {
     for (const int per_second : {10, 300, 5000}) {
         Heat heat(base::Rng(1));
-        time::MonoTime now{100s};
-        for (std::uint64_t i = 0; now < time::MonoTime{118s};
-             ++i, now += 1'000'000us / per_second) {
+        MonoTime now{100s};
+        for (std::uint64_t i = 0; now < MonoTime{118s}; ++i, now += 1'000'000us / per_second) {
             if (heat.samples()) {
                 heat.add({{1}, {i % 64 * 256}}, std::to_string(i), true, now);
             }

@@ -1,9 +1,5 @@
 // Operations on all keys of a keyspace.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "commands/copies/pieces.h"
 #include "coordinator/clear.h"
 #include "coordinator/coordinator.h"
@@ -16,7 +12,6 @@ namespace distkv::coordinator {
 
 using model::ScanPage;
 using model::ScanPlace;
-using model::SlotId;
 
 namespace {
 
@@ -41,9 +36,9 @@ void add_to(model::Usage& sum, const model::Usage& more) {
 
 }  // namespace
 
-Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::KeyspaceId keyspace) const {
+Result<std::vector<model::SlotRange>> Coordinator::partitions_of(KeyspaceId keyspace) const {
     std::vector<model::SlotRange> partitions;
-    for (const base::GroupId group : parts_.directory().branches_in(keyspace)) {
+    for (const GroupId group : parts_.directory().branches_in(keyspace)) {
         partitions.push_back(parts_.directory().find(group)->slots);
     }
     if (partitions.empty()) {
@@ -53,19 +48,19 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
     return partitions;
 }
 
-Result<model::SlotRange> Coordinator::slots_at(model::KeyspaceId keyspace, SlotId slot) const {
+Result<model::SlotRange> Coordinator::slots_at(KeyspaceId keyspace, SlotId slot) const {
     return parts_.directory().find(TRY(route(keyspace, slot)).group)->slots;
 }
 
 // Returns a page of the slots below `until`, which were one partition when the caller listed them.
 // It has no `next` only if it reaches there, and a mere count covers all of them.
 Task<Result<ScanPage>> Coordinator::scan_until(model::Scan scan, SlotId until) {
-    const model::KeyspaceId keyspace = scan.context.keyspace;
+    const KeyspaceId keyspace = scan.context.keyspace;
     for (ScanPage all;;) {
         const SlotId slot = scan.from.slot();
         const model::SlotRange slots = CO_TRY(slots_at(keyspace, slot));
         if (scan.keys_min == 0 && (slots.from < slot || slots.until > until)) {
-            co_return base::fail(Errc::kRetry, "this node is reading the cluster's metadata again");
+            co_return fail(Errc::kRetry, "this node is reading the cluster's metadata again");
         }
         ScanPage page =
             CO_TRY(answer_to<model::Scan>(co_await ask(slot, scan, scan.context.budget)));
@@ -150,7 +145,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::Scan scan) {
     CHECK(scan.keys_min > 0);  // So a scan always advances.
     const ScanPlace from = scan.from;
     if (from.slot().value >= model::kSlots) {
-        co_return base::fail(Errc::kInvalid, "invalid cursor");
+        co_return fail(Errc::kInvalid, "invalid cursor");
     }
     std::vector<Stretch> later;
     const auto partitions = CO_TRY(partitions_of(scan.context.keyspace));
@@ -186,10 +181,10 @@ Task<Result<ScanPage>> Coordinator::scan_around(model::Context context, SlotId f
     co_return page;
 }
 
-Task<Result<time::Hlc>> Coordinator::walk_keys(model::Context context, TakeKey take) {
+Task<Result<Hlc>> Coordinator::walk_keys(model::Context context, TakeKey take) {
     model::Scan first{.context = context, .keys_min = model::kScanKeysMax};
     first.bytes_max = bytes_for_each(CO_TRY(partitions_of(context.keyspace)).size());
-    time::Hlc at;
+    Hlc at;
     const auto walk = [&](model::SlotRange slots) -> Task<Result<void>> {
         model::Scan scan = first;
         for (std::optional<ScanPlace> next = ScanPlace::at(slots.from); next;) {
@@ -209,7 +204,7 @@ Task<Result<time::Hlc>> Coordinator::walk_keys(model::Context context, TakeKey t
 
 // Runs `act` on all partitions at once, waits for all, and returns the first error; kUnknown wins.
 Task<Result<void>> Coordinator::in_each_partition(
-    model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
+    KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
     const std::vector<model::SlotRange> partitions = CO_TRY(partitions_of(keyspace));
     Result<void> outcome;
     const auto one = [&](model::SlotRange slots) -> Task<void> {
@@ -226,10 +221,10 @@ Task<Result<void>> Coordinator::in_each_partition(
     co_return outcome;
 }
 
-Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time::Budget budget) {
+Task<Result<std::uint64_t>> Coordinator::count_keys_of(GroupId group, time::Budget budget) {
     const directory::Branch* const branch = parts_.directory().find(group);
     if (branch == nullptr) {
-        co_return base::fail(Errc::kNotFound, "there is no partition " + to_string(group));
+        co_return fail(Errc::kNotFound, "there is no partition " + to_string(group));
     }
     const model::Scan scan{.context = {.keyspace = branch->keyspace},
                            .policy_version = parts_.directory().policy_version_of(*branch),
@@ -257,7 +252,7 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
 // Deletes keys one by one. So an active partition loses only what this region has seen. A primary
 // one loses its hidden keys too, except its escrow counters; an active one only idempotency keys.
 Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRange slots,
-                                           time::Hlc& last) {
+                                           Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;
     const bool is_primary = CO_TRY(route(context.keyspace, slots.from)).rules().has_home;
     consistency::make_strong(context);
@@ -276,7 +271,7 @@ Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRa
             }
         }
         if (!request.ops.empty()) {
-            const time::Hlc at = CO_TRY(co_await execute(std::move(request))).at;
+            const Hlc at = CO_TRY(co_await execute(std::move(request))).at;
             last = std::max(last, at);
         }
         next = page.next;
@@ -287,26 +282,26 @@ Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRa
 // If the partition splits meanwhile, the same request goes on to its upper half. Both halves know
 // it if it has run before the split, so it does not remove later writes. `left` shrinks as it goes.
 Task<Result<void>> Coordinator::clear_partition(model::Context context, model::SlotRange& left,
-                                                time::Hlc& last) {
-    const Result<time::Hlc> stamp = co_await world::with_deadline(
+                                                Hlc& last) {
+    const Result<Hlc> stamp = co_await world::with_deadline(
         parts_.world.scheduler(), context.budget.deadline(), parts_.clock.stamp());
     if (!stamp) {
-        co_return base::fail(Errc::kRetry,
-                             "this node's clock cannot issue timestamps; its disk may be stuck");
+        co_return fail(Errc::kRetry,
+                       "this node's clock cannot issue timestamps; its disk may be stuck");
     }
     Outstanding outstanding(outstanding_, stamp->word);
     while (left.from < left.until) {
         model::Request request{.context = context, .id = id_of(*stamp), .clears = left.from};
         outstanding.add(request);
-        const time::Hlc at = CO_TRY(co_await execute(std::move(request))).at;
+        const Hlc at = CO_TRY(co_await execute(std::move(request))).at;
         last = std::max(last, at);
         left.from = CO_TRY(slots_at(context.keyspace, left.from)).until;
     }
     co_return Result<void>();
 }
 
-Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
-    time::Hlc last;
+Task<Result<Hlc>> Coordinator::clear(model::Context context) {
+    Hlc last;
     // A cursor that stayed would tell a later restore that its keys are there already. It goes
     // first, so no region sees an empty partition that still has it.
     const auto clear_by_keys = [&](model::SlotRange slots) -> Task<Result<void>> {
@@ -329,8 +324,8 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
         co_return cleared;
     };
     const Result<void> all = co_await in_each_partition(context.keyspace, clear_one);
-    if (!all && last != time::Hlc{}) {
-        co_return base::fail(Errc::kUnknown, "some keys were deleted; " + all.error().detail);
+    if (!all && last != Hlc{}) {
+        co_return fail(Errc::kUnknown, "some keys were deleted; " + all.error().detail);
     }
     CO_TRY(all);
     co_return last;

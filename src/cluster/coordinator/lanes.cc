@@ -1,6 +1,5 @@
 #include "coordinator/lanes.h"
 
-#include "base/limits.h"
 #include "coordinator/errand.h"
 
 namespace distkv::coordinator {
@@ -9,7 +8,7 @@ using base::ReactorId;
 
 namespace {
 
-constexpr time::Duration kLookForLateEvery = std::chrono::milliseconds(100);
+constexpr Duration kLookForLateEvery = std::chrono::milliseconds(100);
 constexpr std::size_t kSpareTripsMax = 1024;
 constexpr std::size_t kSpareOpsMax = 8;
 constexpr std::size_t kSpareOpBytesMax = 2048;
@@ -31,7 +30,7 @@ void fetch_ahead(std::span<const std::shared_ptr<Trip>> trips, std::size_t now) 
 
 }  // namespace
 
-Lanes::Lanes(world::World& world, partition::Partitions& partitions, LeaderOf leader_of)
+Lanes::Lanes(World& world, partition::Partitions& partitions, LeaderOf leader_of)
     : world_(world),
       partitions_(partitions),
       leader_of_(std::move(leader_of)),
@@ -112,10 +111,10 @@ void Lanes::arrive(ReactorId from, Trips asked, Trips answered) {
 }
 
 void Lanes::serve(ReactorId from, std::shared_ptr<Trip> trip) {
-    const time::MonoTime came = world_.pass_began();
+    const MonoTime came = world_.pass_began();
     if (came >= trip->due) {
         trip->answer =
-            base::fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded");
+            fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded");
     } else if (!read_at_once(partitions_, *trip)) {
         const auto guest = guests_.emplace(guests_.end(), from, std::move(trip), came);
         guest->attempt.emplace(partitions_, *guest->trip, [this, guest] { let_go(guest); });
@@ -135,11 +134,11 @@ void Lanes::let_go(std::list<Guest>::iterator guest) {
 // punctual.
 Task<void> Lanes::end_late_guests() {
     for (;; co_await world_.sleep_aligned(kLookForLateEvery)) {
-        const time::MonoTime now = world_.mono_now();
+        const MonoTime now = world_.mono_now();
         for (auto next = guests_.begin(); next != guests_.end();) {
             if (const auto guest = next++; guest->trip->due <= now) {
                 guest->attempt.reset();
-                guest->trip->answer = base::fail(Errc::kUnknown, std::string(kNoAnswerInTime));
+                guest->trip->answer = fail(Errc::kUnknown, std::string(kNoAnswerInTime));
                 let_go(guest);
             }
         }
@@ -149,7 +148,7 @@ Task<void> Lanes::end_late_guests() {
     }
 }
 
-void Lanes::send_back(ReactorId to, std::shared_ptr<Trip> trip, time::MonoTime came) {
+void Lanes::send_back(ReactorId to, std::shared_ptr<Trip> trip, MonoTime came) {
     if (!trip->answer) {
         trip->leader = leader_of_(trip->group);
     } else if (explanation_of(trip->asked) != nullptr) {

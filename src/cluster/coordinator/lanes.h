@@ -2,10 +2,7 @@
 // the tasks of one pass send to a reactor shares one message.
 #pragma once
 
-#include <functional>
 #include <list>
-#include <memory>
-#include <vector>
 
 #include "coordinator/trip.h"
 #include "world/counterparts.h"
@@ -15,9 +12,9 @@ namespace distkv::coordinator {
 class Lanes {
 public:
     // Returns the node that leads a group as far as this reactor's replica knows, or else 0.
-    using LeaderOf = std::function<base::NodeId(base::GroupId)>;
+    using LeaderOf = std::function<NodeId(GroupId)>;
 
-    Lanes(world::World& world, partition::Partitions& partitions, LeaderOf leader_of);
+    Lanes(World& world, partition::Partitions& partitions, LeaderOf leader_of);
 
     // Returns a trip with a request. Its operations may be left from an earlier one, so that
     // assigning new ones allocates nothing.
@@ -48,7 +45,7 @@ private:
     struct Guest {
         base::ReactorId from;
         std::shared_ptr<Trip> trip;
-        time::MonoTime came;
+        MonoTime came;
         std::optional<LocalAttempt> attempt = {};
     };
 
@@ -57,9 +54,9 @@ private:
     void serve(base::ReactorId from, std::shared_ptr<Trip> trip);
     void let_go(std::list<Guest>::iterator guest);
     Task<void> end_late_guests();
-    void send_back(base::ReactorId to, std::shared_ptr<Trip> trip, time::MonoTime came);
+    void send_back(base::ReactorId to, std::shared_ptr<Trip> trip, MonoTime came);
 
-    world::World& world_;
+    World& world_;
     partition::Partitions& partitions_;
     LeaderOf leader_of_;
     std::vector<Lane> lanes_;  // By reactor.

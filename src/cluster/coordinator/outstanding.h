@@ -10,12 +10,6 @@
 // of what a partition remembers, new writes go to the next series, until the slow one has ended.
 #pragma once
 
-#include <algorithm>
-#include <array>
-#include <cstdint>
-#include <map>
-
-#include "base/check.h"
 #include "model/request.h"
 #include "partition/partitions.h"
 

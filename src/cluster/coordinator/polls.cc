@@ -1,17 +1,12 @@
 #include "coordinator/polls.h"
 
-#include <utility>
-
 #include "base/fields.h"
 
 namespace distkv::coordinator {
 
-using base::GroupId;
-using base::NodeId;
-
 namespace {
 
-constexpr time::Duration kPollEvery = std::chrono::milliseconds(50);
+constexpr Duration kPollEvery = std::chrono::milliseconds(50);
 
 constexpr auto kPollFields = [](auto& f, auto& groups) {
     f.version(1);
@@ -46,8 +41,7 @@ Result<Vouchers> decode_vouchers(ByteView bytes) {
     return base::from_bytes<Vouchers>(bytes, "the answer to a poll", kVoucherFields);
 }
 
-Polls::Polls(world::World& world, peer::Calls& calls, partition::Recency& recency,
-             LeaderOf leader_of)
+Polls::Polls(World& world, peer::Calls& calls, partition::Recency& recency, LeaderOf leader_of)
     : world_(world), calls_(calls), recency_(recency), leader_of_(std::move(leader_of)) {
     calls_.serve(peer::Service::kPolls,
                  [this](peer::Call&, Bytes poll) { return serve(std::move(poll)); });
@@ -72,8 +66,8 @@ Task<void> Polls::run() {
 // The age counts from the question, because the answer may have been under way for any time.
 Task<void> Polls::ask(world::Address leader, std::vector<GroupId> groups) {
     ++sent_;
-    const time::MonoTime asked_at = world_.mono_now();
-    time::Duration timeout{};
+    const MonoTime asked_at = world_.mono_now();
+    Duration timeout{};
     for (const GroupId group : groups) {
         timeout = std::max(timeout, recency_.lifetime(group));
     }

@@ -10,27 +10,23 @@
 //             of the safe time in nanoseconds; 8 bytes each: closed, acknowledged and safe stamp
 #pragma once
 
-#include <functional>
-#include <map>
-#include <vector>
-
 #include "partition/partitions.h"
 #include "peer/calls.h"
 
 namespace distkv::coordinator {
 
-using Vouchers = std::map<base::GroupId, partition::Voucher>;
+using Vouchers = std::map<GroupId, partition::Voucher>;
 
-Bytes encode_poll(const std::vector<base::GroupId>& groups);
-Result<std::vector<base::GroupId>> decode_poll(ByteView bytes);
+Bytes encode_poll(const std::vector<GroupId>& groups);
+Result<std::vector<GroupId>> decode_poll(ByteView bytes);
 Bytes encode_vouchers(const Vouchers& vouchers);
 Result<Vouchers> decode_vouchers(ByteView bytes);
 
 class Polls {
 public:
-    using LeaderOf = std::function<world::Address(base::GroupId)>;  // 0: not known.
+    using LeaderOf = std::function<world::Address(GroupId)>;  // 0: not known.
 
-    Polls(world::World& world, peer::Calls& calls, partition::Recency& recency, LeaderOf leader_of);
+    Polls(World& world, peer::Calls& calls, partition::Recency& recency, LeaderOf leader_of);
     ~Polls() { recency_.set_poller({}); }
     Polls(const Polls&) = delete;
     Polls& operator=(const Polls&) = delete;
@@ -39,10 +35,10 @@ public:
 
 private:
     Task<void> run();
-    Task<void> ask(world::Address leader, std::vector<base::GroupId> groups);
+    Task<void> ask(world::Address leader, std::vector<GroupId> groups);
     Task<Result<Bytes>> serve(Bytes poll);
 
-    world::World& world_;
+    World& world_;
     peer::Calls& calls_;
     partition::Recency& recency_;
     LeaderOf leader_of_;

@@ -3,7 +3,6 @@
 #include <tuple>
 
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::coordinator {
 
@@ -22,7 +21,7 @@ void call_part(auto& f, T& part) {
 
 // A question that is encoded where it lies, because its bytes may be many.
 struct QuestionView {
-    const base::GroupId& group;
+    const GroupId& group;
     const Asked& asked;
 };
 
@@ -57,7 +56,7 @@ void fields(auto& f, Like<Answer> auto& answer) {
     });
 }
 
-Bytes encode(base::GroupId group, const Asked& asked) {
+Bytes encode(GroupId group, const Asked& asked) {
     return base::to_bytes(QuestionView{group, asked}, base::fields_with(nullptr));
 }
 

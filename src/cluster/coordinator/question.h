@@ -17,11 +17,6 @@
 //     byte    2: another node leads: varint node (0: not known), bytes why
 #pragma once
 
-#include <string>
-#include <variant>
-
-#include "base/check.h"
-#include "base/id.h"
 #include "consistency/need.h"
 #include "model/event.h"
 #include "model/journal.h"
@@ -90,14 +85,14 @@ Result<AnswerTo<Query>> answer_to(Result<Answered>&& outcome) {
 }
 
 struct Question {
-    base::GroupId group;
+    GroupId group;
     Asked asked;
 
     bool operator==(const Question&) const = default;
 };
 
 struct Elsewhere {
-    base::NodeId node;  // 0: not known.
+    NodeId node;  // 0: not known.
     std::string why;
 
     bool operator==(const Elsewhere&) const = default;
@@ -111,12 +106,12 @@ struct Explained {
 using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained,
                             model::EventPage, partition::TxnReply, model::JournalPage>;
 
-Bytes encode(base::GroupId group, const Asked& asked);
+Bytes encode(GroupId group, const Asked& asked);
 // `explanation` is as in model::decode_request().
 Result<Question> decode_question(ByteView bytes, model::Explanation* explanation = nullptr);
 
 // Returns the groups whose keys the call may carry. The number of keys may leave a pin.
-inline std::span<const base::GroupId> about(const base::GroupId& group, const Asked& asked) {
+inline std::span<const GroupId> about(const GroupId& group, const Asked& asked) {
     const auto* const scan = std::get_if<model::Scan>(&asked);
     return {&group, scan != nullptr && scan->keys_min == 0 ? 0U : 1U};
 }

@@ -1,10 +1,6 @@
 // Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
 #include "coordinator/question.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
 #include "coordinator/polls.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,8 +1,5 @@
 // Finds a request's partition, and the node that probably leads it.
-#include <algorithm>
-#include <functional>
 
-#include "base/check.h"
 #include "commands/table.h"
 #include "consistency/certify.h"
 #include "coordinator/coordinator.h"
@@ -10,31 +7,27 @@
 
 namespace distkv::coordinator {
 
-using base::GroupId;
-using base::NodeId;
-
 namespace {
 
-std::unexpected<base::Error> closed_to_clients() {
-    return base::fail(Errc::kInvalid,
-                      "LOADING the keyspace has access=closed, as during a restore or an import");
+std::unexpected<Error> closed_to_clients() {
+    return fail(Errc::kInvalid,
+                "LOADING the keyspace has access=closed, as during a restore or an import");
 }
 
 }  // namespace
 
-Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
-                                              model::SlotId slot) const {
+Result<Coordinator::Route> Coordinator::route(KeyspaceId keyspace, SlotId slot) const {
     const directory::State& directory = parts_.directory();
     const directory::Keyspace* found = directory.find(keyspace);
     const auto group = directory.branch_of(keyspace, slot);
     if (found == nullptr || !group) {
         // The copy is empty while its replica loads a snapshot, or is replaced.
         return directory.exists()
-                   ? base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace))
-                   : base::fail(Errc::kRetry, "this node is reading the cluster's metadata again");
+                   ? fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace))
+                   : fail(Errc::kRetry, "this node is reading the cluster's metadata again");
     }
     if (found->is_opening) {
-        return base::fail(Errc::kRetry, "the prefix is being given to '" + found->name + "'");
+        return fail(Errc::kRetry, "the prefix is being given to '" + found->name + "'");
     }
     const bool is_closed = found->access == model::Access::kClosed;
     if (found->places().empty()) {
@@ -48,7 +41,7 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
 }
 
 Result<Coordinator::Route> Coordinator::route_write(const model::Context& context,
-                                                    model::SlotId slot) const {
+                                                    SlotId slot) const {
     Result<Route> home = route(context.keyspace, slot);
     if (home && home->is_closed && !context.passes_closed) {
         return closed_to_clients();
@@ -59,27 +52,27 @@ Result<Coordinator::Route> Coordinator::route_write(const model::Context& contex
     return home;
 }
 
-std::optional<GroupId> Coordinator::led_here(model::KeyspaceId keyspace, model::SlotId slot) const {
+std::optional<GroupId> Coordinator::led_here(KeyspaceId keyspace, SlotId slot) const {
     const auto home = parts_.directory().branch_of(keyspace, slot);
     const multiraft::GroupView* const group = home ? parts_.host.find(*home) : nullptr;
     return group != nullptr && group->leads ? home : std::nullopt;
 }
 
 // Each branch remembers only its own answers. A retry at another one would count an INCR twice.
-Result<Coordinator::Route> Coordinator::route_active(const model::Context& context,
-                                                     model::SlotId slot, Route first) const {
+Result<Coordinator::Route> Coordinator::route_active(const model::Context& context, SlotId slot,
+                                                     Route first) const {
     const directory::State& directory = parts_.directory();
     if (const Result<void> allowed = consistency::check_for_active(context); !allowed) {
         // It may be primary already: a far node hears of that after the operator.
         return directory.find(first.group)->is_sealed
-                   ? base::fail(Errc::kRetry, "the mode of the partition is changing")
+                   ? fail(Errc::kRetry, "the mode of the partition is changing")
                    : std::unexpected(allowed.error());
     }
     GroupId group = context.branch;
     if (context.only_region != model::RegionId{}) {
         const auto there = directory.branch_of(context.keyspace, slot, context.only_region);
         if (!there) {
-            return base::fail(Errc::kRetry, "the region has left the keyspace");
+            return fail(Errc::kRetry, "the region has left the keyspace");
         }
         group = *there;
     }
@@ -96,12 +89,12 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
     }
     const directory::Branch* const branch = directory.find(group);
     if (branch == nullptr) {
-        return base::fail(Errc::kRetry, "the region has left the keyspace");
+        return fail(Errc::kRetry, "the region has left the keyspace");
     }
     return Route{group, first.policy_version, 0, first.is_closed, first.mode, branch->region};
 }
 
-model::RegionId Coordinator::active_region(model::KeyspaceId keyspace) const {
+model::RegionId Coordinator::active_region(KeyspaceId keyspace) const {
     const Result<Route> first = route_write({.keyspace = keyspace, .passes_closed = true}, {});
     return first ? first->region : model::RegionId{};
 }
@@ -113,12 +106,12 @@ model::RegionId Coordinator::region_of(const model::Context& context) const {
 }
 
 Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
-                                                   model::SlotId slot) const {
+                                                   SlotId slot) const {
     const Route home = TRY(route_write(context, slot));
     return consistency::need_of(context).needs_home() ? home : nearby(context, slot, home);
 }
 
-Coordinator::Route Coordinator::nearby(const model::Context& context, model::SlotId slot,
+Coordinator::Route Coordinator::nearby(const model::Context& context, SlotId slot,
                                        Route home) const {
     if (home.rules().has_home) {
         const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
@@ -142,13 +135,13 @@ std::optional<GroupId> Coordinator::nearest_branch(GroupId home,
     std::ranges::copy(directory.peers_of(home), std::back_inserter(branches));
     std::erase_if(branches, [&but](GroupId group) { return but.contains(group); });
     std::optional<GroupId> best;
-    time::Duration shortest = time::Duration::max();
+    Duration shortest = Duration::max();
     for (const GroupId group : branches) {
         const directory::Branch& branch = *directory.find(group);
         for (const auto& [id, replica] : branch.replicas) {
             const world::Address at = world::control_address(replica.node);
             const auto way = replica.node == parts_.world.node()
-                                 ? time::Duration::zero()
+                                 ? Duration::zero()
                                  : parts_.host.measured_round_trip(at);
             if (way && *way < shortest && replica.is_wanted() && !parts_.host.is_silent(at) &&
                 !std::ranges::binary_search(keyspace.paused, branch.region)) {
@@ -193,10 +186,10 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
     }
 }
 
-bool Coordinator::spans_partitions(const model::Request& request, model::SlotId slot) const {
+bool Coordinator::spans_partitions(const model::Request& request, SlotId slot) const {
     const directory::State& directory = parts_.directory();
     const auto is_elsewhere = [&](ByteView key) {
-        const model::SlotId other = model::slot_of(key);
+        const SlotId other = model::slot_of(key);
         return other != slot && directory.branch_of(request.context.keyspace, other) !=
                                     directory.branch_of(request.context.keyspace, slot);
     };
@@ -254,7 +247,7 @@ NodeId Coordinator::any_voter(GroupId group) const {
 }
 
 std::optional<base::ReactorId> Coordinator::sibling_with(GroupId group) const {
-    const world::World& here = parts_.world;
+    const World& here = parts_.world;
     const directory::Branch* const branch =
         here.reactor_count() == 1 ? nullptr : parts_.directory().find(group);
     if (branch != nullptr) {

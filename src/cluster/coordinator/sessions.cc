@@ -1,16 +1,12 @@
 // Keeps a session from going on, untold, after a failover has lost what it saw (model/losses.h).
-#include <algorithm>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "coordinator/coordinator.h"
 
 namespace distkv::coordinator {
 
 namespace {
 
-bool writes_elsewhere(const directory::State& directory, model::RegionId region,
-                      model::KeyspaceId but) {
+bool writes_elsewhere(const directory::State& directory, model::RegionId region, KeyspaceId but) {
     return std::ranges::any_of(directory.contents().keyspaces, [&](const auto& at) {
         return at.first != but && at.second.has_active() &&
                std::ranges::count(at.second.regions, region) > 0;
@@ -88,19 +84,19 @@ Result<std::uint64_t> Coordinator::admit(const model::Context& context) {
 }
 
 // An answer of the new home does not make the session one that has lost something.
-void Coordinator::add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
+void Coordinator::add_answer(const model::Context& context, std::uint64_t admitted, Hlc at,
                              bool writes) {
     if (context.session != nullptr) {
         const bool is_unprotected = writes && context.write_level == model::WriteLevel::kQuorum;
         *context.session = losses().join(
             *context.session,
-            {.seen = at, .checked = admitted, .unprotected = is_unprotected ? at : time::Hlc{}});
+            {.seen = at, .checked = admitted, .unprotected = is_unprotected ? at : Hlc{}});
         CHECK(context.session->seen >= at, "a session covers each of its answers");
     }
 }
 
 void Coordinator::add_snapshot(const model::Context& context, const model::Reply& reply) {
-    if (context.session != nullptr && reply.holds_until != time::Hlc{}) {
+    if (context.session != nullptr && reply.holds_until != Hlc{}) {
         context.session->snapshot = std::max(context.session->snapshot, reply.at);
     }
 }
@@ -127,7 +123,7 @@ void Coordinator::prepare_for_active(model::Context& context, const Route& where
     context.was_active = true;
 }
 
-void Coordinator::add_region(const model::Context& context, const Route& where, time::Hlc at,
+void Coordinator::add_region(const model::Context& context, const Route& where, Hlc at,
                              const model::RegionStamps& vector) const {
     if (context.session == nullptr) {
         return;

@@ -8,15 +8,9 @@
 #pragma once
 
 #include <any>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "commands/table.h"
 #include "coordinator/coordinator.h"
@@ -26,9 +20,7 @@
 #include "sim/planet.h"
 namespace distkv::coordinator::test {
 
-using namespace std::chrono_literals;
-
-inline constexpr model::KeyspaceId kKeyspace{2};
+inline constexpr KeyspaceId kKeyspace{2};
 inline constexpr model::RegionId kHere{1};
 inline constexpr model::RegionId kFar{2};
 inline constexpr world::Address kBranches{{4}, {0}};
@@ -59,7 +51,7 @@ inline std::vector<model::Op> ops_of(ByteView lines) {
 }
 
 // A final refusal is shown by its first word, such as "LOST".
-inline std::string text_of(const base::Error& error) {
+inline std::string text_of(const Error& error) {
     return error.code == Errc::kUnknown ? "unknown"
            : error.code == Errc::kRetry ? "not done"
                                         : error.detail.substr(0, error.detail.find(' '));
@@ -73,7 +65,7 @@ inline std::string text_of(const Result<model::Reply>& reply) {
     std::string text;
     for (const model::OpReply& each : reply->answers) {
         const auto* const bytes = std::get_if<model::MaybeBytes>(&each.answer);
-        const auto* const error = std::get_if<base::Error>(&each.answer);
+        const auto* const error = std::get_if<Error>(&each.answer);
         text += text.empty() ? "" : " ";
         text += bytes != nullptr   ? bytes->value_or("-")
                 : error != nullptr ? text_of(*error)
@@ -101,7 +93,7 @@ public:
         model::Context context = {};  // Its keyspace and its budget are filled in.
         std::vector<model::Watched> watched = {};
         bool is_pipeline = false;  // If not, the operations are one atomic request.
-        time::Duration timeout = 20s;
+        Duration timeout = 20s;
     };
     // It is empty until the task that it stands for has ended.
     template <class T>
@@ -123,7 +115,7 @@ public:
             CHECK(planet_.stage().events.run_next(planet_.ends_at()), "the test waits in vain");
         }
     }
-    void pass(time::Duration length) {
+    void pass(Duration length) {
         bool has_passed = false;
         planet_.stage().events.schedule_in(length, [&has_passed] { has_passed = true; });
         pass_until([&has_passed] { return has_passed; });
@@ -171,16 +163,16 @@ public:
         pass_until([&] { return reactors_.contains(where); });
         return *reactors_.at(where);
     }
-    [[nodiscard]] base::GroupId group_of(ByteView key, model::RegionId region = kHere) const {
+    [[nodiscard]] GroupId group_of(ByteView key, model::RegionId region = kHere) const {
         return directory_.branch_of(kKeyspace, model::slot_of(key), region).value();
     }
-    [[nodiscard]] world::Address leader_of(base::GroupId group) const {
+    [[nodiscard]] world::Address leader_of(GroupId group) const {
         const directory::Replica& only = directory_.find(group)->replicas.begin()->second;
         return {only.node, only.reactor};
     }
     [[nodiscard]] world::Address home_of(ByteView key) const { return leader_of(group_of(key)); }
     const partition::Record& record_of(ByteView key, model::RegionId region = kHere) {
-        const base::GroupId group = group_of(key, region);
+        const GroupId group = group_of(key, region);
         return at(leader_of(group)).partitions.replicas.store().find(group)->now();
     }
     [[nodiscard]] const directory::Branch& branch_of(ByteView key) const {
@@ -206,7 +198,7 @@ public:
         machine(where).start();
     }
     // A node's copy of the directory is empty while its replica loads a snapshot.
-    void pass_without_directory(time::Duration length) {
+    void pass_without_directory(Duration length) {
         directory::State kept = std::exchange(directory_, {});
         pass(length);
         directory_ = std::move(kept);
@@ -240,7 +232,7 @@ private:
                 continue;
             }
             all.answers.push_back(done ? done->reply : model::OpReply{.answer = done.error()});
-            all.at = std::max(all.at, done ? done->at : time::Hlc{});
+            all.at = std::max(all.at, done ? done->at : Hlc{});
         }
         co_return all;
     }
@@ -267,7 +259,7 @@ private:
 
     // By their slots, the keys have the order b, c, d, a.
     void add_keyspace() {
-        using Nodes = std::vector<base::NodeId>;
+        using Nodes = std::vector<NodeId>;
         const bool has_branches = options_.branches != Branches::kNone;
         change(directory::CreateKeyspace{
             .name = "tested",
@@ -285,14 +277,14 @@ private:
         if (has_branches) {
             change(directory::OpenBranches{kKeyspace, kFar, {4, Nodes{kBranches.node}}});
         }
-        for (const base::GroupId group : directory_.branches_in(kKeyspace)) {
+        for (const GroupId group : directory_.branches_in(kKeyspace)) {
             const raft::ReplicaId only = directory_.find(group)->initial.front();
             change(directory::ReportMembers{group, 1, 1, {{only, directory::Role::kVoter}}});
         }
         CHECK(home_of("a") != home_of("b"));
     }
 
-    [[nodiscard]] partition::GroupState state_of(base::GroupId group) const {
+    [[nodiscard]] partition::GroupState state_of(GroupId group) const {
         const directory::Branch& branch = *directory_.find(group);
         partition::GroupState state{.keyspace = kKeyspace,
                                     .policy_version = directory_.policy_version_of(branch),
@@ -301,7 +293,7 @@ private:
                                     .slots = branch.slots,
                                     .own_space = model::space_of(group)};
         if (branch.rules().has_peers) {
-            const base::GroupId peer = directory_.peers_of(group).front();
+            const GroupId peer = directory_.peers_of(group).front();
             state.origin = directory::origin_of(group, branch);
             state.peers = {directory::origin_of(peer, *directory_.find(peer))};
             state.is_founder = true;
@@ -318,7 +310,7 @@ private:
     }
 
     Task<void> found_groups(Reactor& here) {
-        for (const base::GroupId group : directory_.branches_on(here.world.node())) {
+        for (const GroupId group : directory_.branches_on(here.world.node())) {
             const directory::Branch& branch = *directory_.find(group);
             if (branch.keyspace != kKeyspace || leader_of(group) != here.world.address() ||
                 here.host.find(group) != nullptr) {
@@ -333,7 +325,7 @@ private:
         }
     }
 
-    Task<void> serve(world::World& world) {
+    Task<void> serve(World& world) {
         const std::string folder = world::folder_of(world.reactor());
         clock::CeilingFile file(world, folder + "clock");
         const auto floor = co_await file.load();
@@ -347,9 +339,9 @@ private:
         own.log.zeros_ahead = 4096;
         own.snapshots.insert(0, folder);
         const multiraft::HostServices services{
-            .address_of = [this](base::GroupId group, raft::ReplicaId) { return leader_of(group); },
+            .address_of = [this](GroupId group, raft::ReplicaId) { return leader_of(group); },
             .make_machine =
-                [&store](base::GroupId group, raft::ReplicaId) {
+                [&store](GroupId group, raft::ReplicaId) {
                     return std::make_unique<partition::StoreMachine>(store, group);
                 }};
         const auto host = (co_await multiraft::Host::open(world, own, services)).value();
@@ -386,7 +378,7 @@ private:
                          .weather = sim::Weather::calm(),
                          .reactors_per_node = 1,
                          .reactors = {2}},
-                        [this](world::World& world) { return serve(world); }};
+                        [this](World& world) { return serve(world); }};
 };
 
 }  // namespace distkv::coordinator::test

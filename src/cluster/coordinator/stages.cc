@@ -1,7 +1,5 @@
 #include "coordinator/stages.h"
 
-#include <algorithm>
-
 #include "commands/table.h"
 #include "model/slot.h"
 

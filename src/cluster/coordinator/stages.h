@@ -9,10 +9,6 @@
 // with many stages is one transaction instead, which takes two round trips however long it is.
 #pragma once
 
-#include <cstddef>
-#include <span>
-
-#include "base/id.h"
 #include "model/key_name.h"
 #include "model/op.h"
 
@@ -20,9 +16,9 @@ namespace distkv::coordinator {
 
 // Where an operation goes.
 struct OpPlace {
-    base::GroupId home;  // 0 if the directory knows none. The request then says why.
+    GroupId home;  // 0 if the directory knows none. The request then says why.
     std::size_t op = 0;
-    model::SlotId slot;
+    SlotId slot;
     bool writes = false;
 };
 

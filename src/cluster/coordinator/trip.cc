@@ -1,13 +1,9 @@
 #include "coordinator/trip.h"
 
-#include <utility>
-
 #include "base/overloaded.h"
 #include "coordinator/clear.h"
 
 namespace distkv::coordinator {
-
-using base::GroupId;
 
 namespace {
 
@@ -82,8 +78,7 @@ Task<void> LocalAttempt::await_answer(partition::Partitions& partitions) {
     ended_();
 }
 
-void explain_serving(world::World& world, GroupId group, time::MonoTime began,
-                     model::Explanation& how) {
+void explain_serving(World& world, GroupId group, MonoTime began, model::Explanation& how) {
     how.enclose(0, {.kind = model::StepKind::kServed,
                     .node = world.node(),
                     .group = group,

@@ -1,9 +1,6 @@
 // One attempt at a question to a partition, and how a reactor serves it from its own replica.
 #pragma once
 
-#include <functional>
-#include <optional>
-
 #include "coordinator/question.h"
 #include "partition/partitions.h"
 #include "world/scope.h"
@@ -18,14 +15,14 @@ class Errand;
 // sender copies it if it has to try elsewhere. Only the sender touches `sender`, and only the other
 // reactor touches the outcome.
 struct Trip {
-    base::GroupId group;
+    GroupId group;
     Asked asked;
-    time::MonoTime due;        // The sender waits no longer.
+    MonoTime due;              // The sender waits no longer.
     Errand* sender = nullptr;  // Null unless it waits for the trip to come back.
 
     // The outcome.
     Result<Answered> answer;
-    base::NodeId leader;  // After kRedirect: the node that leads, or 0 if that is not known.
+    NodeId leader;  // After kRedirect: the node that leads, or 0 if that is not known.
     model::Explanation how;
 };
 
@@ -33,7 +30,7 @@ struct Trip {
 bool read_at_once(partition::Partitions& partitions, Trip& trip);
 
 // Serves any question, however long that takes.
-Task<Result<Answered>> ask_here(partition::Partitions& partitions, base::GroupId group,
+Task<Result<Answered>> ask_here(partition::Partitions& partitions, GroupId group,
                                 const Asked& asked);
 
 // Serves a trip that has to wait. A write joins the next batch of its partition, and needs no task.
@@ -53,7 +50,6 @@ private:
 };
 
 // Makes the steps that a replica has added for another reactor or node the children of one step.
-void explain_serving(world::World& world, base::GroupId group, time::MonoTime began,
-                     model::Explanation& how);
+void explain_serving(World& world, GroupId group, MonoTime began, model::Explanation& how);
 
 }  // namespace distkv::coordinator

@@ -9,12 +9,8 @@
 namespace distkv::coordinator {
 namespace {
 
-using base::NodeId;
-using world::World;
-using namespace std::chrono_literals;
-
 // A keyspace whose only replica is on node 2.
-directory::State directory_of_two(model::KeyspaceId& keyspace) {
+directory::State directory_of_two(KeyspaceId& keyspace) {
     directory::State state;
     const auto run = [&state](const directory::Command& command) {
         return state.apply(command).value();
@@ -52,7 +48,7 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
               std::vector<Bytes>* questions = nullptr, model::ProposalId id = {},
               bool forgets_directory = false) {
     std::optional<Errc> heard;
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     directory::State directory = directory_of_two(keyspace);
     const auto ask = [&](World& world) -> Task<void> {
         clock::DurableClock clock(world, clock::CeilingFile(world, "clock"), {}, 500ms);
@@ -61,13 +57,15 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
                                std::size_t{64} << 10);
         world::Switchboard switchboard(world);
         peer::Calls calls(world, switchboard);
-        const auto host = (co_await multiraft::Host::open(
-                               world, {},
-                               {.address_of = [](base::GroupId, raft::ReplicaId)
-                                    -> std::optional<world::Address> { return std::nullopt; },
-                                .make_machine = [](base::GroupId, raft::ReplicaId)
-                                    -> std::unique_ptr<multiraft::Machine> { return nullptr; }}))
-                              .value();
+        const auto host =
+            (co_await multiraft::Host::open(
+                 world, {},
+                 {.address_of = [](GroupId, raft::ReplicaId) -> std::optional<world::Address> {
+                      return std::nullopt;
+                  },
+                  .make_machine = [](GroupId, raft::ReplicaId)
+                      -> std::unique_ptr<multiraft::Machine> { return nullptr; }}))
+                .value();
         partition::Partitions partitions(world, *host, store, clock, {});
         Coordinator coordinator(
             {.world = world,

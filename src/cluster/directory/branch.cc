@@ -1,9 +1,5 @@
 #include "directory/branch.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
-
 namespace distkv::directory {
 namespace {
 

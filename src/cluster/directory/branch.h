@@ -1,9 +1,6 @@
 // Facts derived from the replicas of one partition.
 #pragma once
 
-#include <cstddef>
-#include <functional>
-
 #include "directory/contents.h"
 
 namespace distkv::directory {

@@ -1,9 +1,5 @@
 // In which regions a keyspace has its partitions.
-#include <algorithm>
-#include <set>
-#include <utility>
 
-#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/places/pins.h"
@@ -14,8 +10,6 @@
 #include "geo/geography.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -187,8 +181,8 @@ Result<Answer> State::run(const PauseRegion& command) {
                     "'" + keyspace.name + "' is global, and has no stream to pause");
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
-        return fail(Errc::kInvalid, fmt::format("'{}' is not in region {}", keyspace.name,
-                                                list_of(*this, {command.region})));
+        return fail(Errc::kInvalid, "'{}' is not in region {}", keyspace.name,
+                    list_of(*this, {command.region}));
     }
     if (keyspace.has_active() && keyspace.paused.size() + 1 == keyspace.regions.size()) {
         return fail(Errc::kInvalid, "no other region of '" + keyspace.name + "' would take writes");
@@ -293,9 +287,9 @@ Result<Answer> State::run(const SetRegions& command) {
             RegionId& standby = keyspace.protection.standby;
             standby = standby == region ? RegionId{} : standby;
             const auto kept = command.kept_until.find(region);
-            note_drop(*this, command.keyspace, keyspace,
-                      {region, kept == command.kept_until.end() ? time::Hlc{} : kept->second,
-                       revision() + 1});
+            note_drop(
+                *this, command.keyspace, keyspace,
+                {region, kept == command.kept_until.end() ? Hlc{} : kept->second, revision() + 1});
             for (const GroupId group : branches_in(command.keyspace, region)) {
                 forget_branch(group);
             }
@@ -355,13 +349,13 @@ Result<Answer> State::run(const OpenBranches& command) {
         return Answer{};
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
-        return fail(Errc::kInvalid, fmt::format("'{}' is not configured for region {}",
-                                                keyspace.name, to_string(command.region)));
+        return fail(Errc::kInvalid, "'{}' is not configured for region {}", keyspace.name,
+                    to_string(command.region));
     }
     const std::vector<GroupId> homes = branches_in(command.keyspace);
     if (command.placement.size() != homes.size()) {
-        return fail(Errc::kInvalid, fmt::format("'{}' has {} partitions, not {}", keyspace.name,
-                                                homes.size(), command.placement.size()));
+        return fail(Errc::kInvalid, "'{}' has {} partitions, not {}", keyspace.name, homes.size(),
+                    command.placement.size());
     }
     TRY(check_room(homes.size() - old.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));

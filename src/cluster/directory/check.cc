@@ -1,11 +1,8 @@
 #include "directory/check.h"
 
-#include <algorithm>
 #include <bit>
 #include <ranges>
-#include <set>
 
-#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/words.h"
 #include "geo/geography.h"
@@ -263,7 +260,7 @@ private:
 
     // The homes must cover all slots, and so must the branches of each region.
     void check_cover() {
-        using Ranges = std::map<model::SlotId, model::SlotId>;
+        using Ranges = std::map<SlotId, SlotId>;
         std::map<std::pair<KeyspaceId, RegionId>, Ranges> begins;
         for (const auto& [group, branch] : contents_.branches) {
             if (!contents_.keyspaces.contains(branch.keyspace) || branch.is_twin()) {
@@ -284,7 +281,7 @@ private:
             const Keyspace& keyspace = contents_.keyspaces.at(of.first);
             const bool is_growing = keyspace.partitions < keyspace.partitions_wanted;
             const std::uint64_t most = std::max(keyspace.partitions, keyspace.partitions_wanted);
-            model::SlotId covered;
+            SlotId covered;
             for (const auto& [from, until] : ranges) {
                 const std::uint64_t shares = (until.value - from.value) * most;
                 covered = from == covered ? until : covered;

@@ -1,9 +1,6 @@
 // The invariants of a directory. Decoding checks them, and tests do so after every command.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "directory/contents.h"
 
 namespace distkv::directory {

@@ -1,8 +1,5 @@
 #include "directory/command.h"
 
-#include <array>
-
-#include "base/format.h"
 #include "directory/fields.h"
 
 namespace distkv::directory {
@@ -146,8 +143,8 @@ void fields(auto& f, Like<FailOver> auto& command) {
     f.choice(command.cause, FailoverCause::kSilence, FailoverCause::kCannotWrite);
     f.table(command.homes, kPartitionsMax, "home");
     f(command.to, command.at, command.silent_ms);
-    f.since(model::kFeatureLevel2, command.forgotten_from, time::Hlc{});
-    f.since(model::kFeatureLevel2, command.forgotten_until, time::Hlc{});
+    f.since(model::kFeatureLevel2, command.forgotten_from, Hlc{});
+    f.since(model::kFeatureLevel2, command.forgotten_until, Hlc{});
 }
 
 void fields(auto& f, Like<Rejoin> auto& command) {
@@ -321,9 +318,8 @@ Result<Command> decode_command(ByteView bytes, std::uint64_t level_known) {
     const std::uint64_t format = TRY(format_level(bytes, level_known));
     Command command = TRY(base::from_bytes<Command>(bytes, {}, base::fields_with(format)));
     if (format != feature_level_of(command)) {
-        return base::fail(
-            Errc::kCorrupt,
-            fmt::format("'{}' is not written in the format of level {}", name_of(command), format));
+        return fail(Errc::kCorrupt, "'{}' is not written in the format of level {}",
+                    name_of(command), format);
     }
     return command;
 }

@@ -2,14 +2,6 @@
 // A proposer may get no answer and retry, so each command may come twice, late, or out of date.
 #pragma once
 
-#include <optional>
-#include <string_view>
-#include <utility>
-#include <variant>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "directory/contents.h"
 
 namespace distkv::directory {
@@ -25,7 +17,7 @@ inline constexpr std::uint64_t kFixedPartitionsDefault = 64;
 struct Bootstrap {
     ClusterId cluster;
     std::string name;
-    time::Hlc created;
+    Hlc created;
     std::uint64_t feature_level = 0;
     std::string region;
     Incarnation incarnation;
@@ -62,7 +54,7 @@ struct Join {
     Incarnation incarnation;
     std::string region;
     MemberInfo info;
-    time::Hlc said;
+    Hlc said;
     bool operator==(const Join&) const = default;
 };
 // Sent after a restart. It changes nothing unless `said` is newer than the known info.
@@ -70,7 +62,7 @@ struct UpdateMember {
     NodeId node;
     Incarnation incarnation;
     MemberInfo info;
-    time::Hlc said;
+    Hlc said;
     bool operator==(const UpdateMember&) const = default;
 };
 struct Activate {
@@ -136,7 +128,7 @@ struct SetDead {
 struct CreateKeyspace {
     std::string name;
     Policy policy;
-    time::Hlc created;
+    Hlc created;
     std::vector<std::vector<NodeId>> placement;
     std::vector<RegionId> regions = {};
     bool spreads = false;  // As in Keyspace. One without regions always does.
@@ -194,7 +186,7 @@ struct SetRegions {
     std::vector<RegionId> regions;
     bool spreads = false;  // As in Keyspace.
     // Drop::kept_until of the regions that leave; 0 unless it is named. kHlcMax: it is drained.
-    std::map<RegionId, time::Hlc> kept_until = {};
+    std::map<RegionId, Hlc> kept_until = {};
     bool pauses_sun = false;  // An operator has named the home.
     bool operator==(const SetRegions&) const = default;
 };
@@ -230,7 +222,7 @@ struct ConfirmPin {
     KeyspaceId keyspace;
     std::uint64_t policy_version = 0;
     NodeId node;
-    time::Hlc at;
+    Hlc at;
     bool operator==(const ConfirmPin&) const = default;
 };
 
@@ -250,17 +242,17 @@ struct MoveHome {
     GroupId group;
     GroupId to;
     std::uint64_t epoch = 0;
-    time::Hlc after;  // As in Partition.
-    time::Hlc at;
+    Hlc after;  // As in Partition.
+    Hlc at;
     // Other branches that have the same writes as `to`, the best standby first.
     std::vector<GroupId> level = {};
-    bool lossy = false;    // `to` may lack acknowledged writes,
-    time::Hlc kept_until;  // but none up to this stamp.
-    bool cuts = false;     // `to` takes back what it has above that stamp.
+    bool lossy = false;  // `to` may lack acknowledged writes,
+    Hlc kept_until;      // but none up to this stamp.
+    bool cuts = false;   // `to` takes back what it has above that stamp.
     // The home has not handed over, so `to` may lack writes at the level quorum above that stamp.
     bool is_takeover = false;
     bool is_unverified = false;  // As in Failover.
-    time::Hlc inherits = {};     // As in Branch.
+    Hlc inherits = {};           // As in Branch.
     bool operator==(const MoveHome&) const = default;
 };
 
@@ -284,10 +276,10 @@ struct FailOver {
     FailoverCause cause = FailoverCause::kSilence;
     std::map<GroupId, std::uint64_t> homes;
     RegionId to;  // Set only for a planned failover, and for forgotten writes.
-    time::Hlc at;
+    Hlc at;
     std::uint64_t silent_ms = 0;
-    time::Hlc forgotten_from = {};   // No earlier write is lost. Needs feature level 2.
-    time::Hlc forgotten_until = {};  // Nor is any later one.
+    Hlc forgotten_from = {};   // No earlier write is lost. Needs feature level 2.
+    Hlc forgotten_until = {};  // Nor is any later one.
     bool operator==(const FailOver&) const = default;
 };
 
@@ -295,16 +287,16 @@ struct FailOver {
 struct FollowSun {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
-    time::Hlc last_move;  // As in Keyspace::sun_moved.
+    Hlc last_move;  // As in Keyspace::sun_moved.
     RegionId to;
-    time::Hlc at;
+    Hlc at;
     bool operator==(const FollowSun&) const = default;
 };
 
 // A successor keeps its writes above this cut, because it cannot take them back.
 struct GiveUpCut {
     KeyspaceId keyspace;
-    time::Hlc cut;
+    Hlc cut;
     bool operator==(const GiveUpCut&) const = default;
 };
 
@@ -323,8 +315,8 @@ struct ChangeMode {
     GroupId group;  // The home.
     std::uint64_t epoch = 0;
     std::vector<GroupId> level;  // All its other branches.
-    time::Hlc after;             // No branch has stamped or promised anything above this.
-    time::Hlc inherits;          // The home's last stamp.
+    Hlc after;                   // No branch has stamped or promised anything above this.
+    Hlc inherits;                // The home's last stamp.
     bool operator==(const ChangeMode&) const = default;
 };
 
@@ -354,8 +346,8 @@ struct Split {
     GroupId group;
     std::uint64_t epoch = 0;
     std::vector<GroupId> twins;  // Ascending. Those of a later try may not have that log.
-    time::Hlc after;             // The home has stamped or promised nothing above this.
-    time::Hlc split_at;          // Its last write.
+    Hlc after;                   // The home has stamped or promised nothing above this.
+    Hlc split_at;                // Its last write.
     bool operator==(const Split&) const = default;
 };
 

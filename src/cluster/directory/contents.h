@@ -15,14 +15,6 @@
 // own, with replicas in its region only; one takes the writes, the home, the others follow it.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <map>
-#include <string>
-#include <vector>
-
-#include "base/id.h"
-#include "base/limits.h"
 #include "directory/policy.h"
 #include "model/entry_header.h"
 #include "model/feature_level.h"
@@ -35,9 +27,6 @@
 namespace distkv::directory {
 
 using base::ClusterId;
-using base::GroupId;
-using base::NodeId;
-using model::KeyspaceId;
 using model::RegionId;
 using raft::ReplicaId;
 
@@ -112,7 +101,7 @@ struct Cluster {
     ClusterId id;  // 0: the cluster is not bootstrapped yet.
     std::string name;
     std::uint64_t feature_level = 0;  // The formats that may be written (model/feature_level.h).
-    time::Hlc created;
+    Hlc created;
     std::map<RegionId, Region> regions;
 
     // The next id of each kind. They only grow.
@@ -168,7 +157,7 @@ struct Member {
     RegionId region;
     MemberInfo info;
     MemberState state = MemberState::kJoining;
-    time::Hlc said;                // When the node reported `info`.
+    Hlc said;                      // When the node reported `info`.
     ReplicaId directory_replica;   // Its replica of the directory; kNobody when removed.
     bool directory_voter = false;  // Wanted as a voter of the directory; else as a learner.
     // It has stopped, because it knows decisions that the directory has forgotten (rejoin.cc).
@@ -192,7 +181,7 @@ enum class KeyspaceState : std::uint8_t {
 // A region has left an active keyspace, or was rebuilt, and may have had writes that others lack.
 struct Drop {
     RegionId region;
-    time::Hlc kept_until;  // Each other region has all that its logs had up to this stamp.
+    Hlc kept_until;  // Each other region has all that its logs had up to this stamp.
     std::uint64_t revision = 0;
     GroupId next_group = {};  // Groups from this one on were made later. It is 0 below level 2.
 
@@ -204,7 +193,7 @@ inline constexpr std::size_t kDropsMax = kRegionsMax;  // A keyspace remembers t
 struct PinRecord {
     Pin pin;
     std::uint64_t policy_version = 0;  // The first that had it.
-    time::Hlc holds_since = {};        // When the last node confirmed it; 0: not yet, or not known.
+    Hlc holds_since = {};              // When the last node confirmed it; 0: not yet, or not known.
 
     bool operator==(const PinRecord&) const = default;
 };
@@ -235,7 +224,7 @@ struct Keyspace : Policy {
     std::string name;
     std::uint64_t partitions = 1;      // A power of two, unless it grows (splits.h).
     std::uint64_t policy_version = 1;  // Grows when its policy or its regions change.
-    time::Hlc created;
+    Hlc created;
     KeyspaceState state = KeyspaceState::kActive;
     // The regions in which it has branches. The home is in the first, or is moving there. If empty,
     // the keyspace has no branches: it is global, or its replicas may be anywhere.
@@ -250,7 +239,7 @@ struct Keyspace : Policy {
     bool was_active = false;               // The policy has been active, and then primary.
     std::vector<PinRecord> pins = {};      // Oldest first. The last one has the policy's pin.
     std::vector<NodeId> unconfirmed = {};  // They may still break the pin (places/pins.h).
-    time::Hlc sun_moved = {};              // When the sun last moved the home.
+    Hlc sun_moved = {};                    // When the sun last moved the home.
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
     std::map<SplitCause, std::uint64_t> splits = {};  // How many each cause has made.
@@ -338,14 +327,14 @@ struct Branch {
     std::uint64_t splits = 0;        // How often its slots were halved; the same in all branches.
     SplitCause wants_split = SplitCause::kNone;  // By AskForSplit; the same in all branches.
     // If its partition began as an upper half: the last write that both halves have in common.
-    time::Hlc split_at = {};
+    Hlc split_at = {};
     // Not 0 only for a twin (splits.h): the version of the policy under which it was made.
     std::uint64_t twin_since = 0;
     // Only a home has these, but a change of mode gives all branches `after` and `inherits`.
-    time::Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
-    time::Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
+    Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
+    Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
     // The last write that it had when it was chosen. Without that, it does not become the home.
-    time::Hlc inherits;
+    Hlc inherits;
     Standbys standbys;
     Deposed deposed = Deposed::kNo;
 
@@ -374,7 +363,7 @@ enum class EventKind : std::uint8_t {
 
 // Something that operators may want to look up later (events/events.cc).
 struct Event {
-    time::Hlc at;
+    Hlc at;
     EventKind kind = EventKind::kChange;
     std::string text;
     NodeId node = {};       // The node that it is about, if any.

@@ -1,9 +1,6 @@
 // Any bytes decode as a command or are refused. A decoded command encodes to the same bytes, and
 // leaves a small directory consistent.
-#include <cstddef>
-#include <cstdint>
 
-#include "base/check.h"
 #include "directory/check.h"
 #include "directory/state.h"
 

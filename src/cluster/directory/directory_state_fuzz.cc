@@ -1,9 +1,6 @@
 // Any bytes decode as a directory or are refused. A decoded directory encodes to the same bytes, is
 // consistent, and answers every query.
-#include <cstddef>
-#include <cstdint>
 
-#include "base/check.h"
 #include "directory/branch.h"
 #include "directory/check.h"
 #include "directory/duty.h"

@@ -1,7 +1,5 @@
 #include "directory/duty.h"
 
-#include <algorithm>
-
 #include "directory/branch.h"
 
 namespace distkv::directory {

@@ -12,9 +12,6 @@
 // that is already on the disk starts by itself.
 #pragma once
 
-#include <optional>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

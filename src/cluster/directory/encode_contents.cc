@@ -1,7 +1,4 @@
-#include <algorithm>
-#include <utility>
 
-#include "base/format.h"
 #include "directory/check.h"
 #include "directory/contents.h"
 #include "directory/fields.h"
@@ -62,8 +59,7 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.list(keyspace.failovers, kFailoversMax, "failover");
     bool has_drops = !keyspace.drops.empty();
     const auto needs_places = [&keyspace] {
-        return !keyspace.pins.empty() || keyspace.sun_moved != time::Hlc{} ||
-               !keyspace.children.empty();
+        return !keyspace.pins.empty() || keyspace.sun_moved != Hlc{} || !keyspace.children.empty();
     };
     bool has_places = needs_places();
     f.bits(keyspace.spreads, has_drops, keyspace.was_active, has_places, keyspace.is_opening);
@@ -151,14 +147,13 @@ Result<Contents> Contents::decode(ByteView bytes, std::uint64_t level_known) {
     const std::uint64_t format = TRY(format_level(bytes, level_known));
     Contents contents = TRY(base::from_bytes<Contents>(bytes, {}, base::fields_with(format)));
     if (format != format_of(contents.cluster)) {
-        return base::fail(
-            Errc::kCorrupt,
-            fmt::format("a directory at feature level {} is written in the format of level {}",
-                        contents.cluster.feature_level, format));
+        return fail(Errc::kCorrupt,
+                    "a directory at feature level {} is written in the format of level {}",
+                    contents.cluster.feature_level, format);
     }
     const std::vector<std::string> wrong = check(contents);
     if (!wrong.empty()) {
-        return base::fail(Errc::kCorrupt, "a directory in which " + wrong.front());
+        return fail(Errc::kCorrupt, "a directory in which " + wrong.front());
     }
     return contents;
 }

@@ -1,10 +1,8 @@
 // Bytes that were once written must stay readable.
-#include <algorithm>
 
 #include <gtest/gtest.h>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "directory/check.h"
 #include "directory/history_test.h"
 
@@ -132,8 +130,7 @@ std::vector<CommandBytes> one_of_each_command() {
     std::vector<CommandBytes> all{
         {Rejoin{NodeId{2}, 3, {{GroupId{4}, 5}}, 6}, "0223020301040506"},
         {BeginSplit{GroupId{2}, 3}, "02240203"},
-        {Split{GroupId{2}, 3, {GroupId{4}, GroupId{5}}, time::Hlc{6}, time::Hlc{7}},
-         "022502030204050607"},
+        {Split{GroupId{2}, 3, {GroupId{4}, GroupId{5}}, Hlc{6}, Hlc{7}}, "022502030204050607"},
         {GiveUpSplit{GroupId{2}, 3, SplitTrouble::kLowDisk}, "0226020302"},
         {AskForSplit{GroupId{2}, 3, SplitCause::kLoad}, "022702030300"},
         {SetHealing{300, true}, "022801ac020101"},
@@ -171,20 +168,8 @@ TEST(DirectoryBytes, ARegionHasAnIncarnation) {
 
 TEST(DirectoryBytes, OfFailoversAndBranches) {
     Contents contents;
-    contents.keyspaces[KeyspaceId{1}].failovers = {{3,
-                                                    FailoverCause::kPlanned,
-                                                    {4},
-                                                    {5},
-                                                    6,
-                                                    {7},
-                                                    {8},
-                                                    9,
-                                                    10,
-                                                    11,
-                                                    {12},
-                                                    true,
-                                                    time::Hlc{13},
-                                                    14}};
+    contents.keyspaces[KeyspaceId{1}].failovers = {
+        {3, FailoverCause::kPlanned, {4}, {5}, 6, {7}, {8}, 9, 10, 11, {12}, true, Hlc{13}, 14}};
     Branch& branch = contents.branches[GroupId{2}];
     branch.region = {3};
     branch.follows = {4};
@@ -245,7 +230,7 @@ TEST(DirectoryBytes, OfDrops) {
     Contents contents;
     contents.keyspaces[KeyspaceId{1}].drops = {{{3}, {4}, 5}};
     EXPECT_TRUE(base::hex(contents.encode()).contains("03000103040000000000000005"));
-    const SetRegions drop{{1}, 2, {RegionId{6}}, false, {{RegionId{3}, time::Hlc{4}}}};
+    const SetRegions drop{{1}, 2, {RegionId{6}}, false, {{RegionId{3}, Hlc{4}}}};
     EXPECT_EQ(base::hex(encode(drop)), "0112010201060001030400000000000000");
     EXPECT_EQ(decode_command(encode(drop)).value(), Command(drop));
 }

@@ -1,9 +1,5 @@
 #include "directory/feature_level.h"
 
-#include <algorithm>
-
-#include "base/format.h"
-
 namespace distkv::directory {
 
 std::uint64_t feature_level_possible(const State& state) {
@@ -40,9 +36,8 @@ Result<void> check_feature_level(const State& state, const Command& command) {
     for (const NodeId node : holding_back(state)) {
         who += (who.empty() ? "; upgrade these nodes first: " : ", ") + to_string(node);
     }
-    return base::fail(Errc::kInvalid,
-                      fmt::format("'{}' needs feature level {}, and the cluster is at {}{}",
-                                  name_of(command), needed, now, who));
+    return fail(Errc::kInvalid, "'{}' needs feature level {}, and the cluster is at {}{}",
+                name_of(command), needed, now, who);
 }
 
 }  // namespace distkv::directory

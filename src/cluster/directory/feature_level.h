@@ -1,8 +1,6 @@
 // The rules of the cluster's feature level: model/feature_level.h says what it is for.
 #pragma once
 
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

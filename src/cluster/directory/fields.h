@@ -5,8 +5,6 @@
 // as the value that was implied before the field existed.
 #pragma once
 
-#include <string>
-
 #include "base/fields.h"
 #include "directory/contents.h"
 #include "model/feature_level.h"
@@ -19,12 +17,12 @@ using base::Like;
 inline Result<std::uint8_t> format_level(ByteView bytes, std::uint64_t known) {
     const auto level = TRY(base::Decoder(bytes).fixed<std::uint8_t>());
     if (level == 0) {
-        return base::fail(Errc::kCorrupt, "no format is of feature level 0");
+        return fail(Errc::kCorrupt, "no format is of feature level 0");
     }
     if (level > known) {
-        return base::fail(Errc::kInvalid, "it needs feature level " + std::to_string(level) +
-                                              ", and this program knows " + std::to_string(known) +
-                                              ": it is too old for this cluster");
+        return fail(Errc::kInvalid, "it needs feature level " + std::to_string(level) +
+                                        ", and this program knows " + std::to_string(known) +
+                                        ": it is too old for this cluster");
     }
     return level;
 }

@@ -1,16 +1,9 @@
 #include "directory/global.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/weight.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -129,11 +122,11 @@ std::size_t changing_partitions(const State& state, KeyspaceId id) {
 Result<void> State::check_span(const Policy& policy) const {
     if (policy.span().size() < kSpanMin || policy.span().size() > kReplicationFactorMax) {
         return fail(Errc::kInvalid,
-                    fmt::format("a global keyspace needs {} to {} regions, so that a majority "
-                                "outlives any one, and it would have {}; name them in 'regions', "
-                                "or use mode=primary",
-                                kSpanMin, kReplicationFactorMax,
-                                std::max<std::size_t>(1, policy.span().size())));
+                    "a global keyspace needs {} to {} regions, so that a majority "
+                    "outlives any one, and it would have {}; name them in 'regions', "
+                    "or use mode=primary",
+                    kSpanMin, kReplicationFactorMax,
+                    std::max<std::size_t>(1, policy.span().size()));
     }
     TRY(check_regions(policy.span()));
     const auto seats = seats_of(*this, policy);
@@ -207,7 +200,7 @@ Result<Answer> State::drop_branches(const SetRegions& command, Keyspace& keyspac
 
 Result<void> State::check_place(const PlaceAll& command, const Branch& branch) const {
     const auto refuse = [&command](std::string_view why) {
-        return fail(Errc::kInvalid, fmt::format("partition {} {}: plan again", command.group, why));
+        return fail(Errc::kInvalid, "partition {} {}: plan again", command.group, why);
     };
     if (branch.change != command.expected_change || has_lost_majority(branch)) {
         return refuse("has changed meanwhile, or has lost its majority");

@@ -7,11 +7,6 @@
 //     global   ── SetPolicy ──►  branches, and voters that gather  ── PlaceAll ────►  primary
 #pragma once
 
-#include <cstddef>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

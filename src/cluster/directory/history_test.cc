@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/check.h"
 #include "directory/check.h"
 
 namespace distkv::directory::test {
@@ -140,8 +139,8 @@ Incarnation incarnation_of(std::uint64_t number) {
     return incarnation;
 }
 
-time::Hlc at(std::uint64_t number) {
-    return {number << time::Hlc::kCounterBits};
+Hlc at(std::uint64_t number) {
+    return {number << Hlc::kCounterBits};
 }
 
 Join join_of(std::uint64_t number, std::string region) {

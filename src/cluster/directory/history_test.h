@@ -2,13 +2,6 @@
 // that was encoded and decoded after the previous command.
 #pragma once
 
-#include <map>
-#include <memory>
-#include <set>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory::test {
@@ -57,7 +50,7 @@ private:
 
 MemberInfo info_of(std::uint64_t number, std::uint64_t feature_level = 3);
 Incarnation incarnation_of(std::uint64_t number);
-time::Hlc at(std::uint64_t number);
+Hlc at(std::uint64_t number);
 Join join_of(std::uint64_t number, std::string region = "home");
 
 // Founds a cluster with node 1 and a default keyspace.

@@ -1,22 +1,14 @@
 // Which branch of a partition takes its writes, and which ones must have them.
-#include <algorithm>
-#include <set>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/state.h"
 #include "model/feature_level.h"
 
 namespace distkv::directory {
 
-using base::fail;
-
 namespace {
 
-constexpr time::Duration kSameLossWithin = std::chrono::minutes(10);
+constexpr Duration kSameLossWithin = std::chrono::minutes(10);
 
 // A new home waits for a standby from its first write on, if there is one.
 Standbys first_standbys(const Policy& policy, const MoveHome& command) {
@@ -80,7 +72,7 @@ Failover& add_failover(const Failover& failover, Keyspace& keyspace) {
 // than that record, or names writes from after it, sessions and feeds must check themselves again.
 // Returns whether anything has changed.
 bool note_forgotten(const FailOver& command, std::uint64_t revision, Keyspace& keyspace) {
-    const time::Hlc kept_until{command.forgotten_from.word - 1};
+    const Hlc kept_until{command.forgotten_from.word - 1};
     for (Failover& known : keyspace.failovers) {
         if (known.is_of_forgotten_writes() && known.from == command.to &&
             known.decided >= command.forgotten_from &&
@@ -132,9 +124,8 @@ bool State::may_lose(const Branch& home) const {
 Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
     Branch* const home = TRY(active_branch(group));
     if (!home->is_home() || home->epoch != epoch) {
-        return fail(Errc::kInvalid,
-                    fmt::format("partition {} is at epoch {}{}: plan again", group, home->epoch,
-                                home->is_home() ? "" : ", and not the home"));
+        return fail(Errc::kInvalid, "partition {} is at epoch {}{}: plan again", group, home->epoch,
+                    home->is_home() ? "" : ", and not the home");
     }
     return home;
 }
@@ -146,8 +137,8 @@ Result<void> State::check_branches(GroupId home, GroupId but,
         if (group == but || std::ranges::count(named, group) > 1 ||
             (group != home && !followers_of(home).contains(group))) {
             return fail(Errc::kInvalid,
-                        fmt::format("partition {} does not follow partition {}, or is named twice",
-                                    group, home));
+                        "partition {} does not follow partition {}, or is named twice", group,
+                        home);
         }
     }
     return {};
@@ -193,10 +184,10 @@ Result<Answer> State::run(const MoveHome& command) {
     if (moves) {
         next.after = std::max(command.after, std::exchange(home.after, {}));
         next.standbys = first_standbys(keyspace, command);
-        next.cut = command.cuts ? command.kept_until : time::Hlc{};
+        next.cut = command.cuts ? command.kept_until : Hlc{};
         // Release 1.0 would take the writes that a cut removes for a lost inheritance.
         const bool knows_cuts = cluster().feature_level >= model::kFeatureLevel2;
-        next.inherits = command.cuts && !knows_cuts ? time::Hlc{} : command.inherits;
+        next.inherits = command.cuts && !knows_cuts ? Hlc{} : command.inherits;
         home.cut = home.inherits = {};
         home.standbys = {};
         if (was_deposed && !keyspace.protection.fails_back &&
@@ -221,9 +212,9 @@ Result<Answer> State::run(const SetStandbys& command) {
     // A removed node may still run. No standby answers it, but they have the only copies.
     if (has_lost_majority(home)) {
         return fail(Errc::kInvalid,
-                    fmt::format("partition {} has lost its majority, and keeps its standbys until "
-                                "it fails over",
-                                command.group));
+                    "partition {} has lost its majority, and keeps its standbys until "
+                    "it fails over",
+                    command.group);
     }
     TRY(check_branches(command.group, command.group, command.wanted));
     Standbys next{.version = now.version, .wanted = command.wanted, .confirmed = {}};
@@ -243,7 +234,7 @@ Result<Answer> State::run(const SetStandbys& command) {
 Result<Answer> State::run(const FailOver& command) {
     Answer answer;
     for (const auto& [group, epoch] : command.homes) {
-        if (command.forgotten_from != time::Hlc{}) {
+        if (command.forgotten_from != Hlc{}) {
             if (active_branch(group) && cluster().regions.contains(command.to)) {
                 answer.changed |= note_forgotten(command, revision() + 1,
                                                  contents_.keyspaces.at(find(group)->keyspace));

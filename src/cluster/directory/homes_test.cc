@@ -1,7 +1,6 @@
 // The home of a partition moves from one of its branches to another.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "directory/global.h"
 #include "directory/history_test.h"
 #include "directory/state.h"
@@ -148,7 +147,7 @@ TEST(DirectoryHomes, MayStayAfterAll) {
     auto [state, home, away, far] = three_branches();
     const MoveHome stay{.group = home, .to = home, .epoch = 1, .after = at(5)};
     done_once(state, stay);
-    EXPECT_EQ(state.find(home)->after, time::Hlc{});
+    EXPECT_EQ(state.find(home)->after, Hlc{});
     EXPECT_EQ(state.find(far)->epoch, 2);
     EXPECT_EQ(state.followers_of(home), (std::set{away, far}));
 }

@@ -1,12 +1,7 @@
 // Which keyspaces there are.
-#include <algorithm>
 #include <bit>
-#include <set>
 #include <tuple>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "directory/global.h"
 #include "directory/splits/splits.h"
 #include "directory/state.h"
@@ -16,8 +11,6 @@
 #include "model/slot.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -58,10 +51,8 @@ Result<void> check_mode(const Policy& policy) {
         {rules.has_home, policy.versions_behind > 0, "versions_behind"}};
     for (const auto& [is_allowed, is_set, what] : settings) {
         if (is_set && !is_allowed) {
-            return fail(
-                Errc::kInvalid,
-                fmt::format("an active keyspace has no {}; give that up, or use mode=primary",
-                            what));
+            return fail(Errc::kInvalid,
+                        "an active keyspace has no {}; give that up, or use mode=primary", what);
         }
     }
     return {};
@@ -101,11 +92,10 @@ Result<void> check_level(model::Level level) {
 Result<void> State::check_room(std::size_t partitions) const {
     const std::size_t others = contents_.branches.size();
     if (others + partitions > kPartitionsMax) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format(
-                "a cluster has at most {} partitions, counted in each region, and there are {}",
-                kPartitionsMax, others));
+        return fail(Errc::kInvalid,
+
+                    "a cluster has at most {} partitions, counted in each region, and there are {}",
+                    kPartitionsMax, others);
     }
     return {};
 }
@@ -136,15 +126,15 @@ Result<void> State::check_policy(const Policy& policy, const std::vector<RegionI
 Result<void> State::check_new_database(std::uint64_t number) const {
     if (number != 0 && (number < kDatabaseNumberMin || number > kDatabaseNumberMax)) {
         return fail(Errc::kInvalid,
-                    fmt::format("database: must be {} to {}, or 0 for none; the lower numbers are "
-                                "those of the keyspaces default and db1 to db15",
-                                kDatabaseNumberMin, kDatabaseNumberMax));
+                    "database: must be {} to {}, or 0 for none; the lower numbers are "
+                    "those of the keyspaces default and db1 to db15",
+                    kDatabaseNumberMin, kDatabaseNumberMax);
     }
     if (const auto other = keyspace_numbered(number)) {
         return fail(Errc::kInvalid,
-                    fmt::format("database: {} is the number of '{}'; choose another, or first set "
-                                "database=0 there",
-                                number, find(*other)->name));
+                    "database: {} is the number of '{}'; choose another, or first set "
+                    "database=0 there",
+                    number, find(*other)->name);
     }
     return {};
 }
@@ -169,8 +159,8 @@ Result<void> State::check_new(const CreateKeyspace& command) const {
     }
     if (!command.policy.view.empty() &&
         std::cmp_greater_equal(std::ranges::count_if(contents_.keyspaces, is_view), kViewsMax)) {
-        return fail(Errc::kInvalid,
-                    fmt::format("a cluster has at most {} views, indexes and rebuilds", kViewsMax));
+        return fail(Errc::kInvalid, "a cluster has at most {} views, indexes and rebuilds",
+                    kViewsMax);
     }
     if (command.policy.rules().has_peers && command.regions.empty()) {
         return fail(Errc::kInvalid, "an active keyspace needs regions; name them in 'regions'");
@@ -227,8 +217,7 @@ Result<void> State::check_placement(const std::vector<std::vector<NodeId>>& plac
                                                 "plan the keyspace again");
             }
             if (region != RegionId{} && member->region != region) {
-                return fail(Errc::kInvalid,
-                            fmt::format("node {} is not in region {}", node, to_string(region)));
+                return fail(Errc::kInvalid, "node {} is not in region {}", node, to_string(region));
             }
         }
     }
@@ -334,8 +323,8 @@ Result<Answer> State::run(const DropKeyspace& command) {
         return Answer{};
     }
     if (const auto& children = found->second.children; !children.empty()) {
-        return fail(Errc::kInvalid, fmt::format("'{}' has a prefix of it; drop that first",
-                                                find(children.begin()->second)->name));
+        return fail(Errc::kInvalid, "'{}' has a prefix of it; drop that first",
+                    find(children.begin()->second)->name);
     }
     if (found->second.parent != KeyspaceId{}) {
         remove_child(command.keyspace);
@@ -463,10 +452,9 @@ Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t expect
     if (keyspace.policy_version == expected) {
         return {};
     }
-    return fail(
-        Errc::kInvalid,
-        fmt::format("the policy of '{}' is at version {}, not {}: read it again, then retry",
-                    keyspace.name, keyspace.policy_version, expected));
+    return fail(Errc::kInvalid,
+                "the policy of '{}' is at version {}, not {}: read it again, then retry",
+                keyspace.name, keyspace.policy_version, expected);
 }
 
 }  // namespace distkv::directory

@@ -1,17 +1,12 @@
 // Who belongs to the cluster.
-#include <algorithm>
 #include <bit>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "directory/check.h"
 #include "directory/state.h"
 #include "directory/words.h"
 
 namespace distkv::directory {
 namespace {
-
-using base::fail;
 
 Result<void> check_bootstrap(const Bootstrap& command) {
     if (command.cluster == ClusterId{} || command.incarnation == Incarnation{}) {
@@ -29,10 +24,9 @@ Result<void> check_bootstrap(const Bootstrap& command) {
                     "the first node holds the first keyspace: its weight cannot be 0");
     }
     if (command.feature_level > command.info.feature_level) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("feature level {} is more than the first node's software knows ({})",
-                        command.feature_level, command.info.feature_level));
+        return fail(Errc::kInvalid,
+                    "feature level {} is more than the first node's software knows ({})",
+                    command.feature_level, command.info.feature_level);
     }
     const bool is_auto =
         command.partitions == kAutoPartitions && command.feature_level >= model::kFeatureLevel2;
@@ -97,9 +91,8 @@ Result<Answer> State::run(const SetFeatureLevel& command) {
     }
     for (const auto& [node, member] : contents_.members) {
         if (!member.is_removed() && member.info.feature_level < command.level) {
-            return fail(Errc::kInvalid,
-                        fmt::format("node {} knows only feature level {}: upgrade it first", node,
-                                    member.info.feature_level));
+            return fail(Errc::kInvalid, "node {} knows only feature level {}: upgrade it first",
+                        node, member.info.feature_level);
         }
     }
     const bool changed =
@@ -117,9 +110,9 @@ Result<void> State::check_joiner(const Join& command) const {
     if (command.info.feature_level < cluster().feature_level) {
         return fail(
             Errc::kInvalid,
-            fmt::format(
-                "the cluster is at feature level {}, the node's software knows only {}: upgrade it",
-                cluster().feature_level, command.info.feature_level));
+
+            "the cluster is at feature level {}, the node's software knows only {}: upgrade it",
+            cluster().feature_level, command.info.feature_level);
     }
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
@@ -191,11 +184,10 @@ Result<Answer> State::run(const UpdateMember& command) {
         return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format(
-                "the cluster is at feature level {}: start node {} with software that knows it",
-                cluster().feature_level, command.node));
+        return fail(Errc::kInvalid,
+
+                    "the cluster is at feature level {}: start node {} with software that knows it",
+                    cluster().feature_level, command.node);
     }
     if (command.info.weight == 0 && !branches_on(command.node).empty()) {
         return fail(Errc::kInvalid, "node " + to_string(command.node) +

@@ -1,12 +1,8 @@
 // How a partition changes between the modes primary and active (decision 42).
-#include <algorithm>
 
-#include "base/format.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 std::uint64_t State::policy_version_of(const Branch& branch) const {
     return contents_.keyspaces.at(branch.keyspace).policy_version + branch.own_versions();
@@ -25,9 +21,8 @@ Result<void> State::check_new_mode(const Keyspace& keyspace) {
     }
     // A pause stops the stream in one mode, and the clients in the other.
     if (!keyspace.paused.empty()) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("a region of '{}' is paused; resume or drop it first", keyspace.name));
+        return fail(Errc::kInvalid, "a region of '{}' is paused; resume or drop it first",
+                    keyspace.name);
     }
     return {};
 }
@@ -35,8 +30,7 @@ Result<void> State::check_new_mode(const Keyspace& keyspace) {
 Result<Branch*> State::changing_home(GroupId group, std::uint64_t epoch) {
     Branch* const home = TRY(home_at(group, epoch));
     if (home->mode == find(home->keyspace)->branch_mode() || home->deposed != Deposed::kNo) {
-        return fail(Errc::kInvalid,
-                    fmt::format("partition {} has its keyspace's mode, or is deposed", group));
+        return fail(Errc::kInvalid, "partition {} has its keyspace's mode, or is deposed", group);
     }
     TRY(check_new_mode(*find(home->keyspace)));
     return home;
@@ -55,8 +49,8 @@ Result<Answer> State::run(const ChangeMode& command) {
     std::vector<GroupId> all = others_of(command.group);
     if (!home.is_sealed || command.level != all) {
         return fail(Errc::kInvalid,
-                    fmt::format("partition {} is not sealed, or has copies in other regions by now",
-                                command.group));
+                    "partition {} is not sealed, or has copies in other regions by now",
+                    command.group);
     }
     all.push_back(command.group);
     for (const GroupId group : all) {
@@ -69,7 +63,7 @@ Result<Answer> State::run(const ChangeMode& command) {
         ++one.mode_changes;
         one.after = command.after;
         // Active branches stamp their merges apart, so only the home has had that stamp.
-        one.inherits = one.is_follower() ? time::Hlc{} : command.inherits;
+        one.inherits = one.is_follower() ? Hlc{} : command.inherits;
         one.cut = {};
         one.standbys = {};
         index(group, one);

@@ -1,10 +1,5 @@
 #include "directory/next_change.h"
 
-#include <algorithm>
-#include <set>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "directory/global.h"
 
 namespace distkv::directory {

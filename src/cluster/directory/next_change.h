@@ -17,9 +17,6 @@
 //     destroy the replica.
 #pragma once
 
-#include <functional>
-#include <optional>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

@@ -1,7 +1,5 @@
 #include "directory/next_change.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "directory/branch.h"

@@ -1,8 +1,5 @@
 #include "directory/overview.h"
 
-#include <algorithm>
-#include <array>
-
 #include "directory/branch.h"
 
 namespace distkv::directory {
@@ -67,7 +64,7 @@ Overview describe(const State& state, std::size_t changes_max) {
                          .state = keyspace.state,
                          .replication_factor = keyspace.replication_factor};
     }
-    std::map<std::pair<KeyspaceId, model::SlotId>, std::vector<const Branch*>> by_slots;
+    std::map<std::pair<KeyspaceId, SlotId>, std::vector<const Branch*>> by_slots;
     for (const auto& [group, branch] : contents.branches) {
         const bool dropping = keyspaces[branch.keyspace].state == KeyspaceState::kDropping;
         count(branch, nodes);

@@ -1,11 +1,6 @@
 // The directory for operators: counts for each node and keyspace, and the changes in progress.
 #pragma once
 
-#include <cstddef>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

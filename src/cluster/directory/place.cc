@@ -1,14 +1,10 @@
 // Where replicas shall be.
-#include "base/format.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -69,11 +65,10 @@ Result<void> check_numbers(const Place& command, const Branch& branch, std::uint
         return fail(Errc::kInvalid, has + ": remove one together with the addition");
     }
     if (command.add != kNoNode && branch.replicas.size() >= kReplicasMax) {
-        return fail(
-            Errc::kRetry,
-            fmt::format(
-                "{} has {} replicas that are being added or removed: wait until some are done",
-                name, kReplicasMax));
+        return fail(Errc::kRetry,
+
+                    "{} has {} replicas that are being added or removed: wait until some are done",
+                    name, kReplicasMax);
     }
     return {};
 }
@@ -95,8 +90,8 @@ Result<void> State::check_place(const Place& command, const Branch& branch) cons
     const std::string name = name_of_branch(*this, branch);
     const std::uint64_t factor = replicas_wanted(branch);
     if (branch.change != command.expected_change) {
-        return fail(Errc::kInvalid, fmt::format("{} is at change {}, not {}: plan again", name,
-                                                branch.change, command.expected_change));
+        return fail(Errc::kInvalid, "{} is at change {}, not {}: plan again", name, branch.change,
+                    command.expected_change);
     }
     if (command.add == kNoNode && command.remove == raft::kNobody) {
         return fail(Errc::kInvalid, "nothing to add and nothing to remove");
@@ -125,10 +120,8 @@ Result<void> State::check_place(const Place& command, const Branch& branch) cons
                                             " has weight 0 and holds no data: choose another one");
         }
         if (branch.region != RegionId{} && member->region != branch.region) {
-            return fail(
-                Errc::kInvalid,
-                fmt::format("node {} is not in {}, where {} belongs", to_string(command.add),
-                            cluster().regions.at(branch.region).name, name));
+            return fail(Errc::kInvalid, "node {} is not in {}, where {} belongs",
+                        to_string(command.add), cluster().regions.at(branch.region).name, name);
         }
         if (must_leave_first(cluster(), branch, command.add) &&
             !MUTANT(directory_places_twice_on_a_node)) {
@@ -142,9 +135,8 @@ Result<void> State::check_place(const Place& command, const Branch& branch) cons
     if (command.remove != raft::kNobody) {
         const auto found = branch.replicas.find(command.remove);
         if (found == branch.replicas.end() || !found->second.is_wanted()) {
-            return fail(Errc::kInvalid,
-                        fmt::format("replica {} of {} does not exist, so it cannot be removed",
-                                    to_string(command.remove), name));
+            return fail(Errc::kInvalid, "replica {} of {} does not exist, so it cannot be removed",
+                        to_string(command.remove), name);
         }
     }
     return check_numbers(command, branch, factor, name);
@@ -173,9 +165,8 @@ Result<Answer> State::run(const PreferLeader& command) {
     const auto found = branch.replicas.find(command.replica);
     if (command.replica != raft::kNobody &&
         (found == branch.replicas.end() || !found->second.is_wanted())) {
-        return fail(Errc::kInvalid,
-                    fmt::format("replica {} of {} does not exist, so it cannot lead",
-                                command.replica, name_of_branch(*this, branch)));
+        return fail(Errc::kInvalid, "replica {} of {} does not exist, so it cannot lead",
+                    command.replica, name_of_branch(*this, branch));
     }
     const bool changed = std::exchange(branch.preferred_leader, command.replica) != command.replica;
     return Answer{.changed = changed};

@@ -2,13 +2,7 @@
 // member here, a part in the list below, and a row in admin/keyspaces/settings.cc.
 #pragma once
 
-#include <cstdint>
-#include <utility>
-#include <variant>
-#include <vector>
-
 #include "base/fields.h"
-#include "base/limits.h"
 #include "directory/places/rules.h"
 #include "directory/protection.h"
 #include "model/access.h"
@@ -80,11 +74,11 @@ struct Policy {
     Bytes view = {};          // If not empty, what fills the keyspace (views.h). It never changes.
     Pin pin = {};
     // If not 0, this view or list of orphans has data of that keyspace, and so has its pin.
-    model::KeyspaceId source = {};
+    KeyspaceId source = {};
     Tags tags = {};
     Sun sun = {};
     // If not 0, it has the keys of that keyspace that begin with `prefix`. Neither ever changes.
-    model::KeyspaceId parent = {};
+    KeyspaceId parent = {};
     Bytes prefix = {};
     // If not 0, clients can SELECT it by this number too. No two active keyspaces have the same.
     std::uint64_t database = 0;

@@ -1,12 +1,6 @@
 // A keyspace's settings for the loss of a region, and the record of its failovers.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <vector>
-
-#include "base/id.h"
 #include "model/origin.h"
 #include "time/hlc.h"
 
@@ -55,9 +49,9 @@ struct Protection {
 // region the keyspace has left.
 struct Standbys {
     std::uint64_t version = 0;  // The version of `wanted`.
-    std::vector<base::GroupId> wanted;
+    std::vector<GroupId> wanted;
     // A subset of `wanted`. Each has every acknowledged write, and the home waits for it.
-    std::vector<base::GroupId> confirmed;
+    std::vector<GroupId> confirmed;
 
     bool operator==(const Standbys&) const = default;
 };
@@ -84,16 +78,16 @@ struct Failover {
     model::RegionId from;
     model::RegionId to;           // The region of the first home that moved; `from` if none did.
     std::uint64_t silent_ms = 0;  // How long the home was silent before the decision.
-    time::Hlc decided;
-    time::Hlc finished;  // When the last of `settled` got its home.
+    Hlc decided;
+    Hlc finished;  // When the last of `settled` got its home.
     std::uint64_t partitions = 0;
     std::uint64_t settled = 0;  // Partitions that have a home again.
     std::uint64_t lossy = 0;    // Settled ones that may have lost acknowledged writes.
-    time::Hlc kept_until;       // If any is lossy: no write up to this stamp was lost.
+    Hlc kept_until;             // If any is lossy: no write up to this stamp was lost.
     bool is_cut = false;        // All settled partitions keep exactly the writes up to that stamp.
     // Set if a standby has taken over from a home that did not hand over. It has every protected
     // write, but may lack those at the level quorum above this stamp.
-    std::optional<time::Hlc> quorum_kept_until = {};
+    std::optional<Hlc> quorum_kept_until = {};
     std::uint64_t loss_revision = 0;  // The directory's revision when the loss last grew.
     // The standby has not caught up with the home since it started. If it was started on an older
     // copy of its disk, protected writes are lost too, and no survivor can tell.

@@ -1,7 +1,5 @@
 #include "directory/recover.h"
 
-#include <algorithm>
-
 #include "directory/branch.h"
 #include "directory/splits/splits.h"
 
@@ -25,8 +23,7 @@ void distrust(Contents& last) {
 
 // A replica may have logged a split that no survivor's directory has. Its twins are then the only
 // copies of the upper half, and would be dropped with the next epoch.
-Result<Contents> with_logged_splits(const Contents& last, const LoggedSlots& logged,
-                                    time::Hlc now) {
+Result<Contents> with_logged_splits(const Contents& last, const LoggedSlots& logged, Hlc now) {
     State state = TRY(State::decode(last.encode()));
     for (const auto& [group, slots] : logged) {
         const Branch* const branch = state.find(group);
@@ -46,8 +43,8 @@ Result<Contents> with_logged_splits(const Contents& last, const LoggedSlots& log
 
 }  // namespace
 
-Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
-                           time::Hlc now, const LoggedSlots& logged) {
+Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id, Hlc now,
+                           const LoggedSlots& logged) {
     last = TRY(with_logged_splits(last, logged, now));
     last.cluster.id = id;
     distrust(last);
@@ -58,8 +55,8 @@ Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, Clu
         has_voter = has_voter || member.directory_voter;
     }
     if (!has_voter) {
-        return base::fail(Errc::kInvalid,
-                          "no survivor had finished joining, so none has data to recover");
+        return fail(Errc::kInvalid,
+                    "no survivor had finished joining, so none has data to recover");
     }
     State state = TRY(State::decode(last.encode()));
     for (const auto& [node, member] : last.members) {

@@ -1,9 +1,6 @@
 // The directory that survivors begin with when its majority is gone for good (decision 26).
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -18,7 +15,7 @@ using LoggedSlots = std::map<GroupId, model::SlotRange>;
 // Finishes the splits that `logged` shows. Removes all other nodes, and makes one survivor the only
 // voter; the planner adds more. Deposes each home that has lost its majority, if it has a branch
 // that has not.
-Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
-                           time::Hlc now, const LoggedSlots& logged = {});
+Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id, Hlc now,
+                           const LoggedSlots& logged = {});
 
 }  // namespace distkv::directory

@@ -29,8 +29,8 @@ Result<RegionId> find_region(const State& state, std::string_view text) {
         list += (list.empty() ? "" : ", ") + region.name;
     }
     const std::string near = base::suggestion(name, names);
-    return base::fail(Errc::kInvalid, "there is no region '" + name + "'; " +
-                                          (near.empty() ? "there are " + list : near));
+    return fail(Errc::kInvalid, "there is no region '" + name + "'; " +
+                                    (near.empty() ? "there are " + list : near));
 }
 
 Result<RegionId> nearest_region(const State& state, std::string_view text) {
@@ -75,7 +75,7 @@ RegionPlace place_of(const Region& region) {
     return found;
 }
 
-std::optional<time::Duration> light_floor(const Region& one, const Region& other) {
+std::optional<Duration> light_floor(const Region& one, const Region& other) {
     const auto here = place_of(one).at;
     const auto there = place_of(other).at;
     return here && there ? std::optional(geo::light_floor(*here, *there)) : std::nullopt;

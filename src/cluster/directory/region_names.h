@@ -5,11 +5,6 @@
 // versions of the program.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "directory/state.h"
 #include "geo/geography.h"
 
@@ -33,6 +28,6 @@ struct RegionPlace {
 RegionPlace place_of(const Region& region);
 
 // Returns the time of light in fibre between two regions; nullopt if a location is unknown.
-std::optional<time::Duration> light_floor(const Region& one, const Region& other);
+std::optional<Duration> light_floor(const Region& one, const Region& other);
 
 }  // namespace distkv::directory

@@ -7,7 +7,6 @@
 // epoch replaces those. All other changes are called *decisions* here. They are an operator's
 // orders, or give out ids that may mean something else by now. A node that knows a forgotten one
 // must stop.
-#include <algorithm>
 
 #include "base/crc32c.h"
 #include "directory/settings/backup_notes.h"

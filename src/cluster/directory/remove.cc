@@ -1,14 +1,8 @@
 // How a node leaves, for good or until it is heard again.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 Result<Answer> State::run(const SetHealing& command) {
     Healing& healing = contents_.cluster.healing;
@@ -40,9 +34,10 @@ Result<Answer> State::run(const Remove& command) {
     }
     const std::size_t held = branches_on(command.node).size();
     if (held > 0 && !command.forced) {
-        return fail(Errc::kRetry, fmt::format("node {} still has replicas of {} partitions: drain "
-                                              "it and wait, or force it if it is dead",
-                                              command.node, held));
+        return fail(Errc::kRetry,
+                    "node {} still has replicas of {} partitions: drain "
+                    "it and wait, or force it if it is dead",
+                    command.node, held);
     }
     const auto voters = std::ranges::count_if(
         contents_.members, [](const auto& at) { return at.second.directory_voter; });

@@ -1,9 +1,6 @@
 // How replicas come and go, whatever the reason.
-#include <algorithm>
 #include <bit>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/splits/splits.h"
 #include "directory/state.h"
@@ -28,7 +25,7 @@ ReplicaId above_all_in_use(const Contents& contents) {
 // A partition's number changes when another one splits, so that cannot choose the reactor of a
 // half. Its first slot with the bits reversed stays the same, and counts the halves in the order in
 // which they are made: 8192 gives 1, then 4096 and 12288 give 2 and 3.
-std::uint64_t turn_of_half(model::SlotId first) {
+std::uint64_t turn_of_half(SlotId first) {
     std::uint64_t turn = 0;
     for (std::uint64_t bit = 1; bit < model::kSlots; bit *= 2) {
         turn = (turn * 2) + ((first.value & bit) != 0 ? 1 : 0);

@@ -1,15 +1,9 @@
 // Reports from groups and nodes. Most come more than once, and some come late.
-#include <algorithm>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -38,15 +32,15 @@ Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::string& n
 Result<void> State::check_report(const ReportMembers& command, const Branch& branch) const {
     const std::string name = "the report of partition " + to_string(command.group);
     if (command.change > branch.change) {
-        return fail(Errc::kInvalid, fmt::format("{} knows change {}, and there have been only {}",
-                                                name, command.change, branch.change));
+        return fail(Errc::kInvalid, "{} knows change {}, and there have been only {}", name,
+                    command.change, branch.change);
     }
     if (command.change < branch.reported_change && !MUTANT(directory_report_goes_back)) {
         return fail(
             Errc::kInvalid,
-            fmt::format(
-                "{} knows changes up to {}, the one before it knew more: read the directory first",
-                name, command.change));
+
+            "{} knows changes up to {}, the one before it knew more: read the directory first",
+            name, command.change);
     }
     if (std::ranges::none_of(command.roles, [](const auto& at) {
             return at.second == Role::kVoter || at.second == Role::kIncoming;
@@ -55,16 +49,14 @@ Result<void> State::check_report(const ReportMembers& command, const Branch& bra
     }
     for (const auto& [id, role] : command.roles) {
         if (!branch.replicas.contains(id)) {
-            return fail(
-                Errc::kInvalid,
-                fmt::format("{} has replica {}, which is not one of its own: remove that first",
-                            name, id));
+            return fail(Errc::kInvalid,
+                        "{} has replica {}, which is not one of its own: remove that first", name,
+                        id);
         }
     }
     if (command.index == branch.reported_index && !has_roles(branch, command.roles)) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{} says of index {} something other than an earlier report", name,
-                                command.index));
+        return fail(Errc::kInvalid, "{} says of index {} something other than an earlier report",
+                    name, command.index);
     }
     return {};
 }
@@ -103,8 +95,7 @@ Result<Answer> State::run(const ReplicaGone& command) {
     }
     Replica& replica = there->second;
     if (replica.node != command.node) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{} is on node {}, not {}", name, replica.node, command.node));
+        return fail(Errc::kInvalid, "{} is on node {}, not {}", name, replica.node, command.node);
     }
     if (replica.is_wanted()) {
         return fail(Errc::kInvalid,
@@ -140,16 +131,16 @@ Result<Answer> State::run(const ReplicaLost& command) {
     }
     Replica& replica = there->second;
     if (replica.node != command.node) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{} is on node {}, not {}", name, replica.node, command.node));
+        return fail(Errc::kInvalid, "{} is on node {}, not {}", name, replica.node, command.node);
     }
     if (replica.lost) {
         return Answer{.replica = wanted_on(branch, command.node), .number = branch.change};
     }
     if (branch.replicas.size() >= kReplicasMax) {
-        return fail(Errc::kRetry, fmt::format("partition {} has {} replicas that are being added "
-                                              "or removed: wait until some are done",
-                                              command.group, kReplicasMax));
+        return fail(Errc::kRetry,
+                    "partition {} has {} replicas that are being added "
+                    "or removed: wait until some are done",
+                    command.group, kReplicasMax);
     }
     replica.lost = true;
     Answer answer{.changed = true};

@@ -1,9 +1,5 @@
 #include "directory/spread.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-
 #include "directory/branch.h"
 #include "directory/weight.h"
 #include "model/feature_level.h"

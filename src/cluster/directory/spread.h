@@ -5,10 +5,6 @@
 // so no group is ever stretched over regions. Only an operator removes a region.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

@@ -1,8 +1,5 @@
 #include "directory/state.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "directory/feature_level.h"
 
 namespace distkv::directory {
@@ -18,7 +15,7 @@ auto find_in(const Table& table, const Key& key) {
 
 Result<Answer> State::apply(const Command& command) {
     if (!exists() && !std::holds_alternative<Bootstrap>(command)) {
-        return base::fail(Errc::kInvalid, "there is no cluster yet: bootstrap it first");
+        return fail(Errc::kInvalid, "there is no cluster yet: bootstrap it first");
     }
     TRY(check_feature_level(*this, command));
     const Answer answer = TRY(std::visit([&](const auto& which) { return run(which); }, command));
@@ -93,8 +90,7 @@ std::optional<RegionId> State::region_named(std::string_view name) const {
     return std::nullopt;
 }
 
-std::optional<GroupId> State::branch_of(KeyspaceId keyspace, model::SlotId slot,
-                                        RegionId region) const {
+std::optional<GroupId> State::branch_of(KeyspaceId keyspace, SlotId slot, RegionId region) const {
     const Keyspace* found = find(keyspace);
     if (found == nullptr || found->state != KeyspaceState::kActive || slot.value >= model::kSlots) {
         return std::nullopt;

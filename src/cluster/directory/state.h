@@ -8,13 +8,6 @@
 //     and the index of its reported membership only grow.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "directory/command.h"
 #include "directory/contents.h"
 
@@ -45,7 +38,7 @@ public:
     [[nodiscard]] std::optional<RegionId> region_named(std::string_view name) const;
 
     // Returns the home of a slot in an active keyspace or, given a region, the branch there if any.
-    [[nodiscard]] std::optional<GroupId> branch_of(KeyspaceId keyspace, model::SlotId slot,
+    [[nodiscard]] std::optional<GroupId> branch_of(KeyspaceId keyspace, SlotId slot,
                                                    RegionId region = {}) const;
 
     // Returns the partitions with a replica on the node, including gone ones not yet destroyed.
@@ -270,8 +263,8 @@ private:
 
     // Indexes, rebuilt from the contents.
     std::map<NodeId, std::set<GroupId>> by_node_;
-    using BySlot = std::vector<std::pair<model::SlotId, GroupId>>;  // Sorted by the first slot.
-    std::map<KeyspaceId, BySlot> by_slot_;                          // Homes only.
+    using BySlot = std::vector<std::pair<SlotId, GroupId>>;  // Sorted by the first slot.
+    std::map<KeyspaceId, BySlot> by_slot_;                   // Homes only.
     std::map<std::pair<KeyspaceId, RegionId>, BySlot> by_region_;
     std::map<GroupId, std::set<GroupId>> followers_;
     std::map<GroupId, std::set<GroupId>> twins_;  // By their home. No set is empty.

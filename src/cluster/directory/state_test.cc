@@ -50,12 +50,12 @@ TEST(DirectoryState, BootstrapMakesTheFirstNodeAndTheDefaultKeyspace) {
     EXPECT_TRUE(state.find(NodeId{1})->directory_voter);
     EXPECT_EQ(state.branches_in(KeyspaceId{1}),
               (std::vector{GroupId{2}, GroupId{3}, GroupId{4}, GroupId{5}}));
-    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{0}), GroupId{2});
-    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{4095}), GroupId{2});
-    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{4096}), GroupId{3});
-    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{16383}), GroupId{5});
-    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{16384}), std::nullopt);
-    EXPECT_EQ(state.branch_of(KeyspaceId{2}, model::SlotId{0}), std::nullopt);
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, SlotId{0}), GroupId{2});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, SlotId{4095}), GroupId{2});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, SlotId{4096}), GroupId{3});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, SlotId{16383}), GroupId{5});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, SlotId{16384}), std::nullopt);
+    EXPECT_EQ(state.branch_of(KeyspaceId{2}, SlotId{0}), std::nullopt);
     EXPECT_EQ(state.revision(), 1);
 
     const auto again = state.apply(bootstrap_of(4, 3));
@@ -289,7 +289,7 @@ TEST(DirectoryState, AKeyspaceIsMadeWhereItWasPlanned) {
     unchanged(state, made);
     EXPECT_EQ(state.apply(made)->keyspace, KeyspaceId{2});
     const Branch& second = *state.find(GroupId{4});
-    EXPECT_EQ(second.slots, (model::SlotRange{model::SlotId{8192}, model::SlotId{16384}}));
+    EXPECT_EQ(second.slots, (model::SlotRange{SlotId{8192}, SlotId{16384}}));
     ASSERT_EQ(second.initial.size(), 3);
     EXPECT_EQ(second.replicas.at(second.initial[0]).node, NodeId{3});
     EXPECT_TRUE(is_changing(second)) << "until its leader reports";
@@ -332,7 +332,7 @@ TEST(DirectoryState, ADroppedKeyspaceGoesWithItsLastReplica) {
     refused(state, ReplicaGone{group, replicas[0], NodeId{1}}, Errc::kInvalid, "is still wanted");
     EXPECT_TRUE(done(state, DropKeyspace{keyspace}).changed);
     unchanged(state, DropKeyspace{keyspace});
-    EXPECT_EQ(state.branch_of(keyspace, model::SlotId{0}), std::nullopt);
+    EXPECT_EQ(state.branch_of(keyspace, SlotId{0}), std::nullopt);
     refused(state, made, Errc::kRetry, "is being dropped");
     refused(state, Place{group, 2, NodeId{2}, {}}, Errc::kInvalid, "is being dropped");
     refused(state, SetPolicy{keyspace, 1, {2}}, Errc::kNotFound, "any more");

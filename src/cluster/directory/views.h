@@ -7,9 +7,6 @@
 // Names are unique, so a view has at most one successor.
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include "model/origin.h"
 
 namespace distkv::directory {
@@ -19,11 +16,11 @@ inline constexpr std::size_t kViewsMax = 64;
 
 inline constexpr std::string_view kViewPrefix = "_view.";  // No client selects such a keyspace.
 
-inline std::string name_of_successor(model::KeyspaceId view) {
+inline std::string name_of_successor(KeyspaceId view) {
     return std::string(kViewPrefix) + "next." + to_string(view);
 }
 
-inline std::string name_when_replaced(model::KeyspaceId view) {
+inline std::string name_when_replaced(KeyspaceId view) {
     return std::string(kViewPrefix) + "old." + to_string(view);
 }
 

@@ -1,8 +1,6 @@
 #include "directory/voters.h"
 
-#include <algorithm>
 #include <tuple>
-#include <utility>
 
 namespace distkv::directory {
 namespace {

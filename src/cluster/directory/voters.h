@@ -1,10 +1,6 @@
 // Which nodes should vote in the directory.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

@@ -1,8 +1,6 @@
 // Lets nodes die at any step of a change of the directory's voters.
 #include "directory/voters.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "directory/history_test.h"

@@ -1,8 +1,5 @@
 #include "directory/words.h"
 
-#include <algorithm>
-#include <cstdint>
-
 #include "base/digits.h"
 #include "directory/contents.h"
 

@@ -1,7 +1,7 @@
 // The texts allowed in the directory. They are shown to people, and put into addresses.
 #pragma once
 
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::directory {
 

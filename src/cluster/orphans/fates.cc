@@ -1,13 +1,7 @@
 #include "orphans/fates.h"
 
-#include <map>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::orphans {
 
-using base::GroupId;
 using partition::Fate;
 using partition::LostWrite;
 
@@ -16,7 +10,7 @@ namespace {
 constexpr std::uint8_t kQuestionVersion = 1;
 constexpr std::size_t kWritesMax = 1024;  // Per question.
 constexpr int kAskAttempts = 4;
-constexpr time::Duration kOutboxDrainsIn = std::chrono::milliseconds(50);
+constexpr Duration kOutboxDrainsIn = std::chrono::milliseconds(50);
 
 auto fields_of(auto& write) {
     return std::array{&write.request.coordinator,
@@ -59,8 +53,7 @@ Task<Result<Bytes>> answer_kept(partition::LocalReplicas& replicas, Bytes questi
     const partition::Record& record = replicas.store().find(home)->now();
     if (record.state.policy_version < policy_version || !record.state.is_home() ||
         record.peering.is_busy() || !lead.news.is_fenced(record.state)) {
-        co_return base::fail(Errc::kRetry,
-                             "the remaining regions have not all heard of the drop yet");
+        co_return fail(Errc::kRetry, "the remaining regions have not all heard of the drop yet");
     }
     base::Encoder out;
     record.seen.encode(out);
@@ -71,9 +64,9 @@ Task<Result<Bytes>> answer_kept(partition::LocalReplicas& replicas, Bytes questi
 
 Task<Result<Bytes>> ask_home(const Parts& parts, GroupId home, peer::Service service,
                              Bytes question) {
-    const base::NodeId leader = parts.probes.leader_of(home);
-    if (leader == base::NodeId{}) {
-        co_return base::fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
+    const NodeId leader = parts.probes.leader_of(home);
+    if (leader == NodeId{}) {
+        co_return fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
     }
     const world::Address at = world::replica_address(parts.directory.state(), home, leader);
     if (at == parts.world.address()) {
@@ -131,24 +124,24 @@ Task<Result<partition::Loss>> ask_loss(const Parts& parts, GroupId group) {
     const multiraft::GroupView* const here = parts.host.find(group);
     if (here == nullptr || (here->core.term() != term && !here->core.is_outgrown()) ||
         here->applied.at.index < here->core.commit()) {
-        co_return base::fail(Errc::kRetry,
-                             "the leader has changed, or the replica is still applying its log");
+        co_return fail(Errc::kRetry,
+                       "the leader has changed, or the replica is still applying its log");
     }
     const partition::Record& own = parts.store.find(group)->now();
-    const time::Hlc newest = own.seen.newest();
+    const Hlc newest = own.seen.newest();
     co_return partition::Loss{
         .tip = own.tip(),
         .cutoff = own.tenures.fork(newest, tenures, seen.newest()).value_or(newest),
         .is_forgotten = true};
 }
 
-Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId keyspace,
+Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, KeyspaceId keyspace,
                                           std::span<const Orphan> orphans) {
     std::map<GroupId, std::vector<std::size_t>> places;
     for (std::size_t i = 0; i < orphans.size(); ++i) {
         const auto home = parts.directory.state().branch_of(keyspace, orphans[i].slot);
         if (!home) {
-            co_return base::fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
+            co_return fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
         }
         if (!orphans[i].was_dropped) {
             places[*home].push_back(i);
@@ -171,9 +164,8 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
             const auto answer =
                 co_await ask_home(parts, home, peer::Service::kFates, std::move(out).take());
             if (!answer || answer->size() != some.size()) {
-                fates = base::fail(Errc::kRetry,
-                                   answer ? "the reply of a home does not match the request"
-                                          : answer.error().detail);
+                fates = fail(Errc::kRetry, answer ? "the reply of a home does not match the request"
+                                                  : answer.error().detail);
             }
             for (std::size_t i = 0; fates && i < some.size(); ++i) {
                 (*fates)[some[i]] = std::min(static_cast<Fate>((*answer)[i]), Fate::kUnsure);

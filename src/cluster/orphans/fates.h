@@ -12,9 +12,6 @@
 // A voter that has diverged from its group asks the same.
 #pragma once
 
-#include <span>
-#include <vector>
-
 #include "orphans/orphan.h"
 #include "orphans/parts.h"
 
@@ -23,13 +20,13 @@ namespace distkv::orphans {
 void serve_fates(const Parts& parts);
 
 // After this, a retry of a request that is not present has no effect.
-Task<Result<std::vector<partition::Fate>>> ask_fates(const Parts& parts, model::KeyspaceId keyspace,
+Task<Result<std::vector<partition::Fate>>> ask_fates(const Parts& parts, KeyspaceId keyspace,
                                                      std::span<const Orphan> orphans);
 
 // Returns the writes that the home's partition has. For dropped origins the answer is final.
-Task<Result<model::VersionVector>> ask_kept(const Parts& parts, base::GroupId home);
+Task<Result<model::VersionVector>> ask_kept(const Parts& parts, GroupId home);
 
 // Returns what the replica on this node has and its group's leader lacks.
-Task<Result<partition::Loss>> ask_loss(const Parts& parts, base::GroupId group);
+Task<Result<partition::Loss>> ask_loss(const Parts& parts, GroupId group);
 
 }  // namespace distkv::orphans

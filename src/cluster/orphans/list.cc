@@ -1,16 +1,10 @@
 #include "orphans/list.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-
-#include "base/check.h"
 #include "crdt/counted.h"
 #include "orphans/together.h"
 
 namespace distkv::orphans {
 
-using model::KeyspaceId;
 using model::Op;
 
 namespace {
@@ -26,8 +20,8 @@ Op put_if_absent(Bytes key, Bytes value) {
 
 // One branch may have found a write in its store, and another one in its log, which says more.
 void drop_doubles(std::vector<Listed>& all) {
-    std::set<std::pair<time::Hlc, Bytes>> logged;
-    std::set<std::pair<time::Hlc, Bytes>> handled;
+    std::set<std::pair<Hlc, Bytes>> logged;
+    std::set<std::pair<Hlc, Bytes>> handled;
     for (const Listed& one : all) {
         if (one.has_request() || one.state != State::kOpen) {
             (one.has_request() ? logged : handled).emplace(one.write.at, one.key);
@@ -61,13 +55,13 @@ std::vector<List> List::all(const Parts& parts) {
     return lists;
 }
 
-Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch, bool is_strong) {
+Task<Result<List>> List::find_or_make(const Parts& parts, GroupId branch, bool is_strong) {
     const directory::State& state = parts.directory.state();
     const directory::Branch* const found = state.find(branch);
     const directory::Branch* const home =
         found == nullptr || found->is_home() ? found : state.find(found->follows);
     if (home == nullptr) {
-        co_return base::fail(Errc::kRetry, "this region's copy follows no home");
+        co_return fail(Errc::kRetry, "this region's copy follows no home");
     }
     const KeyspaceId keyspace = home->keyspace;
     directory::Keyspace wanted = *state.find(keyspace);
@@ -201,7 +195,7 @@ Task<Result<Bytes>> List::whole_value(const Orphan& orphan) const {
     model::Reply reply = CO_TRY(co_await ask(std::move(get), {}));
     auto* bytes = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
     if (bytes == nullptr || !*bytes) {
-        co_return base::fail(Errc::kCorrupt, "the value of orphan " + orphan.id() + " is missing");
+        co_return fail(Errc::kCorrupt, "the value of orphan " + orphan.id() + " is missing");
     }
     co_return std::move(**bytes);
 }

@@ -7,22 +7,18 @@
 // Resolved orphans stay, because another branch may list the same write much later.
 #pragma once
 
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "orphans/orphan.h"
 #include "orphans/parts.h"
 
 namespace distkv::orphans {
 
 struct Listed : Orphan {
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     model::Version version;  // The version of its entry in the list.
 };
 
 // Returns the keyspace whose orphans this one lists, if it is a list.
-std::optional<model::KeyspaceId> listed_by(const directory::Keyspace& list);
+std::optional<KeyspaceId> listed_by(const directory::Keyspace& list);
 
 class List {
 public:
@@ -33,11 +29,10 @@ public:
     static std::vector<List> all(const Parts& parts);
     // A new list gets its home where that branch has its home. If the branch is about to become the
     // home, changes must not be strong: no second region may be left.
-    static Task<Result<List>> find_or_make(const Parts& parts, base::GroupId branch,
-                                           bool is_strong);
+    static Task<Result<List>> find_or_make(const Parts& parts, GroupId branch, bool is_strong);
 
-    [[nodiscard]] model::KeyspaceId keyspace() const { return keyspace_; }
-    [[nodiscard]] model::KeyspaceId own_keyspace() const { return own_; }
+    [[nodiscard]] KeyspaceId keyspace() const { return keyspace_; }
+    [[nodiscard]] KeyspaceId own_keyspace() const { return own_; }
 
     // Leaves entries that exist as they are.
     Task<Result<void>> add(std::span<const Orphan> orphans) const;
@@ -49,8 +44,7 @@ public:
     Task<Result<void>> remove(std::span<const Listed> orphans) const;
 
 private:
-    List(const Parts& parts, model::KeyspaceId keyspace, model::KeyspaceId own,
-         bool is_strong = true)
+    List(const Parts& parts, KeyspaceId keyspace, KeyspaceId own, bool is_strong = true)
         : parts_(&parts), keyspace_(keyspace), own_(own), is_strong_(is_strong) {}
 
     Task<Result<model::Reply>> ask(std::vector<model::Op> ops,
@@ -59,8 +53,8 @@ private:
     Task<Result<void>> read_into(std::span<const model::Op> gets, std::vector<Listed>& all) const;
 
     const Parts* parts_;
-    model::KeyspaceId keyspace_;
-    model::KeyspaceId own_;
+    KeyspaceId keyspace_;
+    KeyspaceId own_;
     bool is_strong_;
 };
 

@@ -1,7 +1,6 @@
 #include "orphans/orphan.h"
 
 #include "base/fields.h"
-#include "base/limits.h"
 #include "wire/digest.h"
 
 namespace distkv::orphans {

@@ -8,9 +8,6 @@
 //     byte    only if it was part of a pipeline: 1. The line above is then there too.
 #pragma once
 
-#include <cstdint>
-#include <string>
-
 #include "model/context.h"
 #include "model/op.h"
 #include "partition/regions/loss.h"
@@ -48,16 +45,16 @@ struct Repair {
     Kind kind = Kind::kSet;
     std::int64_t by = 0;
     model::Lifetime lifetime;
-    model::Version watched;     // The key must still have this version, except for kIncrement.
-    time::Hlc source;           // The stamp of the orphan whose value is restored.
-    base::GroupId branch = {};  // In an active keyspace, only this branch remembers the request.
+    model::Version watched;  // The key must still have this version, except for kIncrement.
+    Hlc source;              // The stamp of the orphan whose value is restored.
+    GroupId branch = {};     // In an active keyspace, only this branch remembers the request.
 
     bool operator==(const Repair&) const = default;
 };
 
 struct Orphan {
     Kind kind = Kind::kSet;
-    model::SlotId slot;
+    SlotId slot;
     Bytes key;
     Bytes value;  // The value after the write. A list entry has only the start of a long one.
     std::uint64_t value_bytes = 0;
@@ -77,7 +74,7 @@ struct Orphan {
     State state = State::kOpen;
     std::string note;  // Why it is in that state.
     Repair repair;
-    time::Hlc repaired_at;  // The stamp of the repair's write.
+    Hlc repaired_at;  // The stamp of the repair's write.
 
     // Equal in all branches that list the write. Outside of transactions, it is also equal for all
     // attempts of its request.

@@ -1,8 +1,6 @@
 // The parts of a node that list and resolve orphans.
 #pragma once
 
-#include <functional>
-
 #include "control/directory_client.h"
 #include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
@@ -10,7 +8,7 @@
 namespace distkv::orphans {
 
 struct Parts {
-    world::World& world;
+    World& world;
     peer::Calls& calls;
     multiraft::Host& host;
     partition::Store& store;
@@ -24,7 +22,7 @@ struct Parts {
 
     // The timeout of one request. It is shorter than the wait before a failover with loss, which
     // could bring back an orphan while its repair is under way.
-    static constexpr time::Duration kTimeout = std::chrono::seconds(5);
+    static constexpr Duration kTimeout = std::chrono::seconds(5);
     [[nodiscard]] time::Budget budget() const {
         return time::Budget::starting(world.mono_now(), kTimeout);
     }

@@ -1,12 +1,5 @@
 #include "orphans/resolve.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "commands/coordination/sagas.h"
 #include "commands/scripts.h"
 #include "model/feature_level.h"
@@ -23,7 +16,7 @@ constexpr std::size_t kKeysAtOnce = 32;
 constexpr int kListReadsMax = 8;
 
 // Runs `work` for 0, 1 and so on while it `goes_on`, a few at a time. Returns the last error.
-Task<Result<void>> in_parallel(world::World& world, auto goes_on, auto work) {
+Task<Result<void>> in_parallel(World& world, auto goes_on, auto work) {
     std::size_t next = 0;
     Result<void> outcome;
     const auto worker = [&]() -> Task<void> {
@@ -62,8 +55,8 @@ public:
         sort_into_groups(CO_TRY(co_await read_chosen()));
         const std::size_t from = std::min<std::size_t>(order_.from, groups_.size());
         std::size_t next = from;
-        const time::MonoTime until =
-            order_.lasts ? parts_.world.mono_now() + *order_.lasts : time::MonoTime::max();
+        const MonoTime until =
+            order_.lasts ? parts_.world.mono_now() + *order_.lasts : MonoTime::max();
         CO_TRY(co_await in_parallel(
             parts_.world,
             [&](std::size_t i) {
@@ -93,7 +86,7 @@ private:
             }
             before = std::move(now);
         }
-        co_return base::fail(Errc::kRetry, "orphans are being listed or resolved by another node");
+        co_return fail(Errc::kRetry, "orphans are being listed or resolved by another node");
     }
 
     // An order for one orphan extends to the others of its repair. Unless it says what to do, it
@@ -188,8 +181,7 @@ private:
             if (!std::ranges::equal(before, some, std::equal_to<Orphan>())) {
                 const bool saved = CO_TRY(co_await list_.save(some));
                 if (!saved) {
-                    co_return base::fail(Errc::kRetry,
-                                         "another node is resolving the same orphans");
+                    co_return fail(Errc::kRetry, "another node is resolving the same orphans");
                 }
             }
             CO_TRY(co_await finish(some));
@@ -197,7 +189,7 @@ private:
         co_return Result<void>();
     }
 
-    [[nodiscard]] model::Context context(base::GroupId branch = {}) const {
+    [[nodiscard]] model::Context context(GroupId branch = {}) const {
         return {.keyspace = list_.keyspace(),
                 .client = {.name = "orphans"},
                 .budget = parts_.budget(),
@@ -205,10 +197,10 @@ private:
     }
 
     // All nodes repair a key of an active keyspace in its first region. Returns 0 for any other.
-    [[nodiscard]] base::GroupId branch_to_repair(model::SlotId slot) const {
+    [[nodiscard]] GroupId branch_to_repair(SlotId slot) const {
         const directory::State& state = parts_.directory.state();
         const auto first = state.branch_of(list_.keyspace(), slot);
-        return first && state.find(*first)->rules().has_peers ? *first : base::GroupId{};
+        return first && state.find(*first)->rules().has_peers ? *first : GroupId{};
     }
 
     // Decides on the last `count` orphans. Their writes rest on the earlier ones, so they stay open
@@ -295,8 +287,7 @@ private:
         constexpr ByteView kKinds[] = {"set", "delete", "increment", "expire", "", "", "elements"};
         const directory::Keyspace* const keyspace = parts_.directory.state().find(list_.keyspace());
         if (keyspace == nullptr || keyspace->compensation.empty()) {
-            co_return base::fail(Errc::kInvalid,
-                                 "the keyspace has no script; set orphans=saga:FILE");
+            co_return fail(Errc::kInvalid, "the keyspace has no script; set orphans=saga:FILE");
         }
         // A child takes only names that begin with its prefix.
         const std::string name = keyspace->prefix + "orphan:" + one.id();
@@ -334,7 +325,7 @@ private:
             const auto source = std::ranges::find(orphans, repair.source,
                                                   [](const Orphan* one) { return one->write.at; });
             if (source == orphans.end()) {
-                co_return base::fail(Errc::kRetry, "the orphan is being resolved with a later one");
+                co_return fail(Errc::kRetry, "the orphan is being resolved with a later one");
             }
             Bytes value = CO_TRY(co_await list_.whole_value(**source));
             op.action = model::Set{.value = std::move(value), .lifetime = repair.lifetime};
@@ -361,7 +352,7 @@ private:
             request.id = CO_TRY(new_id());
         }
         if (changes_ != changes_of(parts_.directory.state(), list_.keyspace())) {
-            co_return base::fail(Errc::kRetry, "a home or a setting of the keyspace has changed");
+            co_return fail(Errc::kRetry, "a home or a setting of the keyspace has changed");
         }
         auto reply = co_await parts_.coordinator.execute(std::move(request));
         if (!reply && reply.error().code == Errc::kOrphaned) {
@@ -379,7 +370,7 @@ private:
                 reply.answers.size() == keys.size() ? &*next++ : nullptr;
             const bool failed =
                 reply.watched_changed ||
-                (its_reply != nullptr && std::holds_alternative<base::Error>(its_reply->answer));
+                (its_reply != nullptr && std::holds_alternative<Error>(its_reply->answer));
             for (Orphan* one : its) {
                 one->state = failed ? State::kOpen : State::kApplied;
                 one->note = failed ? "a key changed while it was being resolved" : one->note;
@@ -420,11 +411,11 @@ private:
 
 }  // namespace
 
-std::uint64_t changes_of(const directory::State& state, model::KeyspaceId id) {
+std::uint64_t changes_of(const directory::State& state, KeyspaceId id) {
     const directory::Keyspace* const keyspace = state.find(id);
     std::uint64_t sum = keyspace == nullptr ? 0 : keyspace->policy_version;
     sum += state.cluster().feature_level;
-    for (const base::GroupId home : state.branches_in(id)) {
+    for (const GroupId home : state.branches_in(id)) {
         sum += state.find(home)->epoch;
     }
     return sum;
@@ -433,7 +424,7 @@ std::uint64_t changes_of(const directory::State& state, model::KeyspaceId id) {
 Task<Result<Resolved>> resolve(const Parts& parts, List list, Order order) {
     const directory::Keyspace* const keyspace = parts.directory.state().find(list.keyspace());
     if (keyspace == nullptr) {
-        co_return base::fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
+        co_return fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
     }
     Resolution resolution(parts, list, std::move(order), keyspace->protection.orphans);
     co_return co_await resolution.run();

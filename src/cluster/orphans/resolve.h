@@ -10,8 +10,6 @@
 // again under that id, and the partition runs it once.
 #pragma once
 
-#include <string>
-
 #include "orphans/list.h"
 
 namespace distkv::orphans {
@@ -22,7 +20,7 @@ struct Order {
     std::string id = {};     // Empty: all orphans.
     std::uint64_t from = 0;  // The number of keys to skip.
     // It begins no more keys after this long. Reading the list does not count.
-    std::optional<time::Duration> lasts = {};
+    std::optional<Duration> lasts = {};
 };
 
 // Counts the chosen orphans that were unresolved before.
@@ -38,6 +36,6 @@ struct Resolved {
 Task<Result<Resolved>> resolve(const Parts& parts, List list, Order order);
 
 // Returns a number that grows when a home of the keyspace, its policy or the level changes.
-std::uint64_t changes_of(const directory::State& state, model::KeyspaceId keyspace);
+std::uint64_t changes_of(const directory::State& state, KeyspaceId keyspace);
 
 }  // namespace distkv::orphans

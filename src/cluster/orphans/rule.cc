@@ -1,8 +1,5 @@
 #include "orphans/rule.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "crdt/counted.h"
 
 namespace distkv::orphans {

@@ -1,10 +1,6 @@
 // What a rule makes of the orphans of one key. Pure. docs/operate/orphans.md has the table.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "directory/protection.h"
 #include "orphans/orphan.h"
 
@@ -15,7 +11,7 @@ struct Present {
     model::MaybeBytes value;
     model::Version version;
     // If a repair has written this version: the stamp of the orphan that it restored.
-    std::optional<time::Hlc> restored = {};
+    std::optional<Hlc> restored = {};
     bool is_as_at_old_home = false;  // Only repairs of earlier orphans have changed it.
     bool has_other_type = false;     // It exists, and is neither a string nor a counter.
     // An open orphan of the key is part of a transaction. The later ones may rest on it.
@@ -33,12 +29,12 @@ public:
 
 private:
     struct Written {
-        time::Hlc source;  // The stamp of the last orphan whose value it has written.
+        Hlc source;  // The stamp of the last orphan whose value it has written.
         bool is_as_at_old_home = false;
         // Only for increments: the count at the old home. Their repair does not watch the key.
         model::MaybeBytes count = {};
     };
-    std::map<std::pair<Bytes, time::Hlc>, Written> versions_;
+    std::map<std::pair<Bytes, Hlc>, Written> versions_;
 };
 
 // Sets state, note and repair (without its id) of open orphans, which come oldest first. All that

@@ -75,9 +75,9 @@ TEST(Rule, DecidesConflicts) {
 
 TEST(Rule, ARepairCountsAsTheWriteThatItRestored) {
     Present now = since(30, "a");
-    now.restored = time::Hlc{15};
+    now.restored = Hlc{15};
     EXPECT_EQ(decided(kNewest, now, {lost(Kind::kSet, "b")}), "set b");
-    now.restored = time::Hlc{25};
+    now.restored = Hlc{25};
     EXPECT_EQ(decided(kFirstWrite, now, {lost(Kind::kSet, "b")}), "discard");
     now.value = "9";
     EXPECT_EQ(decided(kSum, now, {lost(Kind::kIncrement, "4", 3)}), "discard");

@@ -1,11 +1,8 @@
 #include "orphans/search.h"
 
-#include <algorithm>
 #include <charconv>
 #include <ranges>
-#include <set>
 
-#include "base/check.h"
 #include "base/log.h"
 #include "base/overloaded.h"
 #include "commands/streams/events.h"
@@ -166,7 +163,7 @@ std::pair<Part, partition::AttemptId> part_of(const partition::Outcome& outcome)
 
 }  // namespace
 
-bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc at) {
+bool may_have_lost(const std::vector<directory::Failover>& failovers, Hlc at) {
     std::size_t later = 0;
     for (const directory::Failover& each : failovers) {
         if (each.finished.ahead_by(time::SkewLimits{}.refusal) >= at) {
@@ -179,7 +176,7 @@ bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc 
     return later == 0 || later == directory::kFailoversMax;  // Then the failover is not known.
 }
 
-Search::Search(const partition::Record& branch, time::Hlc cutoff,
+Search::Search(const partition::Record& branch, Hlc cutoff,
                std::vector<directory::Failover> failovers)
     : state_(branch.state),
       reigns_(branch.reigns),
@@ -188,7 +185,7 @@ Search::Search(const partition::Record& branch, time::Hlc cutoff,
       failovers_(std::move(failovers)),
       reached_(cutoff) {}
 
-Search::Search(partition::GroupState active, model::Dot cutoff, time::Hlc newest)
+Search::Search(partition::GroupState active, model::Dot cutoff, Hlc newest)
     : state_(std::move(active)),
       origin_(cutoff.origin),
       cutoff_(cutoff.hlc),
@@ -221,7 +218,7 @@ std::vector<Orphan> Search::take() {
 Result<void> Search::add_intents(const partition::Transactions& transactions) {
     for (const auto& [attempt, intent] : transactions.intents()) {
         add_outcome(TRY(partition::decode_outcome(intent.changes, state_.space())),
-                    std::max(intent.at, time::Hlc{cutoff_.word + 1}), Part::kPrepared, attempt);
+                    std::max(intent.at, Hlc{cutoff_.word + 1}), Part::kPrepared, attempt);
     }
     return {};
 }
@@ -289,7 +286,7 @@ bool Search::reach(const model::EntryHeader& header) {
     return true;
 }
 
-void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part part,
+void Search::add_outcome(const partition::Outcome& outcome, Hlc at, Part part,
                          const partition::AttemptId& transaction) {
     if (outcome.request.sequence == 0) {
         return;  // The home has removed expired keys.
@@ -354,7 +351,7 @@ void Search::add_outcome(const partition::Outcome& outcome, time::Hlc at, Part p
 
 // A change of mode leaves each branch at a stamp of its own, which stands for no write. The home's
 // is the greatest, so a successor that has everything from before the change still ends below it.
-void Search::add_gap(time::Hlc until) {
+void Search::add_gap(Hlc until) {
     const bool is_only_the_change =
         mode_changed_ && reached_ >= *mode_changed_ &&
         until.word == mode_changed_->word + partition::kHomeAboveChangeOfMode;
@@ -365,7 +362,7 @@ void Search::add_gap(time::Hlc until) {
     }
 }
 
-bool Search::is_in_gap(time::Hlc at) const {
+bool Search::is_in_gap(Hlc at) const {
     const auto gap = gaps_.lower_bound(at);
     return gap != gaps_.end() && at > gap->second;
 }

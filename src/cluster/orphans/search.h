@@ -9,11 +9,6 @@
 // get the stamp of the entry. The store lacks that stamp, and shows only rows stamped within a gap.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <set>
-#include <vector>
-
 #include "crdt/key_state.h"
 #include "directory/contents.h"
 #include "orphans/orphan.h"
@@ -23,14 +18,13 @@
 namespace distkv::orphans {
 
 // Whether a failover may have lost an acknowledged write with that stamp.
-bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc at);
+bool may_have_lost(const std::vector<directory::Failover>& failovers, Hlc at);
 
 class Search {
 public:
-    Search(const partition::Record& branch, time::Hlc cutoff,
-           std::vector<directory::Failover> failovers);
+    Search(const partition::Record& branch, Hlc cutoff, std::vector<directory::Failover> failovers);
     // Finds the writes of the cutoff's origin, up to `newest`.
-    Search(partition::GroupState active, model::Dot cutoff, time::Hlc newest);
+    Search(partition::GroupState active, model::Dot cutoff, Hlc newest);
 
     // Takes the intents that the branch has neither finished nor aborted, however old they are.
     Result<void> add_intents(const partition::Transactions& transactions);
@@ -52,29 +46,29 @@ public:
 private:
     Result<void> add_decoded(const partition::Entry& entry);
     bool reach(const model::EntryHeader& header);
-    void add_outcome(const partition::Outcome& outcome, time::Hlc at, Part part,
+    void add_outcome(const partition::Outcome& outcome, Hlc at, Part part,
                      const partition::AttemptId& transaction);
-    [[nodiscard]] bool is_in_gap(time::Hlc at) const;
-    void add_gap(time::Hlc until);
+    [[nodiscard]] bool is_in_gap(Hlc at) const;
+    void add_gap(Hlc until);
     void add(Orphan orphan);
 
     partition::GroupState state_;
     partition::Reigns reigns_;
     std::optional<model::Origin> origin_;
-    time::Hlc cutoff_;
-    time::Hlc newest_;
+    Hlc cutoff_;
+    Hlc newest_;
     std::vector<directory::Failover> failovers_;
 
-    time::Hlc reached_;
-    bool had_peers_ = false;                 // By the last configuration in the log.
-    std::optional<time::Hlc> mode_changed_;  // When a change of mode made this branch the home.
-    std::map<time::Hlc, time::Hlc> gaps_;    // Each gap's last stamp, to the stamp before the gap.
+    Hlc reached_;
+    bool had_peers_ = false;           // By the last configuration in the log.
+    std::optional<Hlc> mode_changed_;  // When a change of mode made this branch the home.
+    std::map<Hlc, Hlc> gaps_;          // Each gap's last stamp, to the stamp before the gap.
     // Rows that are stamped within a gap, although the log has their entry.
-    std::set<std::pair<time::Hlc, Bytes>> logged_;
+    std::set<std::pair<Hlc, Bytes>> logged_;
 
-    model::KeyName key_;                        // The key whose rows are being read.
-    crdt::KeyState present_;                    // Its newest cells.
-    std::map<time::Hlc, crdt::Effects> cells_;  // Its cells above the cutoff.
+    model::KeyName key_;                  // The key whose rows are being read.
+    crdt::KeyState present_;              // Its newest cells.
+    std::map<Hlc, crdt::Effects> cells_;  // Its cells above the cutoff.
 
     std::vector<Orphan> found_;
     std::size_t bytes_ = 0;

@@ -30,7 +30,7 @@ Bytes write_at(std::uint64_t stamp) {
     return entry_at(stamp, set_at(stamp));
 }
 
-Search searched(const std::vector<Bytes>& log, time::Hlc cutoff,
+Search searched(const std::vector<Bytes>& log, Hlc cutoff,
                 std::vector<directory::Failover> failovers = {}) {
     partition::Record branch{.state = {.keyspace = {1}}};
     branch.seen.raise({{50}, kOrigin});
@@ -42,7 +42,7 @@ Search searched(const std::vector<Bytes>& log, time::Hlc cutoff,
     return search;
 }
 
-std::vector<Orphan> found_in(const std::vector<Bytes>& log, time::Hlc cutoff) {
+std::vector<Orphan> found_in(const std::vector<Bytes>& log, Hlc cutoff) {
     return searched(log, cutoff).take();
 }
 
@@ -91,7 +91,7 @@ TEST(Search, NamesTheGapsOfTheLog) {
 }
 
 TEST(Search, TheStampOfAChangeOfModeIsNoGapUnlessEarlierWritesAreMissing) {
-    const auto gaps_above = [](time::Hlc cutoff) {
+    const auto gaps_above = [](Hlc cutoff) {
         partition::Record branch{.state = {.keyspace = {1}, .epoch = 1, .after = {100}}};
         branch.seen.raise({{100 + partition::kHomeAboveChangeOfMode}, kOrigin});
         Search search(branch, cutoff, {});
@@ -140,7 +140,7 @@ TEST(Search, TheStoreRepeatsNoTransactionOfTheLog) {
 }
 
 TEST(Search, OnlyKnownFailoversWithoutLossProveAWriteUnacknowledged) {
-    const time::Hlc at = time::Hlc().ahead_by(std::chrono::hours(1));
+    const Hlc at = Hlc().ahead_by(std::chrono::hours(1));
     EXPECT_FALSE(may_have_lost({{.finished = {1}, .lossy = 1}, {.finished = at}}, at));
     EXPECT_TRUE(may_have_lost({{.finished = at}, {.finished = at, .lossy = 1}}, at));
     EXPECT_TRUE(may_have_lost({{.finished = {1}}}, at));

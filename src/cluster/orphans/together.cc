@@ -1,11 +1,5 @@
 #include "orphans/together.h"
 
-#include <algorithm>
-#include <map>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::orphans {
 
 namespace {

@@ -6,11 +6,6 @@
 // they are resolved one by one, unless one of them is a script or may write a second key.
 #pragma once
 
-#include <map>
-#include <span>
-#include <string>
-#include <vector>
-
 #include "orphans/orphan.h"
 
 namespace distkv::orphans {

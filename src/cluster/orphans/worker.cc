@@ -1,10 +1,5 @@
 #include "orphans/worker.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-
-#include "base/check.h"
 #include "control/knows_more.h"
 #include "orphans/active/dropped.h"
 #include "orphans/fates.h"
@@ -13,25 +8,23 @@
 
 namespace distkv::orphans {
 
-using base::GroupId;
 using partition::Loss;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLookEvery = 500ms;
+constexpr Duration kLookEvery = 500ms;
 // Requests that wait in the returning region get this long to reach the new home. Once they are
 // listed, they would be refused.
-constexpr time::Duration kRetriesArriveIn = 3s;
+constexpr Duration kRetriesArriveIn = 3s;
 // A successor that cannot list the writes above its cut keeps them, so that clients can go on.
-constexpr time::Duration kCutWithin = 10s;
+constexpr Duration kCutWithin = 10s;
 constexpr int kWarnEvery = 20;  // Failures. The first ones are normal while a list is being made.
 constexpr std::size_t kStepBytes = std::size_t{1} << 20;
 
 // Whether the branch has its loss because it must make a cut before it becomes the home.
 bool makes_cut(const Parts& parts, GroupId branch, const Loss& loss) {
     const directory::Branch* const found = parts.directory.state().find(branch);
-    return found != nullptr && !loss.is_forgotten && found->cut != time::Hlc{} &&
+    return found != nullptr && !loss.is_forgotten && found->cut != Hlc{} &&
            found->cut == loss.cutoff;
 }
 
@@ -64,7 +57,7 @@ bool cannot_list_orphans(const Parts& parts, GroupId group) {
 // One attempt to list the orphans of a branch, or of a voter that has diverged.
 class Listing {
 public:
-    Listing(const Parts& parts, GroupId branch, const Loss& loss, model::KeyspaceId keyspace)
+    Listing(const Parts& parts, GroupId branch, const Loss& loss, KeyspaceId keyspace)
         : parts_(parts),
           branch_(branch),
           loss_(loss),
@@ -81,11 +74,11 @@ public:
         CO_TRY(co_await read_log());
         if (is_voter_ ? !must_be_replaced(parts_, branch_)
                       : parts_.partitions.follower.unlisted(branch_) != loss_) {
-            co_return base::fail(Errc::kRetry, "this region's copy has another leader or home");
+            co_return fail(Errc::kRetry, "this region's copy has another leader or home");
         }
         if (search_.end_log()) {
             if (makes_cut(parts_, branch_, loss_)) {
-                co_return base::fail(
+                co_return fail(
                     Errc::kNotFound,
                     "the log lacks writes after the point to which the failover rolled back");
             }
@@ -176,17 +169,17 @@ private:
     Task<Result<void>> report_forgotten(const std::vector<Orphan>& lost) {
         const directory::Member* const self = parts_.directory.state().find(parts_.world.node());
         if (self == nullptr) {
-            co_return base::fail(Errc::kRetry, "this node is still reading the cluster's metadata");
+            co_return fail(Errc::kRetry, "this node is still reading the cluster's metadata");
         }
         directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
                                    .homes = {{branch_, 0}},
                                    .to = self->region,
-                                   .at = time::Hlc::at(parts_.clock.stamping_wall()),
+                                   .at = Hlc::at(parts_.clock.stamping_wall()),
                                    .forgotten_from = time::kHlcMax};
         for (const Orphan& one : lost) {
             const bool is_exact = one.kind != Kind::kGap && one.part == Part::kNone;
-            report.forgotten_from = std::min(
-                report.forgotten_from, is_exact ? one.write.at : time::Hlc{loss_.cutoff.word + 1});
+            report.forgotten_from = std::min(report.forgotten_from,
+                                             is_exact ? one.write.at : Hlc{loss_.cutoff.word + 1});
             report.forgotten_until = std::max(report.forgotten_until, one.write.at);
         }
         static_cast<void>(
@@ -197,7 +190,7 @@ private:
     const Parts& parts_;
     GroupId branch_;
     Loss loss_;
-    model::KeyspaceId keyspace_;
+    KeyspaceId keyspace_;
     bool is_list_;
     bool is_view_;
     bool is_voter_;
@@ -264,14 +257,14 @@ private:
         const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
         return keyspace != nullptr &&
                std::ranges::any_of(keyspace->failovers, [this](const directory::Failover& one) {
-                   return one.lossy > 0 && time::Hlc::at(parts_.clock.stamping_wall()) <
-                                               one.finished.ahead_by(kCutWithin);
+                   return one.lossy > 0 &&
+                          Hlc::at(parts_.clock.stamping_wall()) < one.finished.ahead_by(kCutWithin);
                });
     }
 
     Task<void> list_branch(GroupId branch) {
         CHECK(busy_.contains(branch), "one task at a time lists a branch");
-        const time::MonoTime began = parts_.world.mono_now();
+        const MonoTime began = parts_.world.mono_now();
         for (; std::optional<Loss> loss = parts_.partitions.follower.unlisted(branch);
              co_await parts_.world.sleep_for(kLookEvery)) {
             const bool cuts = makes_cut(parts_, branch, *loss);
@@ -318,7 +311,7 @@ private:
     }
 
     // The report must stop promising a cut before the branch shows what it keeps.
-    Task<void> give_up_cut(GroupId branch, Loss loss, base::Error why) {
+    Task<void> give_up_cut(GroupId branch, Loss loss, Error why) {
         const directory::Branch* const found = parts_.directory.state().find(branch);
         if (found == nullptr) {
             co_return;
@@ -336,7 +329,7 @@ private:
     Task<Result<void>> list_and_take_back(GroupId branch, Loss& loss, bool cuts) {
         const directory::Branch* const found = parts_.directory.state().find(branch);
         if (found == nullptr) {
-            co_return base::fail(Errc::kRetry, "this region's copy was dropped");
+            co_return fail(Errc::kRetry, "this region's copy was dropped");
         }
         Listing listing(parts_, branch, loss, found->keyspace);
         const std::uint64_t count = CO_TRY(co_await listing.run());
@@ -388,10 +381,10 @@ private:
         }
         static_cast<void>(
             CO_TRY(co_await parts_.directory.submit(std::move(command), parts_.budget())));
-        co_return base::fail(Errc::kRetry, "the list is being updated to match its keyspace");
+        co_return fail(Errc::kRetry, "the list is being updated to match its keyspace");
     }
 
-    void note_failure(std::string_view event, GroupId group, const base::Error& error) {
+    void note_failure(std::string_view event, GroupId group, const Error& error) {
         if (++failures_[group] % kWarnEvery == 0) {
             parts_.world.log().warn(event, {{"group", group}, {"why", to_string(error)}});
         }
@@ -407,14 +400,14 @@ private:
 
 }  // namespace
 
-Task<base::Error> run_worker(Parts parts) {
+Task<Error> run_worker(Parts parts) {
     serve_fates(parts);
     Worker worker(parts);
     for (;;) {
         co_await parts.world.sleep_for(kLookEvery);
         if (std::ranges::any_of(parts.host.groups(),
                                 [&](GroupId group) { return cannot_list_orphans(parts, group); })) {
-            co_return base::fail(Errc::kInvalid, std::string(control::kIsOutgrown)).error();
+            co_return fail(Errc::kInvalid, std::string(control::kIsOutgrown)).error();
         }
         worker.look();
     }

@@ -9,6 +9,6 @@ namespace distkv::orphans {
 
 // Returns only if a replica may have orphans that it cannot list. The node must then stop for that
 // reason, so that its disk keeps them.
-Task<base::Error> run_worker(Parts parts);
+Task<Error> run_worker(Parts parts);
 
 }  // namespace distkv::orphans

@@ -1,11 +1,6 @@
 // The result of trying a request in one step, without waiting.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <variant>
-#include <vector>
-
 #include "model/request.h"
 #include "partition/state/transactions.h"
 #include "raft/entry.h"
@@ -22,12 +17,12 @@ struct AwaitApplied {  // This entry of the current term must be applied.
     raft::Position at;
 };
 struct AwaitCeiling {  // The ceiling must reach this, so no later leader reads or stamps below it.
-    time::Hlc moment;
+    Hlc moment;
 };
 struct AwaitLock {  // A transaction must free this key.
     Bytes key;
     AttemptId holder = {};
-    time::Hlc age = {};  // Of the waiter, if it is a transaction too.
+    Hlc age = {};  // Of the waiter, if it is a transaction too.
 };
 struct AwaitClock {};  // This node's clock must be able to give stamps again.
 struct Yield {};       // The request only yields, to give other tasks a turn.
@@ -43,10 +38,10 @@ struct NeedsDriver {  // It must run as a transaction: it has keys of other part
 
 // When an explained write began each of its steps at the leader, and when it was appended.
 struct WriteTimes {
-    time::MonoTime checking;
-    time::MonoTime stamping;
-    time::MonoTime evaluating;
-    time::MonoTime appended;
+    MonoTime checking;
+    MonoTime stamping;
+    MonoTime evaluating;
+    MonoTime appended;
 };
 
 // The write is evaluated and appended. The reply holds once it is applied and acknowledged.

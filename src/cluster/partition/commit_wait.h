@@ -17,19 +17,19 @@ namespace distkv::partition {
 
 class CommitWait {
 public:
-    CommitWait(world::World& world, clock::DurableClock& clock) : world_(world), clock_(clock) {}
+    CommitWait(World& world, clock::DurableClock& clock) : world_(world), clock_(clock) {}
 
     // Rule 1: returns the stamp that a write must be above. kRetry: the clock has no bound.
-    Result<time::Hlc> floor();
+    Result<Hlc> floor();
 
     // Rule 2. An eventual read promises nothing, and does not wait.
     [[nodiscard]] static bool holds_back(const GroupState& state, const consistency::Need& need) {
         return state.commit_wait && !need.takes_anything();
     }
     // Returns a stamp that true time has passed. It stands still while the clock has no bound.
-    [[nodiscard]] time::Hlc passed();
+    [[nodiscard]] Hlc passed();
     // Waits until true time has passed the stamp. kRetry: the clock has no bound.
-    Task<Result<void>> await(time::Hlc stamp);
+    Task<Result<void>> await(Hlc stamp);
 
     // A commit interval lasts from the append of a write to the end of its wait.
     class Interval {
@@ -45,16 +45,16 @@ public:
 
     struct Counts {
         std::uint64_t waits = 0;  // Only those that had time left to wait.
-        time::Duration waited{};
+        Duration waited{};
         std::uint64_t refusals = 0;
         time::OverlapGauge intervals;
     };
     [[nodiscard]] const Counts& counts() const { return counts_; }
 
 private:
-    std::unexpected<base::Error> refuse(const base::Error& why);
+    std::unexpected<Error> refuse(const Error& why);
 
-    world::World& world_;
+    World& world_;
     clock::DurableClock& clock_;
     Counts counts_;
 };

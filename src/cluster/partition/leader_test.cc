@@ -1,9 +1,5 @@
 #include "partition/leader_test.h"
 
-#include <set>
-
-#include "base/mutant.h"
-
 namespace distkv::partition {
 namespace {
 
@@ -70,7 +66,7 @@ TEST(Partitions, NothingOfARequestHappensWhenAWatchedKeyHasChanged) {
 // test asks whether a transaction notices it.
 struct Meanwhile {
     std::vector<model::Op> ops;
-    time::Duration pause{};
+    Duration pause{};
     bool reaps = false;
     int clears = 0;
 };
@@ -90,7 +86,7 @@ Task<void> watch_missing(Leader& leader, Meanwhile meanwhile, bool& changed) {
     }
     for (int n = 0; n < meanwhile.clears; ++n) {
         Request clearing = request_of({}, sequence++);
-        clearing.clears = model::SlotId{0};
+        clearing.clears = SlotId{0};
         co_await served(leader, clearing);
     }
     Request reading = request_of({{.key = "k", .action = Get{}}});
@@ -116,7 +112,7 @@ const model::Op kSetForASecond{
 TEST(Partitions, AMissingKeyThatCameAndWentHasChanged) {
     const model::Op set_other{.key = "k2", .action = Set{.value = "v"}};
     const model::Op remove_other{.key = "k2", .action = model::Remove{}};
-    for (const time::Duration pause : {time::Duration(0s), time::Duration(1min)}) {
+    for (const Duration pause : {Duration(0s), Duration(1min)}) {
         EXPECT_TRUE(missing_has_changed({{kSet, kRemove}, pause}));
         EXPECT_FALSE(missing_has_changed({{kRemove}, pause}));
         EXPECT_FALSE(missing_has_changed({{set_other, remove_other}, pause}));
@@ -150,8 +146,8 @@ TEST(Partitions, ReapingIsNoChangeOfAMissingKey) {
 // A new leader cannot know which keys an earlier leader has seen deleted.
 TEST(Partitions, ALaterLeaderTakesAMissingKeyToHaveChangedUnlessNothingHas) {
     on_one_node([](World& world) -> Task<void> {
-        time::Hlc early;
-        time::Hlc late;
+        Hlc early;
+        Hlc late;
         co_await lead(world, [&](Leader& leader) -> Task<void> {
             for (std::uint64_t n = 1; n <= 2; ++n) {
                 const Set set{.value = "v"};
@@ -261,7 +257,7 @@ bool look_after_silence() {
         const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 3000}};
         co_await serve_op(leader, {.key = "k", .action = set}, 1);
         co_await leader.world.sleep_for(5s);
-        const time::Hlc before = time::Hlc::at(leader.world.wall_now());
+        const Hlc before = Hlc::at(leader.world.wall_now());
         EXPECT_LT(leader.core().ceiling(), before) << "else this shows nothing";
         const Reply read = co_await serve_op(leader, {.key = "k", .action = Get{}});
         EXPECT_EQ(first_answer<MaybeBytes>(read), std::nullopt);
@@ -274,7 +270,7 @@ bool look_after_silence() {
 // writes. Sets `is_there` if the third leader shows the key again.
 Task<void> find_gone_in(World& world, std::vector<model::Op> ops, bool& is_there) {
     co_await lead(world, [](Leader& leader) -> Task<void> {
-        const time::Hlc far = time::Hlc::at(leader.world.wall_now() + 10s);
+        const Hlc far = Hlc::at(leader.world.wall_now() + 10s);
         EXPECT_TRUE((co_await leader.host.ceiling_reaches(kGroup, far)).has_value());
     });
     co_await lead(world, [&ops](Leader& leader) -> Task<void> {
@@ -326,7 +322,7 @@ TEST(Partitions, AGroupThatHasDecidedNothingCannotBeCopied) {
 // A ceiling would cost a round trip after each idle time, and the next leader would start ahead.
 TEST(Partitions, AWriteAsksForNoCeiling) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        const time::Hlc before = leader.core().ceiling();
+        const Hlc before = leader.core().ceiling();
         const Set set{.value = "v"};
         const Reply written = co_await serve_op(leader, {.key = "k", .action = set}, 1);
         EXPECT_GT(written.at, before);
@@ -336,7 +332,7 @@ TEST(Partitions, AWriteAsksForNoCeiling) {
 
 TEST(Partitions, ARequestFromTheFutureIsRefusedAndItsNodeNamed) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        const time::Hlc now = time::Hlc::at(leader.world.wall_now());
+        const Hlc now = Hlc::at(leader.world.wall_now());
         std::vector<Result<Reply>> replies;
         for (const std::chrono::minutes ahead : {30min, 90min}) {
             Request request =
@@ -364,7 +360,7 @@ Task<void> set_until_soon(Leader& leader, std::uint64_t sequence, bool& is_there
 // The previous leader has raised the ceiling ten seconds ahead.
 Task<void> lead_after_a_far_ceiling(World& world, bool& at_first, bool& later) {
     co_await lead(world, [](Leader& leader) -> Task<void> {
-        const time::Hlc far = time::Hlc::at(leader.world.wall_now() + 10s);
+        const Hlc far = Hlc::at(leader.world.wall_now() + 10s);
         EXPECT_TRUE((co_await leader.host.ceiling_reaches(kGroup, far)).has_value());
     });
     co_await lead(world, [&](Leader& leader) -> Task<void> {

@@ -1,10 +1,7 @@
 // A node that leads a partition alone, for tests that are easier to state here than in a swarm.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <ranges>
-#include <vector>
 
 #include "clock/ceiling_file.h"
 #include "commands/table.h"
@@ -14,18 +11,15 @@
 
 namespace distkv::partition::test {
 
-using base::GroupId;
 using model::Get;
 using model::Increment;
 using model::MaybeBytes;
 using model::Reply;
 using model::Request;
 using model::Set;
-using world::World;
-using namespace std::chrono_literals;
 
 inline constexpr GroupId kGroup{1};
-inline constexpr base::NodeId kWrongClock{7};  // Its stamps an hour ahead are refused.
+inline constexpr NodeId kWrongClock{7};  // Its stamps an hour ahead are refused.
 
 // A machine that can be stalled, as by an engine that takes no writes.
 class HeldUpMachine : public StoreMachine {
@@ -35,7 +29,7 @@ public:
 
     Result<void> apply(std::span<const raft::Entry> entries,
                        const multiraft::Mark& after) override {
-        return held_up_ ? base::fail(Errc::kRetry, "") : StoreMachine::apply(entries, after);
+        return held_up_ ? fail(Errc::kRetry, "") : StoreMachine::apply(entries, after);
     }
 
 private:
@@ -87,11 +81,11 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
             (co_await (*host)->create({.group = kGroup, .replica = {1}, .membership = members}))
                 .has_value());
     }
-    const time::Hlc latest = time::Hlc::at(world.wall_now() + 1h);
+    const Hlc latest = Hlc::at(world.wall_now() + 1h);
     Partitions partitions(
         world, **host, *store, clock,
         {.latest_from =
-             [latest](base::NodeId node) { return node == kWrongClock ? latest : time::kHlcMax; },
+             [latest](NodeId node) { return node == kWrongClock ? latest : time::kHlcMax; },
          .directory_permits = [&](GroupId, std::uint64_t) { return permitted; }});
     world::Scope people(world.scheduler());
     people.spawn("clock", clock.keep());
@@ -104,7 +98,7 @@ inline Task<void> lead(World& world, std::function<Task<void>(Leader&)> story,
                        memory_engine::MemoryEngineOptions engine = {},
                        std::size_t pool_bytes = std::size_t{64} << 10) {
     const auto when_it_leads = [&story](Leader& leader) -> Task<void> {
-        Result<void> decided = base::fail(Errc::kRetry, "");
+        Result<void> decided = fail(Errc::kRetry, "");
         for (int n = 0; n < 1000 && !decided; ++n) {
             co_await leader.world.sleep_for(10ms);
             decided =

@@ -1,7 +1,5 @@
 #include "partition/leading.h"
 
-#include "base/check.h"
-
 namespace distkv::partition {
 
 void Proposals::note_state(const GroupState& state, std::uint64_t index) {
@@ -38,8 +36,8 @@ void Following::inherit(const Following& before) {
     is_verified_ = before.is_verified_;
 }
 
-consistency::Freshness Leading::freshness(time::MonoTime now) const {
-    const std::optional<time::MonoTime> current_at = following.current_at();
+consistency::Freshness Leading::freshness(MonoTime now) const {
+    const std::optional<MonoTime> current_at = following.current_at();
     return {.age = current_at ? now - *current_at : consistency::kAnyAge,
             .closed = promises.closed(),
             .acknowledged = acknowledgements.until(),

@@ -5,12 +5,6 @@
 // through their methods.
 #pragma once
 
-#include <algorithm>
-#include <deque>
-#include <map>
-#include <optional>
-
-#include "base/check.h"
 #include "consistency/backlog.h"
 #include "consistency/freshness.h"
 #include "model/entry_header.h"
@@ -70,7 +64,7 @@ public:
 
     // These four cover the applied writes and the pending ones.
     [[nodiscard]] const model::VersionVector& seen() const { return seen_; }
-    [[nodiscard]] time::Hlc newest() const { return seen_.newest(); }
+    [[nodiscard]] Hlc newest() const { return seen_.newest(); }
     [[nodiscard]] const LastWrites& gone() const { return gone_; }
     // Like gone(), but reaping and a Clear count as writes too.
     [[nodiscard]] const LastWrites& removed() const { return removed_; }
@@ -116,56 +110,56 @@ class Promises {
 public:
     // No write is stamped at or below the floor: the past was read up to there, or a session has
     // seen it.
-    [[nodiscard]] time::Hlc floor() const { return floor_; }
-    void raise_floor(time::Hlc to) { floor_ = std::max(floor_, to); }
+    [[nodiscard]] Hlc floor() const { return floor_; }
+    void raise_floor(Hlc to) { floor_ = std::max(floor_, to); }
 
     // Every write that will ever be stamped up to this is applied here. Only a cut lowers it.
-    [[nodiscard]] time::Hlc closed() const { return closed_; }
-    void raise_closed(time::Hlc to) { closed_ = std::max(closed_, to); }
-    void cut_closed(time::Hlc to) { closed_ = std::min(closed_, to); }
+    [[nodiscard]] Hlc closed() const { return closed_; }
+    void raise_closed(Hlc to) { closed_ = std::max(closed_, to); }
+    void cut_closed(Hlc to) { closed_ = std::min(closed_, to); }
 
     // Keys were judged to have expired as of this time, so they must stay expired.
-    [[nodiscard]] time::Hlc expired_until() const { return expired_until_; }
-    void raise_expired_until(time::Hlc to) { expired_until_ = std::max(expired_until_, to); }
+    [[nodiscard]] Hlc expired_until() const { return expired_until_; }
+    void raise_expired_until(Hlc to) { expired_until_ = std::max(expired_until_, to); }
 
 private:
-    time::Hlc floor_;
-    time::Hlc closed_;
-    time::Hlc expired_until_;
+    Hlc floor_;
+    Hlc closed_;
+    Hlc expired_until_;
 };
 
 // The group's time. Owner: LocalReplicas.
 class LeaderClock {
     friend class LocalReplicas;
 
-    time::Hlc base_;  // expiry_time() counts on from this value, which it had at `base_at_`.
-    time::MonoTime base_at_{};
-    time::Hlc ceiling_wanted_;           // The last ceiling that was requested in advance.
-    time::MonoTime winds_down_until_{};  // See LocalReplicas::wind_down().
+    Hlc base_;  // expiry_time() counts on from this value, which it had at `base_at_`.
+    MonoTime base_at_{};
+    Hlc ceiling_wanted_;           // The last ceiling that was requested in advance.
+    MonoTime winds_down_until_{};  // See LocalReplicas::wind_down().
 };
 
 // What a branch has answered to a parcel of its home.
 struct Receipt {
     std::uint64_t epoch = 0;
-    base::GroupId follower;
+    GroupId follower;
     model::RegionId region;
-    time::Hlc newest;
-    time::MonoTime permits_until{};
+    Hlc newest;
+    MonoTime permits_until{};
 };
 
 // How far the standbys have come. Owner: StandbyGate.
 class Acknowledgements {
 public:
     // The standbys have every write up to this. It never decreases, not even with a new epoch.
-    [[nodiscard]] time::Hlc until() const { return until_; }
+    [[nodiscard]] Hlc until() const { return until_; }
 
     void inherit(const Acknowledgements& before) { until_ = before.until_; }
 
 private:
     friend class StandbyGate;
 
-    time::Hlc until_;
-    std::map<base::GroupId, Receipt> receipts_;  // At a home: each branch's best, of this epoch.
+    Hlc until_;
+    std::map<GroupId, Receipt> receipts_;  // At a home: each branch's best, of this epoch.
 };
 
 // How a branch stands to its home. Owner: Follower.
@@ -173,13 +167,13 @@ class Following {
 public:
     Following() = default;
     // An earlier leader may have heard the home, and given permission, until `now`.
-    explicit Following(time::MonoTime now) : permitted_at_(now), heard_at_(now) {}
+    explicit Following(MonoTime now) : permitted_at_(now), heard_at_(now) {}
 
     // The branch has all that its home had then; nullopt if that is not known.
-    [[nodiscard]] std::optional<time::MonoTime> current_at() const { return current_at_; }
+    [[nodiscard]] std::optional<MonoTime> current_at() const { return current_at_; }
 
     // Returns how many acknowledged writes the branch may lack. The caller must have the lease.
-    [[nodiscard]] std::uint64_t versions_behind(time::MonoTime now) const {
+    [[nodiscard]] std::uint64_t versions_behind(MonoTime now) const {
         return now < promised_until_ ? promised_ : consistency::kAnyVersions;
     }
 
@@ -192,17 +186,17 @@ private:
     struct Appended {
         std::uint64_t index = 0;  // In this group's log.
         std::uint64_t until = 0;  // In the home's log.
-        time::Hlc newest;         // The last write up to there.
+        Hlc newest;               // The last write up to there.
     };
     Appended appended_;
     std::uint64_t closed_index_ = 0;  // The last Closed entry. At most one is pending.
-    std::optional<time::MonoTime> current_at_;
+    std::optional<MonoTime> current_at_;
     std::uint64_t promised_ = consistency::kAnyVersions;  // By the home (consistency/backlog.h).
-    time::MonoTime promised_until_{};
-    time::MonoTime permitted_at_{};  // The branch gave no permission after this.
-    time::MonoTime heard_at_{};      // It got no news after this.
-    bool is_verified_ = false;       // It has had the home's whole log under this leader.
-    std::optional<Loss> loss_;       // The last loss that was found.
+    MonoTime promised_until_{};
+    MonoTime permitted_at_{};     // The branch gave no permission after this.
+    MonoTime heard_at_{};         // It got no news after this.
+    bool is_verified_ = false;    // It has had the home's whole log under this leader.
+    std::optional<Loss> loss_;    // The last loss that was found.
     std::optional<Loss> listed_;  // The last that was listed. While they differ, it takes no copy.
 };
 
@@ -215,7 +209,7 @@ private:
     friend class Upkeep;
 
     std::uint64_t next_expiry_ms_ = 0;  // No key expires before this. 0: not known.
-    time::MonoTime again_{};            // No walk through the keys begins before this.
+    MonoTime again_{};                  // No walk through the keys begins before this.
 };
 
 // LocalReplicas::lead() makes one for each tenure.
@@ -243,7 +237,7 @@ struct Leading {
     bool is_damaged = false;
 
     // The age is that of a following branch. A home does not know its own by this alone.
-    [[nodiscard]] consistency::Freshness freshness(time::MonoTime now) const;
+    [[nodiscard]] consistency::Freshness freshness(MonoTime now) const;
 };
 
 }  // namespace distkv::partition

@@ -1,30 +1,21 @@
 #include "partition/local_replicas.h"
 
-#include <algorithm>
-#include <string>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "partition/write/evaluation.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-
 namespace {
 
 // Long enough to reach the handover or the seal. If neither comes, ceilings are as before.
-constexpr time::Duration kWindsDownFor = std::chrono::seconds(3);
+constexpr Duration kWindsDownFor = std::chrono::seconds(3);
 // A lock that lapses, or is lost with its leader, wakes no request. So each request looks again.
-constexpr time::Duration kLookAtLockEvery = std::chrono::milliseconds(100);
-constexpr time::Duration kComparesWithPeersFor = std::chrono::seconds(3);
+constexpr Duration kLookAtLockEvery = std::chrono::milliseconds(100);
+constexpr Duration kComparesWithPeersFor = std::chrono::seconds(3);
 
 }  // namespace
 
-LocalReplicas::LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
+LocalReplicas::LocalReplicas(World& world, multiraft::Host& host, Store& store,
                              clock::DurableClock& clock, PartitionOptions options)
     : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {}
 
@@ -32,13 +23,13 @@ Result<LocalReplica> LocalReplicas::here(GroupId id) const {
     const multiraft::GroupView* group = host_.find(id);
     const StoreMachine* machine = store_.find(id);
     if (group == nullptr || machine == nullptr) {
-        return base::fail(Errc::kRedirect, "group " + to_string(id) + " has no replica here");
+        return fail(Errc::kRedirect, "group " + to_string(id) + " has no replica here");
     }
     if (group->loading || group->reopening) {
-        return base::fail(Errc::kRetry, "the replica is loading a snapshot");
+        return fail(Errc::kRetry, "the replica is loading a snapshot");
     }
     if (group->core.has_diverged()) {
-        return base::fail(Errc::kRedirect, "the replica has writes that its group has lost");
+        return fail(Errc::kRedirect, "the replica has writes that its group has lost");
     }
     return LocalReplica{*group, *machine};
 }
@@ -48,22 +39,19 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     const raft::Core& core = here.group.core;
     if (core.role() != raft::Role::kLeader) {
         leading_.erase(id);
-        return base::fail(Errc::kRedirect,
-                          core.leader() == raft::kNobody
-                              ? fmt::format("group {} has no known leader", id)
-                              : fmt::format("replica {} is the leader", core.leader()));
+        return fail(Errc::kRedirect, core.leader() == raft::kNobody
+                                         ? fmt::format("group {} has no known leader", id)
+                                         : fmt::format("replica {} is the leader", core.leader()));
     }
     if (here.group.applied.at.term != core.term() && !MUTANT(partition_leads_too_early)) {
-        return base::fail(Errc::kRetry, "the new leader is still applying its log");
+        return fail(Errc::kRetry, "the new leader is still applying its log");
     }
     if (clock_.asks()) {
-        return base::fail(Errc::kRetry,
-                          "this node has not checked its clock against its peers yet");
+        return fail(Errc::kRetry, "this node has not checked its clock against its peers yet");
     }
     // Raft may elect any voter. One write before the handover would take the group ahead too.
     if (clock_.is_ahead() && options_.has_other_leader(id)) {
-        return base::fail(Errc::kRetry,
-                          "the timestamps of this node are ahead, so another will lead");
+        return fail(Errc::kRetry, "the timestamps of this node are ahead, so another will lead");
     }
     Leading& leading = leading_[id];
     if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
@@ -74,9 +62,9 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
         if (core.decides_alone() && state.is_decided() && state.is_home() && !state.has_branches &&
             !state.rules().serves_cut_off && !options_.confirms_only_voter(here.group)) {
             leading_.erase(id);
-            return base::fail(Errc::kRetry,
-                              "the metadata group has not confirmed yet that this node still has "
-                              "the only replica of the partition");
+            return fail(Errc::kRetry,
+                        "the metadata group has not confirmed yet that this node still has "
+                        "the only replica of the partition");
         }
         begin_tenure(leading, here);
     }
@@ -96,10 +84,10 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
 // If the branch has used its origin since this node started, another leader has compared it.
 void LocalReplicas::compare_with_peers(GroupId id, ActiveLead& lead, const Record& record) {
     const model::Origin& own = record.state.origin;
-    const time::WallTime started = clock_.stamping_wall() - (world_.mono_now() - started_at_);
+    const WallTime started = clock_.stamping_wall() - (world_.mono_now() - started_at_);
     if (lead.news.has_heard_all(record.state) ||
         record.seen.of(own) >
-            std::max(time::Hlc::at(started), clock_.floor()).ahead_by(kComparesWithPeersFor)) {
+            std::max(Hlc::at(started), clock_.floor()).ahead_by(kComparesWithPeersFor)) {
         compared_.insert(id);
     }
     const model::Origin stand_in{own.region,
@@ -110,7 +98,7 @@ void LocalReplicas::compare_with_peers(GroupId id, ActiveLead& lead, const Recor
 void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     const raft::Core& core = here.group.core;
     const Record& record = here.machine.now();
-    const time::MonoTime now = world_.mono_now();
+    const MonoTime now = world_.mono_now();
     CHECK(core.role() == raft::Role::kLeader);
     CHECK(here.group.applied.at.term == core.term() || MUTANT(partition_leads_too_early),
           "a tenure builds on all that earlier leaders proposed");
@@ -133,7 +121,7 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
     leading.clock.base_ =
         std::min(std::max({core.stamp_floor(), record.seen.newest(), record.state.after}),
-                 time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
+                 Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
     leading.clock.base_at_ = now;
 }
 
@@ -154,7 +142,7 @@ std::optional<consistency::Freshness> LocalReplicas::freshness_of(GroupId id) co
         found->tenure.epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    const time::MonoTime now = world_.mono_now();
+    const MonoTime now = world_.mono_now();
     if (const GroupState& state = store_.find(id)->now().state; state.rules().has_peers) {
         const auto current_at = found->active.news.current_at(state, now);
         return current_at ? std::optional<consistency::Freshness>({now - *current_at})
@@ -163,7 +151,7 @@ std::optional<consistency::Freshness> LocalReplicas::freshness_of(GroupId id) co
     return found->following.current_at() ? std::optional(found->freshness(now)) : std::nullopt;
 }
 
-std::optional<time::Duration> LocalReplicas::age_of(GroupId id) const {
+std::optional<Duration> LocalReplicas::age_of(GroupId id) const {
     const auto now = freshness_of(id);
     return now ? std::optional(now->age) : std::nullopt;
 }
@@ -173,7 +161,7 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id,
     static_cast<void>(CO_TRY(lead_now(id)));
     const GroupState& state = store_.find(id)->now().state;
     if (!state.is_decided() || !state.is_home()) {
-        co_return base::fail(Errc::kRetry, "the group is not the home");
+        co_return fail(Errc::kRetry, "the group is not the home");
     }
     co_return co_await store_.find(id)->copy(take);
 }
@@ -192,13 +180,13 @@ Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry:
 // briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
 // adds does not accumulate. A lead that only a wrong clock explains is lost sooner, at half speed:
 // writes are stamped by this time, and stay ahead for as long as it does (decision 61).
-time::Hlc LocalReplicas::expiry_time(Leading& leading, const time::ClockReading& reading) {
-    const time::Hlc wall = time::Hlc::at(clock_.time_at(reading));
+Hlc LocalReplicas::expiry_time(Leading& leading, const time::ClockReading& reading) {
+    const Hlc wall = Hlc::at(clock_.time_at(reading));
     LeaderClock& own = leading.clock;
-    const time::MonoTime now = std::max(reading.mono, own.base_at_);  // The tenure may be younger.
+    const MonoTime now = std::max(reading.mono, own.base_at_);  // The tenure may be younger.
     // Stamps count microseconds, so shorter steps would be lost to rounding.
     using Steps = std::chrono::duration<std::int64_t, std::ratio<1, 100'000>>;
-    const time::Duration elapsed = std::chrono::duration_cast<Steps>(now - own.base_at_);
+    const Duration elapsed = std::chrono::duration_cast<Steps>(now - own.base_at_);
     own.base_ =
         MUTANT(partition_time_stays_ahead)
             ? own.base_.ahead_by(elapsed)
@@ -212,22 +200,22 @@ time::Hlc LocalReplicas::expiry_time(Leading& leading, const time::ClockReading&
     return std::max(own.base_, leading.promises.expired_until());
 }
 
-time::Hlc LocalReplicas::ahead_until(GroupId id) const {
+Hlc LocalReplicas::ahead_until(GroupId id) const {
     const Leading* const leading = leading_.find(id);
     if (leading == nullptr) {
         return {};
     }
     const LeaderClock& own = leading->clock;
-    const time::Hlc reached = own.base_.ahead_by((world_.mono_now() - own.base_at_) / 2);
-    const time::Duration lead = reached.physical() - clock_.stamping_wall();
-    return lead > clock::kAheadFrom ? reached.ahead_by(lead) : time::Hlc{};
+    const Hlc reached = own.base_.ahead_by((world_.mono_now() - own.base_at_) / 2);
+    const Duration lead = reached.physical() - clock_.stamping_wall();
+    return lead > clock::kAheadFrom ? reached.ahead_by(lead) : Hlc{};
 }
 
 // Returns how long before it is needed a ceiling is requested. A global group takes a round trip to
 // get one, and its time would stand still meanwhile. So would that of a group that winds down, if
 // it asked for nothing in advance. It asks for about as much as its handover will take.
-time::Duration LocalReplicas::ceiling_lead(GroupId id) const {
-    const time::Duration most = options_.ceiling_window;
+Duration LocalReplicas::ceiling_lead(GroupId id) const {
+    const Duration most = options_.ceiling_window;
     const Result<LocalReplica> replica = here(id);
     if (replica && winds_down(id)) {
         return std::clamp(replica->group.timeouts.rtt_p99, most / 40, most / 2);
@@ -239,21 +227,20 @@ time::Duration LocalReplicas::ceiling_lead(GroupId id) const {
 
 // The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
 // `moment`: it may be ahead through a former leader's ceiling, and would grow with each leader.
-time::Hlc LocalReplicas::ceiling_for(GroupId id, time::Hlc moment) {
-    const time::Duration least = winds_down(id) ? time::Duration{} : options_.ceiling_window;
-    const time::Duration window = std::max(least, 2 * ceiling_lead(id));
-    return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(window), moment);
+Hlc LocalReplicas::ceiling_for(GroupId id, Hlc moment) {
+    const Duration least = winds_down(id) ? Duration{} : options_.ceiling_window;
+    const Duration window = std::max(least, 2 * ceiling_lead(id));
+    return std::max(Hlc::at(clock_.stamping_wall()).ahead_by(window), moment);
 }
 
-Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids, time::Duration change_takes) {
-    time::Duration wait{};
+Task<void> LocalReplicas::wind_down(std::vector<GroupId> ids, Duration change_takes) {
+    Duration wait{};
     for (const GroupId id : ids) {
         if (const Result<Leading*> leading = lead_now(id)) {
             LeaderClock& own = (*leading)->clock;
             own.winds_down_until_ = world_.mono_now() + kWindsDownFor;
-            const time::Hlc promised =
-                std::max(own.ceiling_wanted_, host_.find(id)->core.ceiling());
-            const time::Duration lead = promised.physical() - clock_.stamping_wall();
+            const Hlc promised = std::max(own.ceiling_wanted_, host_.find(id)->core.ceiling());
+            const Duration lead = promised.physical() - clock_.stamping_wall();
             wait = lead <= 2 * options_.ceiling_window ? std::max(wait, lead) : wait;
         }
     }
@@ -273,8 +260,8 @@ bool LocalReplicas::winds_down(GroupId id) const {
 // Returns whether every later leader will find the key expired too: none falls behind the ceiling.
 // More keys may expire soon, so this renews the ceiling.
 bool LocalReplicas::ceiling_covers(GroupId id, const LocalReplica& here, Leading& leading,
-                                   time::Hlc since) {
-    const time::Hlc ceiling = here.group.core.ceiling();
+                                   Hlc since) {
+    const Hlc ceiling = here.group.core.ceiling();
     if (since > ceiling) {
         return false;
     }
@@ -283,9 +270,8 @@ bool LocalReplicas::ceiling_covers(GroupId id, const LocalReplica& here, Leading
     return true;
 }
 
-void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceiling,
-                                  time::Hlc moment) {
-    time::Hlc& wanted = leading.clock.ceiling_wanted_;
+void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, Hlc ceiling, Hlc moment) {
+    Hlc& wanted = leading.clock.ceiling_wanted_;
     if (moment.ahead_by(ceiling_lead(id)) > std::max(ceiling, wanted)) {
         wanted = ceiling_for(id, moment);
         host_.want_ceiling(id, wanted);
@@ -343,7 +329,7 @@ Task<LocalReplicas::Driven> LocalReplicas::drive(GroupId id, const model::Reques
             "BEGIN, or one request on keys (or an idempotency key) without a common {hash tag},");
     }
     if (!driver_) {
-        co_return base::fail(Errc::kRedirect, "this node drives no transactions");
+        co_return fail(Errc::kRedirect, "this node drives no transactions");
     }
     co_return co_await driver_(id, request, how);
 }
@@ -352,7 +338,7 @@ Task<LocalReplicas::Driven> LocalReplicas::drive(GroupId id, const model::Reques
 
 Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
                                        const model::Context& context) {
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     if (auto* needs = std::get_if<NeedsRows>(&attempt.result)) {
         auto loading = needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
                                          : store_.load_rows(std::move(needs->rows));
@@ -363,7 +349,7 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
         static_cast<void>(co_await host_.outcome(id, applied->at));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedWrite});
     } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
-        const time::Hlc wanted = ceiling_for(id, ceiling->moment);
+        const Hlc wanted = ceiling_for(id, ceiling->moment);
         if (Leading* const leading = leading_.find(id)) {
             leading->clock.ceiling_wanted_ = std::max(leading->clock.ceiling_wanted_, wanted);
         }
@@ -391,16 +377,16 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
 Task<Result<void>> Attempts::wait(Attempt& attempt, const model::Context& context) {
     constexpr int kAttemptsMax = 1000;
     if (++failed_ == kAttemptsMax) {
-        co_return base::fail(Errc::kRetry, std::holds_alternative<NeedsRows>(attempt.result)
-                                               ? "the keys left the cache before they could be used"
-                                               : "the request could not start after many attempts");
+        co_return fail(Errc::kRetry, std::holds_alternative<NeedsRows>(attempt.result)
+                                         ? "the keys left the cache before they could be used"
+                                         : "the request could not start after many attempts");
     }
     co_return co_await replicas_.wait(group_, attempt, context);
 }
 
 Task<Result<void>> LocalReplicas::await_true_time(GroupId id, const model::Context& context,
-                                                  time::Hlc stamp) {
-    const time::MonoTime began = world_.mono_now();
+                                                  Hlc stamp) {
+    const MonoTime began = world_.mono_now();
     CO_TRY(co_await commit_wait_.await(stamp));
     explain(id, context, began, {.kind = model::StepKind::kCommitWait, .at = stamp});
     co_return Result<void>();
@@ -427,7 +413,7 @@ Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage
     co_return co_await store_.load_rows(std::move(rows));
 }
 
-void LocalReplicas::explain(GroupId id, const model::Context& context, time::MonoTime began,
+void LocalReplicas::explain(GroupId id, const model::Context& context, MonoTime began,
                             model::Step step) const {
     if (context.explanation != nullptr) {
         step.node = world_.node();

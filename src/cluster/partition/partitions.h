@@ -4,8 +4,6 @@
 // has happened; kUnknown: it may have happened, or may still; kInvalid: it never will.
 #pragma once
 
-#include <utility>
-
 #include "partition/active/collector.h"
 #include "partition/active/merger.h"
 #include "partition/txn/participant.h"
@@ -14,7 +12,7 @@
 namespace distkv::partition {
 
 struct Partitions {
-    Partitions(world::World& world, multiraft::Host& host, Store& store, clock::DurableClock& clock,
+    Partitions(World& world, multiraft::Host& host, Store& store, clock::DurableClock& clock,
                PartitionOptions options)
         : replicas(world, host, store, clock, std::move(options)) {}
     Partitions(const Partitions&) = delete;

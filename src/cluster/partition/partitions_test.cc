@@ -1,5 +1,4 @@
 // Tests large requests and watched keys on a partition with one replica.
-#include <string>
 
 #include <gtest/gtest.h>
 

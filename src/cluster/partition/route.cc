@@ -1,10 +1,5 @@
 #include "partition/route.h"
 
-#include <algorithm>
-#include <string>
-
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/coordination/sagas.h"
 #include "commands/copies/fill.h"
 #include "commands/table.h"
@@ -14,37 +9,36 @@ namespace distkv::partition {
 
 using model::Request;
 
-Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
+Result<void> check_route(const GroupState& state, KeyspaceId keyspace,
                          std::uint64_t policy_version) {
     if (!state.is_decided()) {
-        return base::fail(Errc::kRetry, "the partition is not configured yet");
+        return fail(Errc::kRetry, "the partition is not configured yet");
     }
     if (state.keyspace != keyspace) {
-        return base::fail(Errc::kRedirect, "the group holds keyspace " + to_string(state.keyspace));
+        return fail(Errc::kRedirect, "the group holds keyspace " + to_string(state.keyspace));
     }
     if (state.policy_version != policy_version) {
-        return base::fail(Errc::kRedirect, fmt::format("the policy has version {}, not {}",
-                                                       state.policy_version, policy_version));
+        return fail(Errc::kRedirect, "the policy has version {}, not {}", state.policy_version,
+                    policy_version);
     }
     return {};
 }
 
 Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch) {
     if (epoch > 0 && epoch < reigns.last().epoch) {
-        return base::fail(Errc::kRetry,
-                          "the partition has a new home, and this node's copy of the cluster's "
-                          "metadata is out of date");
+        return fail(Errc::kRetry,
+                    "the partition has a new home, and this node's copy of the cluster's "
+                    "metadata is out of date");
     }
     return {};
 }
 
 Result<void> check_takes_writes(const GroupState& state) {
     if (!state.is_home()) {
-        return base::fail(Errc::kRedirect, "the group follows group " + to_string(state.follows));
+        return fail(Errc::kRedirect, "the group follows group " + to_string(state.follows));
     }
     if (state.sealed && !MUTANT(partition_ignores_the_seal)) {
-        return base::fail(Errc::kRetry,
-                          "the home of the partition is moving, or its mode is changing");
+        return fail(Errc::kRetry, "the home of the partition is moving, or its mode is changing");
     }
     return {};
 }
@@ -53,22 +47,22 @@ Result<void> check_takes_writes(const GroupState& state) {
 Result<void> check_access(const GroupState& state, const Request& request) {
     const bool fills = !request.ops.empty() && std::ranges::all_of(request.ops, commands::is_fill);
     if (state.access == model::Access::kReadWrite) {
-        return fills ? base::fail(Errc::kInvalid,
-                                  "the keyspace is open to writers, so it cannot be filled")
-                     : Result<void>();
+        return fills
+                   ? fail(Errc::kInvalid, "the keyspace is open to writers, so it cannot be filled")
+                   : Result<void>();
     }
     if (fills || request.id.sequence == 0 ||
         (request.clears && state.access == model::Access::kClosed)) {
         return {};
     }
-    return base::fail(Errc::kInvalid,
-                      "READONLY the keyspace takes no writes until it has access=readwrite");
+    return fail(Errc::kInvalid,
+                "READONLY the keyspace takes no writes until it has access=readwrite");
 }
 
-Result<void> check_slot(const GroupState& state, model::SlotId slot) {
+Result<void> check_slot(const GroupState& state, SlotId slot) {
     return state.holds(slot)
                ? Result<void>()
-               : base::fail(Errc::kRedirect, "slot " + to_string(slot) + " is not in this group");
+               : fail(Errc::kRedirect, "slot " + to_string(slot) + " is not in this group");
 }
 
 Result<void> check_prefix(const GroupState& state, ByteView key) {
@@ -103,7 +97,7 @@ Result<void> check_route(const GroupState& state, const Request& request) {
             }
         }
     }
-    const std::optional<model::SlotId> slot = request.slot();
+    const std::optional<SlotId> slot = request.slot();
     return slot ? check_slot(state, *slot) : Result<void>();
 }
 

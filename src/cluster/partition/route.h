@@ -2,8 +2,6 @@
 // is out of date, or this group's state is. kRetry: the group cannot serve the request yet.
 #pragma once
 
-#include <cstdint>
-
 #include "model/request.h"
 #include "partition/state/group_state.h"
 #include "partition/state/reigns.h"
@@ -11,10 +9,10 @@
 namespace distkv::partition {
 
 Result<void> check_route(const GroupState& state, const model::Request& request);
-Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
+Result<void> check_route(const GroupState& state, KeyspaceId keyspace,
                          std::uint64_t policy_version);
 Result<void> check_access(const GroupState& state, const model::Request& request);
-Result<void> check_slot(const GroupState& state, model::SlotId slot);
+Result<void> check_slot(const GroupState& state, SlotId slot);
 // kInvalid: the key belongs to the parent or to a child of the keyspace (model/prefixes.h).
 Result<void> check_prefix(const GroupState& state, ByteView key);
 // Whether the request must obey that. Upkeep removes expired keys that a parent has from before.

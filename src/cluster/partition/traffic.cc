@@ -1,7 +1,5 @@
 #include "partition/traffic.h"
 
-#include <algorithm>
-
 #include "commands/table.h"
 #include "model/slot.h"
 
@@ -35,7 +33,7 @@ bool is_one_run(const model::Request& request) {
 }
 
 bool has_several_slots(const model::Request& request) {
-    const model::SlotId first = model::slot_of(request.first_key());
+    const SlotId first = model::slot_of(request.first_key());
     return std::ranges::any_of(request.ops, [first](const model::Op& op) {
         return std::ranges::any_of(commands::keys_named_by(op),
                                    [first](ByteView key) { return model::slot_of(key) != first; });
@@ -51,7 +49,7 @@ Traffic::Sample& Traffic::Sample::operator+=(const Sample& more) {
     return *this;
 }
 
-void Traffic::add(model::SlotRange slots, model::SlotId slot) {
+void Traffic::add(model::SlotRange slots, SlotId slot) {
     ++sample_.keys[2 * slot.value < slots.from.value + slots.until.value ? 0 : 1];
 }
 

@@ -1,10 +1,6 @@
 // A sample of the requests that a leader serves. It tells whether a split would help (decision 76).
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <utility>
-
 #include "model/request.h"
 
 namespace distkv::partition {
@@ -25,7 +21,7 @@ public:
         Sample& operator+=(const Sample& more);
     };
 
-    void note(model::SlotRange slots, model::SlotId slot) {
+    void note(model::SlotRange slots, SlotId slot) {
         if (to_skip_-- == 0) {
             to_skip_ = kSampledEvery - 1;
             add(slots, slot);
@@ -41,7 +37,7 @@ public:
     Sample take() { return std::exchange(sample_, {}); }
 
 private:
-    void add(model::SlotRange slots, model::SlotId slot);
+    void add(model::SlotRange slots, SlotId slot);
     void add(model::SlotRange slots, const model::Request& request);
 
     std::uint64_t to_skip_ = 0;

@@ -1,9 +1,6 @@
 #include "peer/call_frame.h"
 
-#include <string>
-
 #include "base/fields.h"
-#include "base/format.h"
 #include "world/switchboard.h"
 
 namespace distkv::peer {
@@ -26,7 +23,7 @@ std::uint8_t number_of(Errc code) {
 
 Result<Errc> code_of(std::uint8_t number) {
     if (number == 0 || number > number_of(Errc::kSessionLost)) {
-        return base::fail(Errc::kCorrupt, fmt::format("unknown error code {}", number));
+        return fail(Errc::kCorrupt, "unknown error code {}", number);
     }
     return static_cast<Errc>(number - 1);
 }
@@ -51,9 +48,9 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
     }
     const Errc code = TRY(code_of(error));
     if (in.rest().size() > kDetailBytesMax) {
-        return base::fail(Errc::kCorrupt, "the error text is too long");
+        return fail(Errc::kCorrupt, "the error text is too long");
     }
-    return Answer{number, base::fail(code, std::string(in.rest()))};
+    return Answer{number, fail(code, std::string(in.rest()))};
 }
 
 }  // namespace
@@ -106,8 +103,8 @@ Result<CallFrame> decode_call(ByteView frame) {
     base::Decoder in(frame);
     const std::uint8_t format = TRY(in.fixed<std::uint8_t>());
     if (format != static_cast<std::uint8_t>(world::FrameFormat::kCalls)) {
-        return base::fail(Errc::kCorrupt,
-                          "a frame of format " + std::to_string(format) + " is not a call");
+        return fail(Errc::kCorrupt,
+                    "a frame of format " + std::to_string(format) + " is not a call");
     }
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
@@ -117,7 +114,7 @@ Result<CallFrame> decode_call(ByteView frame) {
         case Kind::kAnswer:
             return decode_answer(in);
     }
-    return base::fail(Errc::kCorrupt, "unknown kind of call frame: " + std::to_string(kind));
+    return fail(Errc::kCorrupt, "unknown kind of call frame: " + std::to_string(kind));
 }
 
 }  // namespace distkv::peer

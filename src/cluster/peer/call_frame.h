@@ -12,11 +12,6 @@
 //     varint node, varint reactor, byte service, the question: the rest
 #pragma once
 
-#include <cstdint>
-#include <variant>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "time/instant.h"
 #include "world/network.h"
 
@@ -52,7 +47,7 @@ inline constexpr std::size_t kServices = 23;
 struct Question {
     std::uint64_t number = 0;
     Service service = Service::kPartitions;
-    time::Duration timeout{};
+    Duration timeout{};
     Bytes body;
 
     bool operator==(const Question&) const = default;

@@ -6,15 +6,13 @@
 namespace distkv::peer {
 namespace {
 
-using namespace std::chrono_literals;
-
 const Question kQuestion{
     .number = 300, .service = Service::kDirectory, .timeout = 1500ms, .body = "who leads?"};
 
 TEST(CallFrame, GoldenBytes) {
     EXPECT_EQ(encode(kQuestion), Bytes("\x02\x01\x01\xac\x02\x02\xe0\xc6\x5b", 9) + "who leads?");
     EXPECT_EQ(encode(Answer{300, Bytes("node 3")}), Bytes("\x02\x01\x02\xac\x02\0", 6) + "node 3");
-    EXPECT_EQ(encode(Answer{300, base::fail(Errc::kUnknown, "gone")}),
+    EXPECT_EQ(encode(Answer{300, fail(Errc::kUnknown, "gone")}),
               Bytes("\x02\x01\x02\xac\x02\x05", 6) + "gone");
 }
 
@@ -33,7 +31,7 @@ TEST(CallFrame, RoundTrip) {
     for (const Errc code :
          {Errc::kInvalid, Errc::kNotFound, Errc::kRedirect, Errc::kRetry, Errc::kUnknown,
           Errc::kCorrupt, Errc::kFull, Errc::kOrphaned, Errc::kSessionLost}) {
-        const Answer answer{7, base::fail(code, "why")};
+        const Answer answer{7, fail(code, "why")};
         const Answer back = std::get<Answer>(decode_call(encode(answer)).value());
         EXPECT_EQ(back.number, 7U);
         EXPECT_EQ(back.outcome.error(), answer.outcome.error());
@@ -51,7 +49,7 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     frame = encode(kQuestion);
     frame[5] = 99;
     EXPECT_EQ(why(frame), "service: 99 is above 22");
-    frame = encode(Answer{7, base::fail(Errc::kRetry, "")});
+    frame = encode(Answer{7, fail(Errc::kRetry, "")});
     frame[4] = 10;
     EXPECT_EQ(why(frame), "unknown error code 10");
     EXPECT_EQ(why(encode(Question{.timeout = 25h})), "timeout: 90000000000 is above 86400000000");

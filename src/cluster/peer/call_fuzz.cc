@@ -1,8 +1,5 @@
 // Any bytes decode as a call or are refused, without a crash. A call encodes to the same bytes.
-#include <cstddef>
-#include <cstdint>
 
-#include "base/check.h"
 #include "peer/call_frame.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,11 +1,5 @@
 #include "peer/calls.h"
 
-#include <optional>
-#include <utility>
-
-#include "base/check.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::peer {
@@ -37,12 +31,12 @@ struct Calls::Waiting {
     Calls& calls;
     Address to;
     std::uint64_t number;
-    time::MonoTime since = calls.world_.mono_now();
+    MonoTime since = calls.world_.mono_now();
     std::optional<Result<Bytes>> outcome;
     world::Signal answered;
 };
 
-Calls::Calls(world::World& world, world::Switchboard& switchboard)
+Calls::Calls(World& world, world::Switchboard& switchboard)
     : world_(world),
       // An answer to a question of an earlier start must not fit one of this start.
       last_number_(MUTANT(calls_number_from_one) ? 0 : world.rng().next() >> 1U),
@@ -61,7 +55,7 @@ void Calls::serve(Service service, Handler handler) {
     place = std::move(handler);
 }
 
-Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Duration timeout,
+Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, Duration timeout,
                                About about) {
     RelayedCall call{.other = to, .service = service, .body = std::move(body)};
     return guard_.applies(about)
@@ -70,13 +64,13 @@ Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Du
 }
 
 Task<Result<Bytes>> Calls::ask_by(std::optional<Address> third, RelayedCall call,
-                                  time::Duration timeout) {
+                                  Duration timeout) {
     return third ? ask_directly(*third, Service::kPassOn, encode(call), timeout)
                  : ask_directly(call.other, call.service, std::move(call.body), timeout);
 }
 
-Task<Result<Bytes>> Calls::ask_guarded(RelayedCall call, time::Duration timeout,
-                                       std::vector<base::GroupId> about) {
+Task<Result<Bytes>> Calls::ask_guarded(RelayedCall call, Duration timeout,
+                                       std::vector<GroupId> about) {
     const Address to = call.other;
     const Service service = call.service;
     if (const Result<void> here = guard_.check(world_.node(), about); !here) {
@@ -85,12 +79,12 @@ Task<Result<Bytes>> Calls::ask_guarded(RelayedCall call, time::Duration timeout,
     }
     if (!guard_.check(to.node, about)) {  // Its replica is on its way out.
         guard_.note(to.node, service, about, {.refused = 1});
-        co_return base::fail(Errc::kRetry, "node " + to_string(to.node) + " is outside the pin");
+        co_return fail(Errc::kRetry, "node " + to_string(to.node) + " is outside the pin");
     }
     const auto third = detour_(to, [&](Address relay) {
         return guard_.check(relay.node, about).has_value() || MUTANT(calls_detour_anywhere);
     });
-    const base::NodeId next = third.value_or(to).node;
+    const NodeId next = third.value_or(to).node;
     guard_.note(next, service, about, {.calls = 1, .sent_bytes = call.body.size()});
     Result<Bytes> answer = co_await ask_by(third, std::move(call), timeout);
     guard_.note(next, service, about, {.received_bytes = answer ? answer->size() : 0});
@@ -102,7 +96,7 @@ Task<Result<Bytes>> Calls::pass_on(const Call& call, Bytes body) {
     RelayedCall relayed = CO_TRY(decode_relayed_call(body));
     const Address to = std::exchange(relayed.other, call.from);
     if (has_detour(to)) {
-        co_return base::fail(Errc::kRedirect, "no route to node " + to_string(to.node));
+        co_return fail(Errc::kRedirect, "no route to node " + to_string(to.node));
     }
     co_return co_await ask_directly(to, Service::kForAnother, encode(relayed),
                                     call.budget.left(world_.mono_now()));
@@ -112,7 +106,7 @@ Task<Result<Bytes>> Calls::serve_another(Call& call, Bytes body) {
     RelayedCall relayed = CO_TRY(decode_relayed_call(body));
     const Handler& handler = handlers_.at(static_cast<std::size_t>(relayed.service));
     if (!handler) {
-        co_return base::fail(Errc::kRetry, "this node has no such service");
+        co_return fail(Errc::kRetry, "this node has no such service");
     }
     call.service = relayed.service;
     call.from = relayed.other;
@@ -132,17 +126,16 @@ Result<void> Calls::check_way_back(const Call& call, Errc code) const {
     if (!guard_.applies(call.about)) {
         return {};
     }
-    for (const base::NodeId node : {call.from.node, call.via}) {
+    for (const NodeId node : {call.from.node, call.via}) {
         if (!guard_.check(node, call.about)) {
             guard_.note(node, call.service, call.about, {.refused = 1});
-            return base::fail(code, "node " + to_string(node) + " is outside the pin");
+            return fail(code, "node " + to_string(node) + " is outside the pin");
         }
     }
     return {};
 }
 
-Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
-                                        time::Duration timeout) {
+Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body, Duration timeout) {
     if (shares_connections_ && to.node != world_.node()) {
         const base::ReactorId exit{to.reactor.value % world_.reactor_count()};
         if (exit != world_.reactor()) {
@@ -154,13 +147,12 @@ Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
 }
 
 // That reactor may be stuck. It must not send the question after the asker has given up.
-Task<Result<Bytes>> Calls::ask_through(base::ReactorId exit, RelayedCall call,
-                                       time::Duration timeout) {
-    const time::MonoTime due = world_.mono_now() + timeout;
+Task<Result<Bytes>> Calls::ask_through(base::ReactorId exit, RelayedCall call, Duration timeout) {
+    const MonoTime due = world_.mono_now() + timeout;
     auto work = [due, call = std::move(call)](Calls& there) mutable -> Task<Result<Bytes>> {
-        const time::Duration left = due - there.world_.mono_now();
-        if (left <= time::Duration::zero()) {
-            co_return base::fail(Errc::kRetry, "an event loop thread of this node is overloaded");
+        const Duration left = due - there.world_.mono_now();
+        if (left <= Duration::zero()) {
+            co_return fail(Errc::kRetry, "an event loop thread of this node is overloaded");
         }
         co_return co_await there.ask_from_here(call.other, call.service, std::move(call.body),
                                                left);
@@ -170,14 +162,14 @@ Task<Result<Bytes>> Calls::ask_through(base::ReactorId exit, RelayedCall call,
 }
 
 Task<Result<Bytes>> Calls::ask_from_here(Address to, Service service, Bytes body,
-                                         time::Duration timeout) {
+                                         Duration timeout) {
     Waiting waiting(*this, to, ++last_number_);
     const Question question{
         .number = waiting.number, .service = service, .timeout = timeout, .body = std::move(body)};
     const Result<void> sent = send(to, encode(question));
     if (!sent) {
-        co_return base::fail(sent.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
-                             sent.error().detail);
+        co_return fail(sent.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
+                       sent.error().detail);
     }
     ++counts_.asked;
     Result<Bytes> outcome = co_await world::with_deadline(
@@ -203,16 +195,16 @@ void Calls::take(Address from, Question& question) {
     }
     if (!handlers_.at(static_cast<std::size_t>(question.service))) {
         ++counts_.refused;
-        send(from, {question.number, base::fail(Errc::kRetry, "this node has no such service")});
+        send(from, {question.number, fail(Errc::kRetry, "this node has no such service")});
         return;
     }
     if (finishes_) {
-        send(from, {question.number, base::fail(Errc::kRedirect, "this node is about to stop")});
+        send(from, {question.number, fail(Errc::kRedirect, "this node is about to stop")});
         return;
     }
     if (serving_->size() >= base::limits::kCallsServedMax) {
         ++counts_.too_many;
-        send(from, {question.number, base::fail(Errc::kRetry, "too many calls are being served")});
+        send(from, {question.number, fail(Errc::kRetry, "too many calls are being served")});
         return;
     }
     ++counts_.served;
@@ -239,15 +231,15 @@ void Calls::give_up(Address silent) {
         if ((waiting->to == silent || world::control_address(waiting->to.node) == silent) &&
             !waiting->outcome) {
             waiting->outcome =
-                base::fail(Errc::kUnknown, "node " + to_string(silent.node) + " fell silent");
+                fail(Errc::kUnknown, "node " + to_string(silent.node) + " fell silent");
             waiting->answered.wake_all();
         }
     }
 }
 
-std::set<base::NodeId> Calls::overdue(time::Duration after) const {
-    const time::MonoTime now = world_.mono_now();
-    std::set<base::NodeId> nodes;
+std::set<NodeId> Calls::overdue(Duration after) const {
+    const MonoTime now = world_.mono_now();
+    std::set<NodeId> nodes;
     for (const auto& [number, waiting] : waiting_) {
         if (now - waiting->since > after && waiting->to.node != world_.node()) {
             nodes.insert(waiting->to.node);

@@ -12,14 +12,6 @@
 // because the rules may have changed while the question travelled or waited.
 #pragma once
 
-#include <array>
-#include <functional>
-#include <map>
-#include <optional>
-#include <set>
-#include <span>
-#include <vector>
-
 #include "peer/call_frame.h"
 #include "peer/once.h"
 #include "time/budget.h"
@@ -41,7 +33,7 @@ struct CallCounts {
 };
 
 // The groups whose keys or values a question or its answer may carry.
-using About = std::span<const base::GroupId>;
+using About = std::span<const GroupId>;
 
 struct Traffic {
     std::uint64_t calls = 0;
@@ -53,17 +45,17 @@ struct Traffic {
 struct Guard {
     // If it returns false, the other two are not called.
     std::function<bool(About)> applies = [](About) { return false; };
-    std::function<Result<void>(base::NodeId, About)> check = {};  // Whether it may see them.
-    std::function<void(base::NodeId other, Service, About, const Traffic&)> note = {};
+    std::function<Result<void>(NodeId, About)> check = {};  // Whether it may see them.
+    std::function<void(NodeId other, Service, About, const Traffic&)> note = {};
 };
 
 // A call as the node that serves it sees it.
 struct Call {
     Service service;
     world::Address from;
-    base::NodeId via;  // The node to which the answer goes first: `from`, or one that relays.
+    NodeId via;  // The node to which the answer goes first: `from`, or one that relays.
     time::Budget budget;
-    std::vector<base::GroupId> about = {};  // See Calls::will_carry().
+    std::vector<GroupId> about = {};  // See Calls::will_carry().
 };
 
 class Calls {
@@ -71,7 +63,7 @@ public:
     // A handler is cancelled at the asker's timeout. An error's code and detail go to the asker.
     using Handler = std::function<Task<Result<Bytes>>(Call& call, Bytes question)>;
 
-    Calls(world::World& world, world::Switchboard& switchboard);
+    Calls(World& world, world::Switchboard& switchboard);
 
     // Returns a node that can relay to `to`, if `to` is silent at present. Returns nullopt if `to`
     // is heard, or if there is no such node.
@@ -87,7 +79,7 @@ public:
     void set_shares_connections(bool shares) { shares_connections_ = shares; }
 
     // Returns the nodes whose answers this reactor has awaited for longer than that.
-    [[nodiscard]] std::set<base::NodeId> overdue(time::Duration after) const;
+    [[nodiscard]] std::set<NodeId> overdue(Duration after) const;
 
     // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);
@@ -100,11 +92,11 @@ public:
     // left this node, and with kRedirect if the target is unreachable or about to stop, and has
     // done nothing. If the guard refuses this node, the error is the guard's. Any other error is
     // the answer. `to` may be this node itself. `about` need not outlive this function.
-    Task<Result<Bytes>> ask(world::Address to, Service service, Bytes body, time::Duration timeout,
+    Task<Result<Bytes>> ask(world::Address to, Service service, Bytes body, Duration timeout,
                             About about = {});
     // The same without a detour. It is for an answer that depends on who may see it.
     Task<Result<Bytes>> ask_directly(world::Address to, Service service, Bytes body,
-                                     time::Duration timeout);
+                                     Duration timeout);
 
     // Call when a reactor has fallen silent. All calls that wait for it fail at once with kUnknown.
     // A first reactor stands for its whole node.
@@ -131,12 +123,11 @@ private:
     struct Waiting;
 
     Task<Result<Bytes>> ask_by(std::optional<world::Address> third, RelayedCall call,
-                               time::Duration timeout);
+                               Duration timeout);
     Task<Result<Bytes>> ask_from_here(world::Address to, Service service, Bytes body,
-                                      time::Duration timeout);
-    Task<Result<Bytes>> ask_through(base::ReactorId exit, RelayedCall call, time::Duration timeout);
-    Task<Result<Bytes>> ask_guarded(RelayedCall call, time::Duration timeout,
-                                    std::vector<base::GroupId> about);
+                                      Duration timeout);
+    Task<Result<Bytes>> ask_through(base::ReactorId exit, RelayedCall call, Duration timeout);
+    Task<Result<Bytes>> ask_guarded(RelayedCall call, Duration timeout, std::vector<GroupId> about);
     Task<Result<Bytes>> pass_on(const Call& call, Bytes body);
     Task<Result<Bytes>> serve_another(Call& call, Bytes body);
     [[nodiscard]] Result<void> check_way_back(const Call& call, Errc code) const;
@@ -148,7 +139,7 @@ private:
     Result<void> send(world::Address to, Bytes frame);
     Task<void> answer(world::Address from, Question question);
 
-    world::World& world_;
+    World& world_;
     Detour detour_ = [](world::Address, const MayRelay&) { return std::nullopt; };
     const MayRelay any_ = [](world::Address) { return true; };
     Guard guard_;

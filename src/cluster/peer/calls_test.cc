@@ -1,21 +1,14 @@
 // Tests calls over a network that loses, duplicates and delays frames.
 #include "peer/calls.h"
 
-#include <algorithm>
-#include <functional>
-#include <map>
-
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "sim/planet.h"
 
 namespace distkv::peer {
 namespace {
 
 using world::Address;
-using world::World;
-using namespace std::chrono_literals;
 
 constexpr Address kAsker{{1}, {0}};
 constexpr Address kAsked{{2}, {0}};
@@ -111,24 +104,24 @@ TEST(Calls, InALargeClusterOneLeavesThroughTheReactorWithItsTargetsNumber) {
 
 TEST(Calls, AnErrorIsAnAnswer) {
     Pair pair{.handler = [](Call&, Bytes) -> Task<Result<Bytes>> {
-        co_return base::fail(Errc::kRedirect, "replica 3 leads");
+        co_return fail(Errc::kRedirect, "replica 3 leads");
     }};
     pair.run([](World&, Calls& calls) -> Task<void> {
         const auto answer = co_await calls.ask(kAsked, Service::kPartitions, "a", 1s);
-        EXPECT_EQ(answer.error(), (base::Error{Errc::kRedirect, "replica 3 leads"}));
+        EXPECT_EQ(answer.error(), (Error{Errc::kRedirect, "replica 3 leads"}));
     });
 }
 
 TEST(Calls, WhoeverHearsNothingKnowsNothing) {
     bool ended_by_budget = true;
     Pair pair{.handler = [&](Call& call, Bytes) -> Task<Result<Bytes>> {
-        EXPECT_FALSE(call.budget.deadline() == time::MonoTime{});
+        EXPECT_FALSE(call.budget.deadline() == MonoTime{});
         co_await std::suspend_always{};
         ended_by_budget = false;
         co_return "never";
     }};
     pair.run([](World& world, Calls& calls) -> Task<void> {
-        const time::MonoTime begun = world.mono_now();
+        const MonoTime begun = world.mono_now();
         const auto answer = co_await calls.ask(kAsked, Service::kPartitions, "a", 700ms);
         EXPECT_EQ(answer.error().code, Errc::kUnknown);
         EXPECT_GE(world.mono_now() - begun, 700ms);
@@ -146,7 +139,7 @@ TEST(Calls, NobodyWaitsForANodeThatFellSilent) {
         co_return "never";
     }};
     pair.run([](World& world, Calls& calls) -> Task<void> {
-        const time::MonoTime begun = world.mono_now();
+        const MonoTime begun = world.mono_now();
         world::Scope scope(world.scheduler());
         scope.spawn("silence", [](World& its, Calls& asked) -> Task<void> {
             co_await its.sleep_for(200ms);
@@ -155,7 +148,7 @@ TEST(Calls, NobodyWaitsForANodeThatFellSilent) {
             asked.give_up(kAsked);
         }(world, calls));
         const auto answer = co_await calls.ask(kAsked, Service::kPartitions, "a", 10s);
-        EXPECT_EQ(answer.error(), (base::Error{Errc::kUnknown, "node 2 fell silent"}));
+        EXPECT_EQ(answer.error(), (Error{Errc::kUnknown, "node 2 fell silent"}));
         EXPECT_EQ((world.mono_now() - begun) / 1ms, 400);
     });
 }
@@ -210,7 +203,7 @@ TEST(Calls, WhereTheWayIsCutAQuestionGoesRound) {
 TEST(Calls, AQuestionGoesRoundByOneNodeAlone) {
     const GoneRound gone = ask_round(false);
     ASSERT_TRUE(gone.answer.has_value());
-    EXPECT_EQ(gone.answer->error(), (base::Error{Errc::kRedirect, "no route to node 2"}));
+    EXPECT_EQ(gone.answer->error(), (Error{Errc::kRedirect, "no route to node 2"}));
     EXPECT_EQ(gone.served, 0);
 }
 
@@ -249,20 +242,20 @@ TEST(Calls, AnswersAreNeverMixedUp) {
 
 // Node 1 asks node 2 through node 3. The answer takes a second. At `pinned_at`, node 2 alone learns
 // that `outside` may not see the keys. Returns the outcome, and whether the work was begun.
-std::pair<Result<Bytes>, bool> ask_around_a_pin(base::NodeId outside, time::Duration pinned_at) {
+std::pair<Result<Bytes>, bool> ask_around_a_pin(NodeId outside, Duration pinned_at) {
     std::pair<Result<Bytes>, bool> seen;
     const auto main = [&](World& world) -> Task<void> {
         world::Switchboard switchboard(world);
         Calls calls(world, switchboard);
-        const time::MonoTime pinned = world.mono_now() + pinned_at;
+        const MonoTime pinned = world.mono_now() + pinned_at;
         calls.set_guard(
             {.applies = [&](About about) { return !about.empty() && world.mono_now() >= pinned; },
-             .check = [&](base::NodeId node, About) -> Result<void> {
-                 return node == outside ? base::fail(Errc::kInvalid, "PINNED") : Result<void>();
+             .check = [&](NodeId node, About) -> Result<void> {
+                 return node == outside ? fail(Errc::kInvalid, "PINNED") : Result<void>();
              },
-             .note = [](base::NodeId, Service, About, const Traffic&) {}});
+             .note = [](NodeId, Service, About, const Traffic&) {}});
         calls.serve(Service::kPartitions, [&](Call& call, Bytes) -> Task<Result<Bytes>> {
-            const base::GroupId group{7};
+            const GroupId group{7};
             CO_TRY(calls.will_carry(call, {&group, 1}));
             seen.second = true;
             co_await world.sleep_for(1s);
@@ -288,7 +281,7 @@ std::pair<Result<Bytes>, bool> ask_around_a_pin(base::NodeId outside, time::Dura
 
 TEST(Calls, AnAnswerDoesNotLeaveAPinThatIsYoungerThanItsQuestion) {
     EXPECT_EQ(ask_around_a_pin({4}, 0s).first.value(), "secret");
-    for (const base::NodeId outside : {kAsker.node, base::NodeId{3}}) {
+    for (const NodeId outside : {kAsker.node, NodeId{3}}) {
         const auto [refused, was_begun] = ask_around_a_pin(outside, 1s);
         EXPECT_EQ(refused.error().code, Errc::kRetry);
         EXPECT_FALSE(was_begun);

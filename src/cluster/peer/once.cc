@@ -1,7 +1,5 @@
 #include "peer/once.h"
 
-#include <algorithm>
-
 namespace distkv::peer {
 
 namespace {

@@ -2,10 +2,9 @@
 // served: it could do, much later, what the asker has been told did not happen.
 #pragma once
 
-#include <array>
 #include <bitset>
-#include <cstddef>
-#include <cstdint>
+
+#include "base/prelude.h"
 
 namespace distkv::peer {
 

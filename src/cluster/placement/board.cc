@@ -1,11 +1,5 @@
 #include "placement/board.h"
 
-#include <algorithm>
-#include <map>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "placement/by_id.h"
 #include "placement/hash.h"
 

@@ -3,13 +3,6 @@
 // result does not depend on the order of the input.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "placement/cluster.h"
 #include "placement/share.h"
 

@@ -1,10 +1,7 @@
 // Input lists come in any order, but placement works in the order of ids.
 #pragma once
 
-#include <algorithm>
-#include <vector>
-
-#include "base/check.h"
+#include "base/prelude.h"
 
 namespace distkv::placement {
 

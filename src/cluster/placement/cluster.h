@@ -8,12 +8,7 @@
 #pragma once
 
 #include <compare>
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
 
-#include "base/id.h"
 #include "model/origin.h"
 #include "model/slot.h"
 
@@ -22,7 +17,6 @@ namespace distkv::placement {
 // Higher rates of requests count as this one, so that a sum of rates cannot overflow.
 inline constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
 
-using base::NodeId;
 using model::PartitionId;
 
 enum class MemberState : std::uint8_t {
@@ -59,7 +53,7 @@ struct Partition {
 };
 
 struct Keyspace {
-    model::KeyspaceId id;
+    KeyspaceId id;
     std::uint64_t replicas_wanted = 3;  // At least 1; capped by the number of active nodes.
     std::vector<Partition> partitions;
 };
@@ -70,7 +64,7 @@ struct Cluster {
 };
 
 struct PartitionName {
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     PartitionId partition;
 
     auto operator<=>(const PartitionName&) const = default;

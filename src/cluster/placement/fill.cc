@@ -1,9 +1,5 @@
-#include <algorithm>
-#include <optional>
 #include <tuple>
-#include <vector>
 
-#include "base/check.h"
 #include "placement/hash.h"
 #include "placement/ring.h"
 #include "placement/search.h"

@@ -2,7 +2,7 @@
 // differently would want replicas elsewhere. ring_test.cc holds golden values.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::placement {
 

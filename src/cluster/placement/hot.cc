@@ -1,6 +1,5 @@
 #include "placement/hot.h"
 
-#include <algorithm>
 #include <tuple>
 
 namespace distkv::placement {

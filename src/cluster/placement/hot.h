@@ -4,9 +4,6 @@
 // that overloads any node; this list reports those.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
 #include "placement/cluster.h"
 
 namespace distkv::placement {

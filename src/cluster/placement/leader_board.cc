@@ -1,8 +1,5 @@
 #include "placement/leader_board.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "placement/by_id.h"
 
 namespace distkv::placement {

@@ -1,11 +1,6 @@
 // The working copy for planning leaders, as board.h is for replicas.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "placement/board.h"
 #include "placement/cluster.h"
 #include "placement/share.h"

@@ -1,11 +1,7 @@
 #include "placement/leaders.h"
 
-#include <algorithm>
-#include <optional>
 #include <tuple>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "placement/leader_board.h"
 #include "placement/path.h"
 

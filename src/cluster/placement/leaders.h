@@ -13,10 +13,6 @@
 // Partitions without a known leader are left alone: they elect one.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "placement/cluster.h"
 
 namespace distkv::placement {

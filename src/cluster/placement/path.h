@@ -6,10 +6,7 @@
 // the search does not try a longer way: that rare case would need another kind of search.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <vector>
+#include "base/prelude.h"
 
 namespace distkv::placement {
 

@@ -1,11 +1,7 @@
 #include "placement/planner.h"
 
-#include <algorithm>
 #include <tuple>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "placement/board.h"
 #include "placement/search.h"
 
@@ -189,7 +185,7 @@ std::vector<Move> plan(const Cluster& cluster) {
 Keyspace placed(const Cluster& cluster, Keyspace keyspace) {
     Cluster with = cluster;
     with.keyspaces.push_back(std::move(keyspace));
-    const model::KeyspaceId id = with.keyspaces.back().id;
+    const KeyspaceId id = with.keyspaces.back().id;
     for (const Move& move : plan(with)) {
         if (move.partition.keyspace == id) {
             apply(move, with);

@@ -24,11 +24,6 @@
 // a new one there, so a partition whose racks were apart keeps them apart between two moves.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "placement/cluster.h"
 
 namespace distkv::placement {

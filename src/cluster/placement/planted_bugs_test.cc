@@ -1,7 +1,6 @@
 // Each planted bug is caught by one of the judges of random clusters.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "placement/random_cluster_test.h"
 
 namespace distkv::placement::test {

@@ -2,14 +2,6 @@
 // the planner.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <map>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "base/rng.h"
 #include "placement/planner.h"
 

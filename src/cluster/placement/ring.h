@@ -6,12 +6,6 @@
 // differ between partitions. It is not used for balance, which it does badly.
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
-#include "base/id.h"
 #include "placement/hash.h"
 
 namespace distkv::placement {
@@ -19,7 +13,7 @@ namespace distkv::placement {
 class Ring {
 public:
     struct Node {
-        base::NodeId id;
+        NodeId id;
         std::uint32_t weight = 0;
     };
 

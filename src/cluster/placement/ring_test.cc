@@ -1,7 +1,5 @@
 #include "placement/ring.h"
 
-#include <vector>
-
 #include <gtest/gtest.h>
 
 namespace distkv::placement {

@@ -1,9 +1,5 @@
 #include "placement/share.h"
 
-#include <algorithm>
-#include <cstddef>
-
-#include "base/check.h"
 #include "placement/cluster.h"
 
 namespace distkv::placement {

@@ -12,8 +12,7 @@
 // and where a fractional flow exists, an integral one does too.
 #pragma once
 
-#include <cstdint>
-#include <vector>
+#include "base/prelude.h"
 
 namespace distkv::placement {
 

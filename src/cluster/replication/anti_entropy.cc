@@ -1,22 +1,16 @@
 #include "replication/anti_entropy.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
 #include "directory/places/pins.h"
 #include "partition/write/ticks.h"
 
 namespace distkv::replication {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kComparedStampAhead = 1500ms;  // All branches hear of it before then.
-constexpr time::Duration kInquiryTimeout = 5s;
-constexpr time::Duration kCompareAgainAfter = 15s;  // While regions differ.
-constexpr time::Duration kRoundForgottenAfter = kRoundKeptFor + 1500ms;
+constexpr Duration kComparedStampAhead = 1500ms;  // All branches hear of it before then.
+constexpr Duration kInquiryTimeout = 5s;
+constexpr Duration kCompareAgainAfter = 15s;  // While regions differ.
+constexpr Duration kRoundForgottenAfter = kRoundKeptFor + 1500ms;
 constexpr std::size_t kUnequalKeysOfRound = 64;
 
 std::uint64_t sum_named(const NamedSums& sums, const SumName& name) {
@@ -48,11 +42,11 @@ std::vector<GroupId> AntiEntropy::branches_of(GroupId first) const {
 
 // An operator's comparison can raise the alarm at any time. So this never sleeps until the next
 // turn, which may be an hour away: status would say for so long that repaired regions differ.
-Task<void> AntiEntropy::run(time::Duration every) {
+Task<void> AntiEntropy::run(Duration every) {
     const auto is_not_ours = [this](GroupId group) { return branches_of(group).empty(); };
-    time::Duration until_turn = std::min<time::Duration>(every, 20min);  // A start is busy.
+    Duration until_turn = std::min<Duration>(every, 20min);  // A start is busy.
     for (GroupId last;;) {
-        const time::Duration pause = std::min(until_turn, kCompareAgainAfter);
+        const Duration pause = std::min(until_turn, kCompareAgainAfter);
         co_await parts_.world.sleep_for(pause);
         until_turn -= pause;
         std::erase_if(differing_, is_not_ours);
@@ -79,17 +73,17 @@ Task<void> AntiEntropy::run(time::Duration every) {
     }
 }
 
-std::unexpected<base::Error> AntiEntropy::failure_at(GroupId group, const std::string& why) const {
+std::unexpected<Error> AntiEntropy::failure_at(GroupId group, const std::string& why) const {
     const directory::Branch* const branch = parts_.directory().find(group);
     const model::RegionId region = branch == nullptr ? model::RegionId() : branch->region;
-    return base::fail(Errc::kRetry, directory::list_of(parts_.directory(), {region}) + ": " + why);
+    return fail(Errc::kRetry, directory::list_of(parts_.directory(), {region}) + ": " + why);
 }
 
 Task<Result<Bytes>> AntiEntropy::ask(GroupId group, Inquiry inquiry) {
     inquiry.group = group;
-    const base::NodeId node = parts_.leader_of(group);
-    if (node == base::NodeId{}) {
-        co_return base::fail(Errc::kRetry, "the region is silent");
+    const NodeId node = parts_.leader_of(group);
+    if (node == NodeId{}) {
+        co_return fail(Errc::kRetry, "the region is silent");
     }
     const world::Address at = world::replica_address(parts_.directory(), group, node);
     if (at == parts_.world.address()) {
@@ -131,7 +125,7 @@ Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare(GroupId first) {
     const auto is_over = [this](const auto& at) { return at.second <= parts_.world.mono_now(); };
     for (;; co_await parts_.world.sleep_for(100ms)) {
         std::erase_if(busy_until_, is_over);
-        if (busy_until_.try_emplace(first, time::MonoTime::max()).second) {
+        if (busy_until_.try_emplace(first, MonoTime::max()).second) {
             break;
         }
     }
@@ -142,13 +136,13 @@ Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare(GroupId first) {
 
 Task<Result<AntiEntropy::BranchSums>> AntiEntropy::compare_now(GroupId first) {
     partition::LocalReplicas& replicas = parts_.partitions.replicas;
-    const time::Hlc now = std::max(CO_TRY(replicas.lead_now(first))->writes.newest(),
-                                   time::Hlc::at(replicas.clock().stamping_wall()));
+    const Hlc now = std::max(CO_TRY(replicas.lead_now(first))->writes.newest(),
+                             Hlc::at(replicas.clock().stamping_wall()));
     Round round{.state = parts_.store.find(first)->now().state, .branches = branches_of(first)};
     if (round.branches.empty()) {
-        co_return base::fail(Errc::kRetry, "the other regions are paused, or have no copy yet");
+        co_return fail(Errc::kRetry, "the other regions are paused, or have no copy yet");
     }
-    if (const auto silent = std::ranges::find(round.branches, base::NodeId{}, parts_.leader_of);
+    if (const auto silent = std::ranges::find(round.branches, NodeId{}, parts_.leader_of);
         silent != round.branches.end()) {
         co_return failure_at(*silent, "the region is silent");
     }
@@ -211,7 +205,7 @@ Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
         return 2 * std::ranges::count(round.sums, sum_of(one), sum_of) > std::ssize(round.sums);
     });
     if (right == round.sums.end()) {
-        co_return base::fail(Errc::kInvalid, "no majority of regions agrees");
+        co_return fail(Errc::kInvalid, "no majority of regions agrees");
     }
     const Bytes answer = CO_TRY(co_await ask(round.branches[right - round.sums.begin()], asked));
     model::Reply read = CO_TRY(model::decode_reply(answer));
@@ -219,7 +213,7 @@ Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
     const auto* const info = std::get_if<model::KeyInfo>(&read.answers[0].answer);
     const auto* const bulk = std::get_if<model::MaybeBytes>(&read.answers[1].answer);
     if (info == nullptr || info->type == 0 || bulk == nullptr || !*bulk) {
-        co_return base::fail(Errc::kInvalid, "the majority has no value to write");
+        co_return fail(Errc::kInvalid, "the majority has no value to write");
     }
     const Bytes dumped = (*bulk)->substr((*bulk)->find('\n') + 1);
     const model::Call restore{
@@ -233,9 +227,8 @@ Task<Result<void>> AntiEntropy::repair(const Round& round, SumName name) {
         .ops = {{asked.key, restore}}};
     const model::Reply reply =
         CO_TRY(co_await parts_.partitions.writes.submit(round.branches[0], request));
-    if (reply.watched_changed ||
-        std::holds_alternative<base::Error>(reply.answers.front().answer)) {
-        co_return base::fail(Errc::kRetry, "the home has another version, or refuses the value");
+    if (reply.watched_changed || std::holds_alternative<Error>(reply.answers.front().answer)) {
+        co_return fail(Errc::kRetry, "the home has another version, or refuses the value");
     }
     ++counts_.repaired;
     co_return Result<void>();

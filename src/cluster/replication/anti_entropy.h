@@ -10,9 +10,6 @@
 // The alarm lasts until a later round finds no difference.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "replication/region_sums.h"
 
 namespace distkv::replication {
@@ -22,12 +19,12 @@ public:
     explicit AntiEntropy(const Parts& parts) : parts_(parts), sums_(parts) {}
 
     // Runs until it is cancelled. Each partition has its turn about once in `every`.
-    Task<void> run(time::Duration every);
+    Task<void> run(Duration every);
 
     // Gives a partition its turn as soon as the branches have forgotten its last one. Returns the
     // sums of the slots as they were before any repair. A paused follower is left out.
-    using BranchSums = std::map<base::GroupId, NamedSums>;
-    Task<Result<BranchSums>> compare(base::GroupId first);
+    using BranchSums = std::map<GroupId, NamedSums>;
+    Task<Result<BranchSums>> compare(GroupId first);
 
     struct Counts {
         std::uint64_t equal = 0;  // Rounds.
@@ -36,23 +33,22 @@ public:
     };
     [[nodiscard]] const Counts& counts() const { return counts_; }
     [[nodiscard]] bool has_alarm() const { return !differing_.empty(); }
-    [[nodiscard]] bool has_alarm(base::GroupId first) const { return differing_.contains(first); }
+    [[nodiscard]] bool has_alarm(GroupId first) const { return differing_.contains(first); }
 
 private:
     struct Round;
-    [[nodiscard]] std::vector<base::GroupId> branches_of(base::GroupId first) const;
-    [[nodiscard]] std::unexpected<base::Error> failure_at(base::GroupId group,
-                                                          const std::string& why) const;
-    Task<Result<BranchSums>> compare_now(base::GroupId first);
-    Task<Result<Bytes>> ask(base::GroupId group, Inquiry inquiry);
+    [[nodiscard]] std::vector<GroupId> branches_of(GroupId first) const;
+    [[nodiscard]] std::unexpected<Error> failure_at(GroupId group, const std::string& why) const;
+    Task<Result<BranchSums>> compare_now(GroupId first);
+    Task<Result<Bytes>> ask(GroupId group, Inquiry inquiry);
     Task<Result<std::set<SumName>>> find_unequal(Round& round);
     Task<Result<void>> repair_slots(Round& round, const std::set<SumName>& slots);
     Task<Result<void>> repair(const Round& round, SumName name);
 
     const Parts& parts_;
     RegionSums sums_;
-    std::set<base::GroupId> differing_;
-    std::map<base::GroupId, time::MonoTime> busy_until_;
+    std::set<GroupId> differing_;
+    std::map<GroupId, MonoTime> busy_until_;
     Counts counts_;
 };
 

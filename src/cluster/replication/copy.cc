@@ -1,21 +1,15 @@
 // Sends a full copy of a home to a branch that cannot continue from the log.
-#include <utility>
 
-#include "base/check.h"
 #include "replication/replicator.h"
 
 namespace distkv::replication {
 
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kCopyAgainAfter = 100ms;
+constexpr Duration kCopyAgainAfter = 100ms;
 // A lost piece holds up its copy, and in sync mode the writes, so a small one gets less time.
-constexpr time::Duration kPieceTimeout = 10s;
-constexpr time::Duration kTimeForFullPiece = 20s;          // On top of that.
+constexpr Duration kPieceTimeout = 10s;
+constexpr Duration kTimeForFullPiece = 20s;                // On top of that.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // One piece per copy is in flight.
 constexpr int kCopiesMax = 16;
 
@@ -72,7 +66,7 @@ Task<Result<std::uint64_t>> Replicator::copy_all(GroupId follower, const Target&
     const GroupId source = began.source;
     const multiraft::GroupView* const group = parts_.host.find(source);
     if (group == nullptr) {
-        co_return base::fail(Errc::kRetry, "the replica was removed");
+        co_return fail(Errc::kRetry, "the replica was removed");
     }
     partition::Copied piece{
         .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
@@ -116,11 +110,11 @@ Task<Result<void>> Replicator::send(Piece piece) {
     const auto target = targets_.find(piece.group);
     const NodeId leader = target == targets_.end() ? NodeId{} : target->second.leader;
     if (leader == NodeId{}) {
-        co_return base::fail(Errc::kRetry, "the region's copy has no known leader");
+        co_return fail(Errc::kRetry, "the region's copy has no known leader");
     }
     const Bytes bytes = encode(piece);
     const auto size = static_cast<std::int64_t>(std::min(bytes.size(), kPieceBytes));
-    const time::Duration timeout =
+    const Duration timeout =
         kPieceTimeout + kTimeForFullPiece * size / static_cast<std::int64_t>(kPieceBytes);
     static_cast<void>(CO_TRY(co_await parts_.calls.ask(
         world::replica_address(parts_.directory(), target->first, leader), peer::Service::kCopies,

@@ -1,28 +1,21 @@
 #include "replication/history.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::replication {
 
-using base::GroupId;
 using partition::History;
-using namespace std::chrono_literals;
 
 namespace {
 
 // After this long, a branch whose leader is not known is presumed dead, and is not waited for.
 // The first probes may take that long: their senders still wait for those that were lost.
-constexpr time::Duration kLeadersKnownAfter = 2s;
+constexpr Duration kLeadersKnownAfter = 2s;
 // No branch is waited for any longer. A standby still has its say: a home needs its permission.
-constexpr time::Duration kCompareFor = 10s;
+constexpr Duration kCompareFor = 10s;
 
 // Whether the branch has anything from this home that the home lacks.
 bool is_ahead(const partition::BranchStatus& branch, const partition::Record& home) {
     // Only this home has stamped above `after`, even if it has forgotten that it was the home.
-    const time::Hlc own = std::max(home.seen.newest(), home.state.after);
+    const Hlc own = std::max(home.seen.newest(), home.state.after);
     // A branch that has followed another home is ahead only if this one has missed a move that the
     // directory knows. Otherwise the directory has forgotten that other reign (decision 67).
     const bool compares_tips = branch.taken > 0 || home.state.after > home.reigns.last().above;
@@ -42,8 +35,8 @@ HistoryCheck::HistoryCheck(const Parts& parts) : parts_(parts) {
 
 void HistoryCheck::tick() {
     // The silence of a branch means nothing while this node hears no other.
-    const bool is_deaf = started_ && agreed_.empty() &&
-                         parts_.leader_of(directory::kDirectoryGroup) == base::NodeId{};
+    const bool is_deaf =
+        started_ && agreed_.empty() && parts_.leader_of(directory::kDirectoryGroup) == NodeId{};
     if (is_deaf || (started_ && parts_.clock.asks())) {
         started_ = parts_.world.mono_now();
     } else if (started_ && parts_.world.mono_now() - *started_ > kCompareFor) {
@@ -57,7 +50,7 @@ void HistoryCheck::tick() {
 }
 
 bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::BranchStatus& standing,
-                          std::optional<time::Hlc> last) {
+                          std::optional<Hlc> last) {
     // A new leader can compare only after it has applied all that earlier leaders may have sent.
     const auto leading = parts_.partitions.replicas.lead_now(home);
     // A late receipt may come when the partition has become active, and has forgotten its reigns.
@@ -97,7 +90,7 @@ bool HistoryCheck::awaits(GroupId branch) const {
     CHECK(started_.has_value());
     const directory::State& directory = parts_.directory();
     return !agreed_.contains(branch) && !directory.is_paused(*directory.find(branch)) &&
-           (parts_.leader_of(branch) != base::NodeId{} ||
+           (parts_.leader_of(branch) != NodeId{} ||
             parts_.world.mono_now() - *started_ < kLeadersKnownAfter);
 }
 

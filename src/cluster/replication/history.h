@@ -10,10 +10,6 @@
 // here: the next leader asks again.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <set>
-
 #include "replication/parts.h"
 
 namespace distkv::replication {
@@ -30,22 +26,21 @@ public:
 
     // Judges the receipt of a branch. `last` is the stamp that the branch's last write must have,
     // if that is known. Returns false if the receipt must not be used.
-    [[nodiscard]] bool agrees(base::GroupId home, base::GroupId branch,
-                              const partition::BranchStatus& standing,
-                              std::optional<time::Hlc> last);
+    [[nodiscard]] bool agrees(GroupId home, GroupId branch, const partition::BranchStatus& standing,
+                              std::optional<Hlc> last);
 
-    [[nodiscard]] partition::History of(base::GroupId home) const;
+    [[nodiscard]] partition::History of(GroupId home) const;
 
 private:
-    [[nodiscard]] bool awaits(base::GroupId branch) const;
+    [[nodiscard]] bool awaits(GroupId branch) const;
 
     const Parts& parts_;
     // When this node first heard enough others. Set only for a while after a start with data.
-    std::optional<time::MonoTime> started_;
-    std::set<base::GroupId> agreed_;  // While `started_`: the branches that have answered.
+    std::optional<MonoTime> started_;
+    std::set<GroupId> agreed_;  // While `started_`: the branches that have answered.
     // Each with the term of its leader here. A deposed leader that does not know it yet sees its
     // branches ahead too, so the finding ends with the term.
-    std::map<base::GroupId, std::uint64_t> outdated_;
+    std::map<GroupId, std::uint64_t> outdated_;
 };
 
 }  // namespace distkv::replication

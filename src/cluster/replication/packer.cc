@@ -2,9 +2,6 @@
 
 #include <zstd.h>
 
-#include "base/check.h"
-#include "base/limits.h"
-
 namespace distkv::replication {
 
 namespace {
@@ -48,7 +45,7 @@ Bytes Packer::pack(ByteView bytes) {
 
 Result<Bytes> Packer::unpack(ByteView packed) {
     if (packed.empty() || packed[0] < kAsItWas || packed[0] > kCompressed) {
-        return base::fail(Errc::kCorrupt, "unknown compression format");
+        return fail(Errc::kCorrupt, "unknown compression format");
     }
     const ByteView rest = packed.substr(1);
     if (packed[0] == kAsItWas) {
@@ -57,13 +54,13 @@ Result<Bytes> Packer::unpack(ByteView packed) {
     // zstd's values for "size unknown" and "error" also exceed the limit.
     const unsigned long long size = ZSTD_getFrameContentSize(rest.data(), rest.size());
     if (size > base::limits::kFrameBytesMax) {
-        return base::fail(Errc::kCorrupt, "the decompressed data exceeds the frame limit");
+        return fail(Errc::kCorrupt, "the decompressed data exceeds the frame limit");
     }
     Bytes bytes(static_cast<std::size_t>(size), '\0');
     const std::size_t made =
         ZSTD_decompressDCtx(unpacks_.get(), bytes.data(), bytes.size(), rest.data(), rest.size());
     if (ZSTD_isError(made) != 0 || made != bytes.size()) {
-        return base::fail(Errc::kCorrupt, "the compressed data is corrupt");
+        return fail(Errc::kCorrupt, "the compressed data is corrupt");
     }
     return bytes;
 }

@@ -4,10 +4,7 @@
 //     bytes   the rest
 #pragma once
 
-#include <memory>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 struct ZSTD_CCtx_s;
 struct ZSTD_DCtx_s;

@@ -1,7 +1,6 @@
 #include "replication/parcel.h"
 
 #include "base/fields.h"
-#include "base/limits.h"
 #include "base/overloaded.h"
 
 namespace distkv::replication {
@@ -20,7 +19,7 @@ constexpr std::uint8_t kPermits = 3;
 std::uint8_t status_of(const Taken& taken) {
     const base::Overloaded by_kind{
         [](const BranchStatus& standing) { return standing.permits ? kPermits : kStanding; },
-        [](const NotTaken& why) { return why.leader == base::NodeId{} ? kNotTaken : kLedBy; }};
+        [](const NotTaken& why) { return why.leader == NodeId{} ? kNotTaken : kLedBy; }};
     return std::visit(by_kind, taken);
 }
 
@@ -32,7 +31,7 @@ Result<partition::Copied> decode_copied(ByteView bytes) {
     partition::Entry entry = TRY(partition::decode_entry(bytes, {}));
     auto* const copied = std::get_if<partition::Copied>(&entry.what);
     if (copied == nullptr) {
-        return base::fail(Errc::kCorrupt, "the entry is not a piece of a copy");
+        return fail(Errc::kCorrupt, "the entry is not a piece of a copy");
     }
     return std::move(*copied);
 }
@@ -71,7 +70,7 @@ void fields(auto& f, Like<Part> auto& part) {
     std::uint64_t unsettled = part.closed.word - part.settled.word;
     f(part.closed, part.acknowledged, unsettled);
     f.check(unsettled <= part.closed.word, "rows are settled beyond the closed time");
-    f.derive(part.settled, time::Hlc{part.closed.word - unsettled});
+    f.derive(part.settled, Hlc{part.closed.word - unsettled});
     if (has_began) {
         f(f.present(part.began));
     }
@@ -96,7 +95,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
             f.derive(one.permits, status == kPermits);
         } else if (status == kLedBy) {
             f(one.leader);
-            f.check(one.leader != base::NodeId{}, "no node leads the region's copy");
+            f.check(one.leader != NodeId{}, "no node leads the region's copy");
         }
     });
 }

@@ -32,12 +32,6 @@
 //         or byte 2, varint node: it was not taken, and that one leads the branch
 #pragma once
 
-#include <cstdint>
-#include <variant>
-#include <vector>
-
-#include "base/limits.h"
-#include "base/result.h"
 #include "partition/partitions.h"
 #include "time/instant.h"
 
@@ -46,22 +40,22 @@ namespace distkv::replication {
 // A reading of a node's steady clock, which restarts with each life of the node.
 struct Moment {
     std::uint64_t life = 0;
-    time::MonoTime at{};
+    MonoTime at{};
 
     bool operator==(const Moment&) const = default;
 };
 
 struct Part {
-    base::GroupId group;
+    GroupId group;
     partition::Followed what;
     bool is_all = false;
-    time::Hlc closed;  // These four are as in partition::HomeStatus.
+    Hlc closed;  // These four are as in partition::HomeStatus.
     std::uint64_t epoch = 0;
-    time::Hlc acknowledged;
+    Hlc acknowledged;
     bool asks_permission = false;
     // Set by a home that has taken over, until it knows the branch's position.
     std::optional<partition::Joined> began = {};
-    time::Hlc settled = {};  // These two are as in partition::HomeStatus.
+    Hlc settled = {};  // These two are as in partition::HomeStatus.
     std::uint64_t versions_behind = 0;
 
     bool operator==(const Part&) const = default;
@@ -80,7 +74,7 @@ inline constexpr std::size_t kPartsBytesMax =
 std::size_t bytes_of(const Part& part);
 
 struct NotTaken {
-    base::NodeId leader;  // The branch's leader; 0: not known.
+    NodeId leader;  // The branch's leader; 0: not known.
 
     bool operator==(const NotTaken&) const = default;
 };
@@ -94,7 +88,7 @@ struct ParcelReply {
 };
 
 struct Piece {
-    base::GroupId group;
+    GroupId group;
     partition::Copied what;
     std::uint64_t epoch = 0;
 

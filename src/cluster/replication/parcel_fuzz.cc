@@ -1,9 +1,5 @@
 // Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
 #include "replication/active/offer.h"
 #include "replication/region_sums.h"
 #include "replication/relay.h"

@@ -6,7 +6,7 @@ namespace distkv::replication {
 namespace {
 
 Parcel parcel() {
-    return {.echo = {.life = 5, .at = time::MonoTime(time::Duration(300))},
+    return {.echo = {.life = 5, .at = MonoTime(Duration(300))},
             .parts = {
                 {.group = {8},
                  .what = {.source = {7}, .after = 20, .until = 22, .entries = {"a", "bc"}},
@@ -19,7 +19,7 @@ Parcel parcel() {
 }
 
 ParcelReply receipt() {
-    return {.now = {.life = 5, .at = time::MonoTime(time::Duration(300))},
+    return {.now = {.life = 5, .at = MonoTime(Duration(300))},
             .parts = {partition::BranchStatus{.taken = 20,
                                               .expects = 22,
                                               .newest = {6},

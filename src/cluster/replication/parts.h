@@ -1,8 +1,6 @@
 // The parts of a node that replication uses.
 #pragma once
 
-#include <functional>
-
 #include "clock/durable_clock.h"
 #include "directory/state.h"
 #include "multiraft/host.h"
@@ -12,14 +10,14 @@
 namespace distkv::replication {
 
 struct Parts {
-    world::World& world;
+    World& world;
     peer::Calls& calls;
     multiraft::Host& host;
     partition::Store& store;
     partition::Partitions& partitions;
     const clock::DurableClock& clock;
     std::function<const directory::State&()> directory;
-    std::function<base::NodeId(base::GroupId)> leader_of;  // kNoNode: not known.
+    std::function<NodeId(GroupId)> leader_of;  // kNoNode: not known.
 };
 
 }  // namespace distkv::replication

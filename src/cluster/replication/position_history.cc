@@ -1,9 +1,5 @@
 #include "replication/position_history.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-
 namespace distkv::replication {
 
 void PositionHistory::add(const Step& step) {
@@ -19,7 +15,7 @@ void PositionHistory::add(const Step& step) {
     // The gap after a step may grow to an eighth of its age.
     std::size_t kept = 1;
     for (std::size_t i = 1; i + 1 < steps_.size(); ++i) {
-        const time::MonoTime next = steps_[i + 1].at;
+        const MonoTime next = steps_[i + 1].at;
         if (next - steps_[kept - 1].at > (step.at - next) / 8) {
             steps_[kept++] = steps_[i];
         }
@@ -28,7 +24,7 @@ void PositionHistory::add(const Step& step) {
     steps_.push_back(step);
 }
 
-std::optional<PositionHistory::Step> PositionHistory::before(time::Hlc stamp) const {
+std::optional<PositionHistory::Step> PositionHistory::before(Hlc stamp) const {
     const auto later = std::ranges::upper_bound(steps_, stamp, {}, &Step::newest);
     return later == steps_.begin() ? std::nullopt : std::optional(*std::prev(later));
 }

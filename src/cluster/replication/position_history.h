@@ -2,10 +2,6 @@
 // how old they are at most, without asking a wall clock.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "time/hlc.h"
 
 namespace distkv::replication {
@@ -13,15 +9,15 @@ namespace distkv::replication {
 class PositionHistory {
 public:
     struct Step {
-        time::MonoTime at{};
+        MonoTime at{};
         std::uint64_t index = 0;  // Applied by then.
-        time::Hlc newest;
+        Hlc newest;
     };
 
     // Old steps thin out, so the size is bounded.
     void add(const Step& step);
     // Returns the last step that had no write above the stamp.
-    [[nodiscard]] std::optional<Step> before(time::Hlc stamp) const;
+    [[nodiscard]] std::optional<Step> before(Hlc stamp) const;
 
 private:
     std::vector<Step> steps_;

@@ -9,7 +9,7 @@ TEST(PositionHistory, AnAnswerIsNeverTooLateAndOnlyALittleTooEarly) {
     constexpr std::uint64_t kWrites = 100'000;
     PositionHistory history;
     for (std::uint64_t i = 1; i <= kWrites; ++i) {
-        history.add({time::MonoTime(std::chrono::milliseconds(i)), i, {i}});
+        history.add({MonoTime(std::chrono::milliseconds(i)), i, {i}});
     }
     EXPECT_FALSE(history.before({0}));
     for (std::uint64_t i = 1; i <= kWrites; ++i) {

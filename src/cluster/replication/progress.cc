@@ -1,14 +1,8 @@
 // What follows from how far each branch has come: the log that a home keeps, and what it reports.
-#include <algorithm>
 
-#include "base/check.h"
 #include "replication/replicator.h"
 
 namespace distkv::replication {
-
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
 
 void Replicator::keep_logs() {
     struct Needed {
@@ -51,7 +45,7 @@ std::optional<partition::Progress> Replicator::progress_of(GroupId follower) con
                                               : parts_.world.mono_now() - target.heard_at};
 }
 
-std::optional<partition::Progress> Replicator::progress_of(GroupId follower, time::Hlc cut) const {
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower, Hlc cut) const {
     std::optional<partition::Progress> progress = progress_of(follower);
     if (!progress || progress->closed <= cut) {
         return progress;

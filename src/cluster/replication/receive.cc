@@ -1,12 +1,10 @@
 // The receiving end of replication: the node that leads a branch takes in what its home sends.
-#include <utility>
 
 #include "directory/branch.h"
 #include "replication/replicator.h"
 
 namespace distkv::replication {
 
-using base::GroupId;
 using partition::BranchStatus;
 
 Task<Result<Bytes>> Replicator::serve(Bytes bytes) {

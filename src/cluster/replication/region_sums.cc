@@ -8,13 +8,10 @@
 
 namespace distkv::replication {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kStampClosedWithin = 6s;  // Then a region is taken to be silent.
-constexpr time::Duration kRestWhileSumming = 2ms;
+constexpr Duration kStampClosedWithin = 6s;  // Then a region is taken to be silent.
+constexpr Duration kRestWhileSumming = 2ms;
 constexpr std::size_t kNamedSumsBytesMax = std::size_t{8} << 20;
 
 using SumList = std::vector<std::pair<SumName, std::uint64_t>>;
@@ -71,7 +68,7 @@ Result<partition::Leading*> RegionSums::lead(const Inquiry& asked) {
             : state.is_home() || record.followed.source == state.follows;
     if (!state.is_decided() || !is_whole || state.epoch != asked.epoch ||
         state.policy_version != asked.policy_version) {
-        return base::fail(Errc::kRetry, "this region's copy is changing");
+        return fail(Errc::kRetry, "this region's copy is changing");
     }
     return leading;
 }
@@ -83,7 +80,7 @@ Task<Result<Bytes>> RegionSums::serve(Inquiry asked) {
     }
     Round& round = rounds_.at(asked.group);
     if (round.first.at != asked.at || (asked.kind != Inquiry::Kind::kSlots && !round.cells.at)) {
-        co_return base::fail(Errc::kRetry, "this region's copy is in another comparison");
+        co_return fail(Errc::kRetry, "this region's copy is in another comparison");
     }
     round.asked_at = parts_.world.mono_now();
     if (asked.kind == Inquiry::Kind::kSlots) {
@@ -119,7 +116,7 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
     const partition::Leading* leading = CO_TRY(lead(asked));
     const auto began = std::pair(leading->tenure, leading->active.proposed.backlog.end);
     if (leading->writes.newest() > asked.at) {
-        co_return base::fail(Errc::kRetry, "the timestamp has passed");
+        co_return fail(Errc::kRetry, "the timestamp has passed");
     }
     for (const auto due = parts_.world.mono_now() + kStampClosedWithin;
          parts_.world.mono_now() < due;) {
@@ -143,8 +140,8 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
             co_return Result<void>();
         }
     }
-    co_return base::fail(Errc::kRetry,
-                         "this region's copy has not reached the timestamp through its log");
+    co_return fail(Errc::kRetry,
+                   "this region's copy has not reached the timestamp through its log");
 }
 
 Task<Result<Bytes>> RegionSums::sum(partition::CellRange cells, bool by_key) {
@@ -164,12 +161,12 @@ Task<Result<Bytes>> RegionSums::sum(partition::CellRange cells, bool by_key) {
             name = {row.name.slot, by_key ? row.name.key : ""};
         }
         // A cell that cannot be read is left out, and so makes a difference.
-        if (auto cell = row.is_summary() ? base::fail(Errc::kNotFound, "")
-                                         : storage::decode_effect(row, value)) {
+        if (auto cell =
+                row.is_summary() ? fail(Errc::kNotFound, "") : storage::decode_effect(row, value)) {
             summer.add(storage::key_prefix(row.name), *std::move(cell));
         }
         return bytes < kNamedSumsBytesMax ? Result<void>()
-                                          : base::fail(Errc::kInvalid, "a slot has too many keys");
+                                          : fail(Errc::kInvalid, "a slot has too many keys");
     };
     const auto rest = [this]() -> Task<Result<void>> {
         co_await parts_.world.sleep_for(kRestWhileSumming);
@@ -196,7 +193,7 @@ Task<Result<Bytes>> RegionSums::log(Inquiry asked) {
     };
     const partition::GroupState& state = parts_.store.find(asked.group)->now().state;
     if (!state.rules().merges || !state.holds(model::slot_of(asked.key))) {
-        co_return base::fail(Errc::kInvalid, "this region's copy has no conflict log for that key");
+        co_return fail(Errc::kInvalid, "this region's copy has no conflict log for that key");
     }
     CO_TRY(co_await parts_.partitions.writes.write_merged(asked.group, make));
     co_return Bytes();

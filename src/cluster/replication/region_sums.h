@@ -19,11 +19,11 @@ struct Inquiry {
         kLog,    // Puts `key` into the conflict log.
     };
     Kind kind = Kind::kSlots;
-    base::GroupId group;
+    GroupId group;
     std::uint64_t epoch = 0;
     std::uint64_t policy_version = 0;
-    time::Hlc at = {};
-    model::SlotId slot = {};
+    Hlc at = {};
+    SlotId slot = {};
     Bytes key = {};
 
     bool operator==(const Inquiry&) const = default;
@@ -32,13 +32,13 @@ Bytes encode(const Inquiry& inquiry);
 Result<Inquiry> decode_inquiry(ByteView bytes);
 
 // A slot and a key, which is empty in the sum of a whole slot. A sum of nothing is left out.
-using SumName = std::pair<model::SlotId, Bytes>;
+using SumName = std::pair<SlotId, Bytes>;
 using NamedSums = std::map<SumName, std::uint64_t>;
 Result<NamedSums> decode_named_sums(ByteView bytes);
 
 // A branch keeps a comparison for this long after its last inquiry, or up to a second longer. It
 // refuses other comparisons meanwhile.
-inline constexpr time::Duration kRoundKeptFor = std::chrono::seconds(5);
+inline constexpr Duration kRoundKeptFor = std::chrono::seconds(5);
 
 class RegionSums {
 public:
@@ -48,7 +48,7 @@ public:
 private:
     struct Round {
         Inquiry first;
-        time::MonoTime asked_at = {};
+        MonoTime asked_at = {};
         partition::CellRange cells = {};
         model::SpaceId space = {};
         Result<Bytes> slots = {};
@@ -62,7 +62,7 @@ private:
     Task<Result<Bytes>> log(Inquiry asked);
 
     const Parts& parts_;
-    std::map<base::GroupId, Round> rounds_;  // Only keep() removes one.
+    std::map<GroupId, Round> rounds_;  // Only keep() removes one.
     world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 

@@ -1,28 +1,19 @@
 #include "replication/relay.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::replication {
 
-using base::GroupId;
-using base::NodeId;
 using partition::Followed;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kEvery = 250ms;
-constexpr time::Duration kSilent = 1s;  // A home counts as silent after this long.
-constexpr time::Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
-constexpr time::Duration kRelayTimeout = 5s;
-constexpr time::Duration kKeep = 30s;                       // This much of a branch's log stays.
+constexpr Duration kEvery = 250ms;
+constexpr Duration kSilent = 1s;  // A home counts as silent after this long.
+constexpr Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
+constexpr Duration kRelayTimeout = 5s;
+constexpr Duration kKeep = 30s;                             // This much of a branch's log stays.
 constexpr std::size_t kAnswerBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
 // Adds to `to` the home's entries that these entries of a branch's log contain, up to bytes_max but
@@ -121,11 +112,11 @@ Task<Result<Bytes>> Relay::serve(peer::Call& call, Bytes question) {
                 break;  // The rest waits for the next question.
             }
             part->is_all = part->is_all && fresh.has_value();
-            part->closed = part->is_all ? fresh->closed : time::Hlc{};
-            part->acknowledged = part->is_all ? fresh->acknowledged : time::Hlc{};
-            part->settled = part->is_all ? std::min(fresh->safe, fresh->closed) : time::Hlc{};
+            part->closed = part->is_all ? fresh->closed : Hlc{};
+            part->acknowledged = part->is_all ? fresh->acknowledged : Hlc{};
+            part->settled = part->is_all ? std::min(fresh->safe, fresh->closed) : Hlc{};
             const bool claims_more = MUTANT(replication_relays_as_current);
-            relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : time::Duration{0});
+            relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : Duration{0});
             relayed.parcel.parts.push_back(*std::move(part));
             break;
         }
@@ -142,8 +133,8 @@ Task<Result<Part>> Relay::entries_after(const CatchUpRequest& lacking, GroupId m
     if (machine == nullptr || group == nullptr ||
         machine->now().followed.source != lacking.source ||
         machine->now().tip().reign != lacking.reign) {
-        co_return base::fail(Errc::kNotFound,
-                             "this node has no replica that has the writes of that home region");
+        co_return fail(Errc::kNotFound,
+                       "this node has no replica that has the writes of that home region");
     }
     const std::uint64_t life = group->life;
     const std::uint64_t have = machine->now().followed.index;
@@ -201,7 +192,7 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
         }
     }
     if (found == 0) {
-        co_return base::fail(Errc::kNotFound, "the log is already truncated there");
+        co_return fail(Errc::kNotFound, "the log is already truncated there");
     }
     co_return found;
 }
@@ -288,7 +279,7 @@ void Relay::ask_all() {
 Task<void> Relay::ask(world::Address at, std::vector<CatchUpRequest> lacking) {
     CHECK(!lacking.empty());
     CHECK(asked_.contains(at), "one request to a node at a time");
-    const time::MonoTime asked_at = parts_.world.mono_now();
+    const MonoTime asked_at = parts_.world.mono_now();
     const auto answer = co_await parts_.calls.ask(at, peer::Service::kRelays, encode(lacking),
                                                   kRelayTimeout, sources_of(lacking));
     Result<bool> has_more;
@@ -306,20 +297,20 @@ Task<void> Relay::ask(world::Address at, std::vector<CatchUpRequest> lacking) {
 }
 
 // Returns whether there is more than fitted into the answer.
-Task<Result<bool>> Relay::take(Bytes answer, time::MonoTime asked_at,
+Task<Result<bool>> Relay::take(Bytes answer, MonoTime asked_at,
                                const std::vector<CatchUpRequest>& lacking) {
     Relayed relayed = CO_TRY(decode_relayed(CO_TRY(packer_.unpack(answer))));
     bool more = false;
     for (std::size_t i = 0; i < relayed.parcel.parts.size(); ++i) {
         Part& part = relayed.parcel.parts[i];
         if (std::ranges::find(lacking, part.group, &CatchUpRequest::group) == lacking.end()) {
-            co_return base::fail(Errc::kCorrupt,
-                                 "the reply names a region's copy that was not requested");
+            co_return fail(Errc::kCorrupt,
+                           "the reply names a region's copy that was not requested");
         }
         const auto current_at =
             part.is_all ? std::optional(asked_at - relayed.ages[i]) : std::nullopt;
         const auto age = parts_.partitions.replicas.age_of(part.group);
-        const time::MonoTime before = age ? parts_.world.mono_now() - *age : time::MonoTime{};
+        const MonoTime before = age ? parts_.world.mono_now() - *age : MonoTime{};
         const std::uint64_t until = part.what.until;
         const bool is_new = until > part.what.after;
         // A branch that cannot take it must not keep the others waiting.

@@ -21,10 +21,6 @@
 //     ...     a parcel (parcel.h)
 #pragma once
 
-#include <map>
-#include <set>
-#include <vector>
-
 #include "replication/packer.h"
 #include "replication/parcel.h"
 #include "replication/parts.h"
@@ -34,8 +30,8 @@ namespace distkv::replication {
 
 // A branch that asks for the entries after a position of the home's log.
 struct CatchUpRequest {
-    base::GroupId group;
-    base::GroupId source;
+    GroupId group;
+    GroupId source;
     std::uint64_t after = 0;
     std::uint64_t reign = 0;
 
@@ -45,7 +41,7 @@ Bytes encode(const std::vector<CatchUpRequest>& lacking);
 Result<std::vector<CatchUpRequest>> decode_catch_up_requests(ByteView bytes);
 
 struct Relayed {
-    std::vector<time::Duration> ages;  // One per part; meaningful only if the part is_all.
+    std::vector<Duration> ages;  // One per part; meaningful only if the part is_all.
     Parcel parcel;
 
     bool operator==(const Relayed&) const = default;
@@ -64,7 +60,7 @@ private:
     // Caches where a branch's own log continues after a position of the home's log.
     struct Place {
         std::uint64_t life = 0;
-        base::GroupId source;     // The home.
+        GroupId source;           // The home.
         std::uint64_t after = 0;  // A position in the home's log.
         std::uint64_t index = 0;  // The index in our own log.
     };
@@ -73,27 +69,27 @@ private:
     struct Kept {
         std::uint64_t from = 0;
         std::uint64_t next = 0;
-        time::Hlc newest;  // The last write up to `next`.
+        Hlc newest;  // The last write up to `next`.
     };
 
     Task<Result<Bytes>> serve(peer::Call& call, Bytes question);
-    Task<Result<Part>> entries_after(const CatchUpRequest& lacking, base::GroupId mine,
+    Task<Result<Part>> entries_after(const CatchUpRequest& lacking, GroupId mine,
                                      std::size_t bytes_max);
-    Task<Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source, std::uint64_t after);
+    Task<Result<std::uint64_t>> find(GroupId mine, GroupId source, std::uint64_t after);
 
     [[nodiscard]] std::map<world::Address, std::vector<CatchUpRequest>> silent_ones();
     void ask_all();
     void keep_logs();
     Task<void> ask(world::Address at, std::vector<CatchUpRequest> lacking);
-    Task<Result<bool>> take(Bytes answer, time::MonoTime asked_at,
+    Task<Result<bool>> take(Bytes answer, MonoTime asked_at,
                             const std::vector<CatchUpRequest>& lacking);
 
     Parts parts_;
     Packer packer_;
-    std::map<base::GroupId, Place> places_;            // By the group that asks.
-    std::map<base::GroupId, time::MonoTime> relayed_;  // Until when each branch goes on asking.
-    std::set<world::Address> asked_;                   // Nodes that have not answered yet.
-    std::map<base::GroupId, Kept> kept_;
+    std::map<GroupId, Place> places_;      // By the group that asks.
+    std::map<GroupId, MonoTime> relayed_;  // Until when each branch goes on asking.
+    std::set<world::Address> asked_;       // Nodes that have not answered yet.
+    std::map<GroupId, Kept> kept_;
     std::size_t turn_ = 0;    // Rotates among the branches that can be asked.
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };

@@ -5,8 +5,6 @@
 namespace distkv::replication {
 namespace {
 
-using namespace std::chrono_literals;
-
 std::vector<CatchUpRequest> lacking() {
     return {{.group = {8}, .source = {7}, .after = 20, .reign = 3}, {.group = {10}, .source = {9}}};
 }

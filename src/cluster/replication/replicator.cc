@@ -1,29 +1,21 @@
 #include "replication/replicator.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::replication {
 
-using base::GroupId;
-using base::NodeId;
 using partition::BranchStatus;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kGather = 5ms;        // New commits are batched for this long.
-constexpr time::Duration kQuiet = 50ms;        // The interval of parcels without writes.
-constexpr time::Duration kIdlePoll = 500ms;    // The poll interval without any branch to feed.
-constexpr time::Duration kAgainAfter = 100ms;  // The pause after a part was not taken.
-constexpr time::Duration kSoon = 20ms;
-constexpr time::Duration kParcelTimeout = 5s;
-constexpr time::Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
-constexpr time::Duration kAskAgainAfter = 500ms;
+constexpr Duration kGather = 5ms;        // New commits are batched for this long.
+constexpr Duration kQuiet = 50ms;        // The interval of parcels without writes.
+constexpr Duration kIdlePoll = 500ms;    // The poll interval without any branch to feed.
+constexpr Duration kAgainAfter = 100ms;  // The pause after a part was not taken.
+constexpr Duration kSoon = 20ms;
+constexpr Duration kParcelTimeout = 5s;
+constexpr Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
+constexpr Duration kAskAgainAfter = 500ms;
 constexpr int kInFlightMax = 256;  // Parcels in flight to one node; enough to cross an ocean.
 constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
 constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
@@ -182,7 +174,7 @@ Task<bool> Replicator::round() {
         if (window.in_flight >= kInFlightMax || window.bytes >= kInFlightBytesMax) {
             continue;
         }
-        const time::MonoTime now = parts_.world.mono_now();
+        const MonoTime now = parts_.world.mono_now();
         const auto is_standby = [this](GroupId each) { return targets_.at(each).is_standby; };
         const bool hurries = window.in_flight == 0 && std::ranges::any_of(followers, is_standby);
         if (now < window.sent_at + kGather && !hurries) {
@@ -221,10 +213,10 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
         if (!part || target == targets_.end()) {
             continue;
         }
-        const std::optional<time::Hlc> last = add_promises(*part);
+        const std::optional<Hlc> last = add_promises(*part);
         const bool says_something = target->second.asks || part->what.until > part->what.after ||
                                     part->acknowledged > target->second.acknowledged;
-        const time::MonoTime now = parts_.world.mono_now();
+        const MonoTime now = parts_.world.mono_now();
         if (!says_something &&
             now.time_since_epoch() / kQuiet == target->second.said_at.time_since_epoch() / kQuiet) {
             continue;
@@ -314,7 +306,7 @@ Task<std::optional<Part>> Replicator::next_part(GroupId follower, std::size_t by
 
 // Adds what the home can promise about a part. If the part ends where the log does, returns the
 // stamp of the last write.
-std::optional<time::Hlc> Replicator::add_promises(Part& part) {
+std::optional<Hlc> Replicator::add_promises(Part& part) {
     CHECK(part.what.entries.size() == part.what.until - part.what.after);
     const GroupId source = part.what.source;
     const partition::StoreMachine* const machine = parts_.store.find(source);
@@ -328,7 +320,7 @@ std::optional<time::Hlc> Replicator::add_promises(Part& part) {
     }
     const auto acknowledged = parts_.partitions.standbys.acknowledged_for(source, part.group);
     part.asks_permission = acknowledged.has_value();
-    part.acknowledged = acknowledged.value_or(time::Hlc{});
+    part.acknowledged = acknowledged.value_or(Hlc{});
     const bool is_last = record.mark.at.index == part.what.until;
     // After a start on an old disk, the branch may have other writes up to the same position. A
     // part without writes does not show that, so the branch would believe that it has all of ours,
@@ -433,12 +425,12 @@ void Replicator::note_progress(const Sent& sent, const BranchStatus& standing, T
         return;  // It may be in the home's region, and is dropped when the home is lost.
     }
     parts_.partitions.standbys.take_receipt(
-        sent.source, {.epoch = sent.epoch,
-                      .follower = sent.group,
-                      .region = branch->region,
-                      .newest = standing.newest,
-                      .permits_until = standing.permits ? sent.at + partition::kStandbyPermission
-                                                        : time::MonoTime{}});
+        sent.source,
+        {.epoch = sent.epoch,
+         .follower = sent.group,
+         .region = branch->region,
+         .newest = standing.newest,
+         .permits_until = standing.permits ? sent.at + partition::kStandbyPermission : MonoTime{}});
     if (target.is_standby && standing.taken != target.has) {
         wake();  // Reads in the other regions wait to hear of it.
     }

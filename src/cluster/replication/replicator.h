@@ -16,9 +16,6 @@
 // Each receipt is also checked against the home's own log (history.h).
 #pragma once
 
-#include <map>
-#include <optional>
-
 #include "replication/active/exchange.h"
 #include "replication/anti_entropy.h"
 #include "replication/history.h"
@@ -37,10 +34,9 @@ public:
     Task<void> run();
 
     // Returns the progress of a branch whose home is led here; nullopt for any other.
-    [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower) const;
+    [[nodiscard]] std::optional<partition::Progress> progress_of(GroupId follower) const;
     // The same, as if the branch had taken back its writes above `cut`; nullopt if that is unknown.
-    [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower,
-                                                                 time::Hlc cut) const;
+    [[nodiscard]] std::optional<partition::Progress> progress_of(GroupId follower, Hlc cut) const;
 
     [[nodiscard]] const Exchange& exchange() const { return exchange_; }
     [[nodiscard]] AntiEntropy& anti_entropy() { return anti_entropy_; }
@@ -48,21 +44,21 @@ public:
 private:
     // Replication to one branch, since this node became the leader of its home.
     struct Target {
-        base::GroupId source;
+        GroupId source;
         std::uint64_t term = 0;
         std::uint64_t life = 0;
         std::uint64_t epoch = 0;
-        time::MonoTime current_at{};  // See partition::Progress.
+        MonoTime current_at{};  // See partition::Progress.
         bool caught_up = false;
-        time::Hlc closed;
+        Hlc closed;
         bool is_standby = false;
         bool is_twin =
-            false;  // It gets the log as a branch does, but its receipts protect nothing.
-        time::MonoTime heard_at{};  // Of its last receipt that agreed with the log, or its copy.
-        time::Hlc acknowledged;     // As last sent to the branch.
-        base::NodeId leader;        // The branch's leader; 0: not known.
-        base::NodeId refused;  // A node that denies leading the branch, though others say it does.
-        base::NodeId led_by;   // The leader that `refused` named instead.
+            false;            // It gets the log as a branch does, but its receipts protect nothing.
+        MonoTime heard_at{};  // Of its last receipt that agreed with the log, or its copy.
+        Hlc acknowledged;     // As last sent to the branch.
+        NodeId leader;        // The branch's leader; 0: not known.
+        NodeId refused;       // A node that denies leading the branch, though others say it does.
+        NodeId led_by;        // The leader that `refused` named instead.
         std::optional<std::uint64_t> has;    // The branch's durable position, as last reported.
         std::optional<std::uint64_t> taken;  // The entries after this must stay in the log.
         std::optional<std::uint64_t> sent;  // Sent up to here. nullopt: ask first. 0: needs a copy.
@@ -71,49 +67,49 @@ private:
         // After a copy, the log is kept whatever it costs while the branch lags by no more entries
         // than this. It is 0 once the branch has caught up, or has fallen further behind.
         std::uint64_t pinned_lag_max = 0;
-        std::uint64_t round = 0;   // Grows when `sent` is reset, which voids the parts in flight.
-        time::MonoTime again{};    // Send nothing before this time.
-        time::MonoTime said_at{};  // When the last part was sent.
+        std::uint64_t round = 0;  // Grows when `sent` is reset, which voids the parts in flight.
+        MonoTime again{};         // Send nothing before this time.
+        MonoTime said_at{};       // When the last part was sent.
     };
     struct Window {  // The traffic to one node.
         int in_flight = 0;
         std::size_t bytes = 0;  // Bytes in flight.
-        time::MonoTime sent_at{};
+        MonoTime sent_at{};
         Moment said;
-        time::MonoTime heard_at{};  // When `said` arrived.
+        MonoTime heard_at{};  // When `said` arrived.
     };
     struct Sent {  // A part in flight, remembered for its receipt.
-        base::NodeId to;
-        base::GroupId group;
-        base::GroupId source;
+        NodeId to;
+        GroupId group;
+        GroupId source;
         std::uint64_t until = 0;
         std::uint64_t round = 0;
         std::uint64_t epoch = 0;
-        time::MonoTime at{};
-        std::optional<time::Hlc> last;  // Set if nothing more was committed then: the last write.
-        time::Hlc closed;
+        MonoTime at{};
+        std::optional<Hlc> last;  // Set if nothing more was committed then: the last write.
+        Hlc closed;
     };
 
     // receive.cc
     Task<Result<Bytes>> serve(Bytes parcel);
     Task<Result<partition::BranchStatus>> take_part(Part part, Moment echo);
-    [[nodiscard]] NotTaken not_taken(base::GroupId group) const;
+    [[nodiscard]] NotTaken not_taken(GroupId group) const;
     Task<Result<Bytes>> serve_copy(Bytes piece);
 
     // replicator.cc
     Task<bool> round();
     Task<Result<void>> something_new();
     void wake();
-    [[nodiscard]] std::map<world::Address, std::vector<base::GroupId>> due();
-    void find_leader(base::GroupId follower, Target& target) const;
+    [[nodiscard]] std::map<world::Address, std::vector<GroupId>> due();
+    void find_leader(GroupId follower, Target& target) const;
     struct Packed {
         Parcel parcel;
         std::vector<Sent> sent;  // One for each part.
         std::size_t bytes = 0;
     };
-    Task<std::vector<Packed>> pack(world::Address at, const std::vector<base::GroupId>& followers);
-    Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
-    [[nodiscard]] std::optional<time::Hlc> add_promises(Part& part);
+    Task<std::vector<Packed>> pack(world::Address at, const std::vector<GroupId>& followers);
+    Task<std::optional<Part>> next_part(GroupId follower, std::size_t bytes_max);
+    [[nodiscard]] std::optional<Hlc> add_promises(Part& part);
     Task<void> deliver(world::Address at, Packed packed);
     void take(const Sent& sent, const Taken& taken);
     void note_progress(const Sent& sent, const partition::BranchStatus& standing, Target& target);
@@ -122,13 +118,13 @@ private:
 
     // copy.cc
     void begin_copies();
-    Task<void> copy(base::GroupId follower, Target began);
-    Task<Result<std::uint64_t>> copy_all(base::GroupId follower, const Target& began);
+    Task<void> copy(GroupId follower, Target began);
+    Task<Result<std::uint64_t>> copy_all(GroupId follower, const Target& began);
     Task<Result<void>> send(Piece piece);
 
     Parts parts_;
-    std::map<base::GroupId, Target> targets_;             // By the group that follows.
-    std::map<base::GroupId, PositionHistory> histories_;  // By the home.
+    std::map<GroupId, Target> targets_;             // By the group that follows.
+    std::map<GroupId, PositionHistory> histories_;  // By the home.
     std::map<world::Address, Window> windows_;
     int copying_ = 0;
     HistoryCheck history_;

@@ -33,9 +33,9 @@ public:
 
 private:
     static Task<void> replicate(Reactor& here) {
-        const auto leader_of = [&here](base::GroupId group) {
+        const auto leader_of = [&here](GroupId group) {
             const directory::Branch* const branch = here.directory().find(group);
-            return branch == nullptr ? base::NodeId{1} : branch->replicas.begin()->second.node;
+            return branch == nullptr ? NodeId{1} : branch->replicas.begin()->second.node;
         };
         Replicator replicator({here.world, here.calls, here.host, here.partitions.replicas.store(),
                                here.partitions, here.clock, here.directory, leader_of});

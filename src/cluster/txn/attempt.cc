@@ -1,26 +1,18 @@
 // Steps 3 and 4 of an attempt, and its calls to owners.
 #include "txn/attempt.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 
 namespace distkv::txn {
 
-using model::SlotId;
 using partition::TxnReply;
 
 namespace {
 
 // An owner that has not answered by then counts as silent. A prepare waits for the standbys too.
-constexpr time::Duration kFetchTimeout = std::chrono::milliseconds(1500);
-constexpr time::Duration kPrepareTimeout = std::chrono::seconds(4);
+constexpr Duration kFetchTimeout = std::chrono::milliseconds(1500);
+constexpr Duration kPrepareTimeout = std::chrono::seconds(4);
 
 bool is_refusal(Errc code) {
     return code == Errc::kInvalid || code == Errc::kFull || code == Errc::kNotFound;
@@ -191,10 +183,10 @@ Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner
     if (prepare.intent->bytes() > partition::kIntentBytesMax) {
         return base::fail(
             Errc::kInvalid,
-            fmt::format("the transaction is too large: it writes {} bytes to a partition other "
-                        "than that of its first key, and at most {} are allowed; split it, or give "
-                        "its keys the same {{hash tag}}",
-                        prepare.intent->bytes(), partition::kIntentBytesMax));
+            "the transaction is too large: it writes {} bytes to a partition other "
+            "than that of its first key, and at most {} are allowed; split it, or give "
+            "its keys the same {{hash tag}}",
+            prepare.intent->bytes(), partition::kIntentBytesMax);
     }
     return prepare;
 }
@@ -257,7 +249,7 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
 Task<Result<void>> Attempt::await_decision() {
     CHECK(decision_.has_value());
     using model::WriteLevel;
-    const time::MonoTime began = parts_.world.mono_now();
+    const MonoTime began = parts_.world.mono_now();
     const model::Context context{.write_level = MUTANT(txn_skips_the_standbys) ? WriteLevel::kQuorum
                                                 : is_strong_ ? WriteLevel::kStrong
                                                              : WriteLevel::kKeyspace};
@@ -282,8 +274,8 @@ Task<Result<void>> Attempt::await_decision() {
 }
 
 Task<Result<void>> Attempt::await_true_time() {
-    const time::MonoTime began = parts_.world.mono_now();
-    const time::Hlc at = decision_ ? decision_->at : shown_;
+    const MonoTime began = parts_.world.mono_now();
+    const Hlc at = decision_ ? decision_->at : shown_;
     if (const auto passed = co_await parts_.partitions.replicas.commit_wait().await(at); !passed) {
         co_return base::fail(Errc::kUnknown, passed.error().detail);
     }
@@ -324,7 +316,7 @@ Attempt::Owner& Attempt::owner_at(SlotId partition) {
 
 // The first failure ends all calls, so that the locks are freed at once.
 Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
-    const time::MonoTime began = parts_.world.mono_now();
+    const MonoTime began = parts_.world.mono_now();
     has_prepared_ = has_prepared_ || kind == model::StepKind::kPrepared;
     if (owners.size() == 1) {
         co_await ask(*owners.front());
@@ -354,7 +346,7 @@ Task<void> Attempt::ask(Owner& owner) {
     auto* const fetch = std::get_if<partition::Fetch>(&owner.call.step);
     const bool is_primary = owner.call.slot == primary_;
     do {
-        const time::MonoTime now = parts_.world.mono_now();
+        const MonoTime now = parts_.world.mono_now();
         const auto is_given_up = [now](const Member* member) { return member->is_given_up(now); };
         if (fetch != nullptr && std::ranges::all_of(convoy(), is_given_up)) {
             co_return fail_here({Errc::kRetry, "its client has gone"});
@@ -393,7 +385,7 @@ void Attempt::fail(Failure failure) {
 }
 
 // No decision is appended, so the outcome is known, whatever became of the call that failed.
-void Attempt::fail_here(base::Error error) {
+void Attempt::fail_here(Error error) {
     if (is_refusal(error.code)) {
         fail({Failure::Kind::kRefusal, std::move(error)});
     } else {
@@ -402,7 +394,7 @@ void Attempt::fail_here(base::Error error) {
     }
 }
 
-void Attempt::explain(time::MonoTime began, model::Step step) {
+void Attempt::explain(MonoTime began, model::Step step) {
     step.node = parts_.world.node();
     step.group = group_;
     step.span = model::Span::of(began, parts_.world.mono_now());

@@ -9,11 +9,6 @@
 // An attempt that changes nothing ends after step 3, which the primary takes too.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "txn/member.h"
 #include "txn/parts.h"
 #include "txn/run.h"
@@ -30,8 +25,8 @@ struct Failure {
         kPrimary,   // This node cannot go on with it.
     };
     Kind kind = Kind::kPrimary;
-    base::Error error;
-    model::SlotId slot = {};
+    Error error;
+    SlotId slot = {};
 };
 
 class Attempt {
@@ -40,9 +35,9 @@ public:
         partition::AttemptId id;
         std::vector<Member*> convoy;               // Oldest first.
         std::vector<model::SlotRange> partitions;  // Of the keyspace, ascending.
-        std::vector<model::SlotId> silent;         // The first slots of some of them.
+        std::vector<SlotId> silent;                // The first slots of some of them.
         // Takes a member that has left the convoy, with the error to answer if it cannot wait.
-        std::function<void(Member&, std::optional<base::Error>)> leave;
+        std::function<void(Member&, std::optional<Error>)> leave;
     };
     Attempt(const Parts& parts, Counts& counts, Options options);
 
@@ -85,59 +80,58 @@ private:
     Task<void> evaluate();
     Result<void> follow_true_time();
     bool run_convoy();
-    [[nodiscard]] std::optional<base::Error> silence_among_missing() const;
+    [[nodiscard]] std::optional<Error> silence_among_missing() const;
     void cut_convoy(std::size_t size);
     Task<void> fetch(WantedKeys wanted);
-    [[nodiscard]] time::Hlc latest_here() const;
-    Result<void> raise_floor(time::Hlc floor, time::Hlc now,
-                             std::optional<model::SlotId> partition);
+    [[nodiscard]] Hlc latest_here() const;
+    Result<void> raise_floor(Hlc floor, Hlc now, std::optional<SlotId> partition);
     Result<void> take(Owner& owner);
 
     // attempt.cc
-    Result<std::map<model::SlotId, Share>> take_shares(bool with_changes);
-    Task<void> confirm(std::map<model::SlotId, Share> shares);
+    Result<std::map<SlotId, Share>> take_shares(bool with_changes);
+    Task<void> confirm(std::map<SlotId, Share> shares);
     Task<void> confirm_refusal();
-    Task<void> commit(std::map<model::SlotId, Share> shares);
+    Task<void> commit(std::map<SlotId, Share> shares);
     Result<partition::Prepare> prepare_for(Share& share, const Owner& owner);
     void describe(partition::Outcome& changes) const;
     [[nodiscard]] bool needs_entry() const;
     [[nodiscard]] bool needs_room() const;
 
-    [[nodiscard]] model::SlotId partition_of(model::SlotId slot) const;
-    Owner& owner_at(model::SlotId partition);
+    [[nodiscard]] SlotId partition_of(SlotId slot) const;
+    Owner& owner_at(SlotId partition);
     Task<void> ask_all(std::vector<Owner*> owners, model::StepKind kind);
     Task<void> ask(Owner& owner);
     void fail(Failure failure);
-    void fail_here(base::Error error);
-    void explain(time::MonoTime began, model::Step step);
+    void fail_here(Error error);
+    void explain(MonoTime began, model::Step step);
 
     const Parts& parts_;
     Counts& counts_;
     Options options_;
-    time::MonoTime began_ = parts_.world.mono_now();
+    MonoTime began_ = parts_.world.mono_now();
     // These five are those of the oldest request, even if it leaves.
-    base::GroupId group_;
-    model::KeyspaceId keyspace_;
+    GroupId group_;
+    KeyspaceId keyspace_;
     std::uint64_t policy_version_;
-    time::Hlc age_;
-    model::SlotId primary_;  // The first slot of the primary's partition.
+    Hlc age_;
+    SlotId primary_;  // The first slot of the primary's partition.
     bool is_large_ = convoy().front()->is_large;
     bool is_strong_ = false;
     bool shares_locks_ = true;  // Only if all members do.
     bool has_commit_wait_ = false;
 
-    std::map<model::SlotId, Owner> owners_;  // All that were asked, the primary too.
+    std::map<SlotId, Owner> owners_;  // All that were asked, the primary too.
     FetchedKeys fetched_;
     std::uint64_t rounds_ = 0;
-    time::Hlc floor_;   // The highest of the owners and the sessions.
+    Hlc floor_;         // The highest of the owners and the sessions.
     Run::Start start_;  // Its time changes only to reach an expiry, so that runs are alike.
     std::unique_ptr<Run> run_;
-    std::optional<std::map<model::SlotId, Share>> shares_;  // A large run makes them in steps.
+    std::optional<std::map<SlotId, Share>> shares_;  // A large run makes them in steps.
     std::vector<Result<model::Reply>> replies_;
     bool has_stalled_ = false;  // The last request that ran has failed, after a long time.
 
     bool has_prepared_ = false;  // Step 3 has begun.
-    time::Hlc shown_;            // No write that the replies show is later.
+    Hlc shown_;                  // No write that the replies show is later.
 
     std::optional<Failure> failure_;  // The first one.
     std::optional<partition::Decision> decision_;

@@ -1,8 +1,5 @@
 #include "txn/driver.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "commands/coordination/guard.h"
 #include "commands/coordination/sagas.h"
 #include "commands/table.h"
@@ -10,7 +7,6 @@
 
 namespace distkv::txn {
 
-using base::GroupId;
 using model::Reply;
 using model::Request;
 
@@ -20,8 +16,8 @@ constexpr std::size_t kConvoyMax = 256;
 constexpr std::size_t kConvoyBytesMax = std::size_t{1} << 20;  // Or one larger request.
 constexpr std::size_t kConvoyBytesOfOp = 256;  // At least. So a run does not stall the node.
 constexpr std::uint64_t kLargeAtOnceMax = 4;
-constexpr time::Duration kResultKeptFor = std::chrono::seconds(2);
-constexpr time::Duration kProbeTimeout = std::chrono::seconds(1);
+constexpr Duration kResultKeptFor = std::chrono::seconds(2);
+constexpr Duration kProbeTimeout = std::chrono::seconds(1);
 
 std::size_t bytes_of(const Request& request) {
     std::size_t bytes = 0;
@@ -64,7 +60,7 @@ bool is_alone(const Member& member) {
 
 // A large write outlasts the first call of its coordinator, which then takes any error for an
 // unknown outcome. An error in a reply that the log has is certain.
-bool must_log(const Member& member, const base::Error& error) {
+bool must_log(const Member& member, const Error& error) {
     const Request& request = member.request;
     return member.is_large && !member.lists_keys && error.code == Errc::kInvalid &&
            request.is_repeated && request.ops.size() == 1 && request.watched.empty() &&
@@ -118,7 +114,7 @@ Driver::~Driver() {
 // The past does not change, so it needs no locks.
 Task<Driver::Driven> Driver::read_past(const Request& request) {
     const auto budget = time::Budget::starting(parts_.world.mono_now(), time::kDefaultTimeout);
-    for (time::Hlc as_of = *request.context.as_of;;) {
+    for (Hlc as_of = *request.context.as_of;;) {
         Snapshot snapshot(parts_, request.context.keyspace, as_of);
         Result<Reply> reply = co_await snapshot.run(request.ops, budget);
         if (!snapshot.moved_to()) {
@@ -160,7 +156,7 @@ Result<Member*> Driver::join(GroupId primary, const Request& request, bool is_la
     if (const auto found = members_.find(id); found != members_.end()) {
         Member& member = *found->second;
         if (member.primary != primary || (member.result && !member.is_kept)) {
-            return base::fail(Errc::kUnknown, "an earlier call of the request is ending");
+            return fail(Errc::kUnknown, "an earlier call of the request is ending");
         }
         member.request.is_repeated = request.writes();
         return &member;
@@ -288,10 +284,10 @@ std::vector<Member*> Driver::take_convoy(Line& line) {
         }
         line.erase(line.begin());
         if (member.is_given_up(parts_.world.mono_now())) {
-            settle(member, base::fail(Errc::kRetry, "its client has gone"));
+            settle(member, fail(Errc::kRetry, "its client has gone"));
         } else if (member.request.writes() &&
                    parts_.partitions.participant.has_run(member.primary, member.request.id)) {
-            settle(member, base::fail(Errc::kUnknown, "another call of the request has run"));
+            settle(member, fail(Errc::kUnknown, "another call of the request has run"));
         } else {
             convoy.push_back(&member);
         }
@@ -300,7 +296,7 @@ std::vector<Member*> Driver::take_convoy(Line& line) {
 }
 
 Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*>& convoy) {
-    const model::KeyspaceId keyspace = convoy.front()->request.context.keyspace;
+    const KeyspaceId keyspace = convoy.front()->request.context.keyspace;
     const auto id = TRY(new_id());
     auto partitions = TRY(parts_.coordinator.partitions_of(keyspace));
     Attempt::Options options{.id = id, .convoy = convoy, .partitions = std::move(partitions)};
@@ -309,7 +305,7 @@ Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*
             options.silent.push_back(slot);
         }
     }
-    options.leave = [this](Member& member, std::optional<base::Error> error) {
+    options.leave = [this](Member& member, std::optional<Error> error) {
         error ? settle(member, std::unexpected(*std::move(error))) : enqueue(member);
     };
     ++counts_.attempts;

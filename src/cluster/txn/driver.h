@@ -5,11 +5,6 @@
 // share one attempt (attempt.h). So a hot key is locked once for many requests.
 #pragma once
 
-#include <map>
-#include <memory>
-#include <set>
-#include <utility>
-
 #include "txn/attempt.h"
 #include "txn/finisher.h"
 
@@ -31,15 +26,15 @@ public:
 
 private:
     class Caller;
-    using LineName = std::pair<base::GroupId, Bytes>;
+    using LineName = std::pair<GroupId, Bytes>;
     using Line = std::map<std::pair<std::uint64_t, model::ProposalId>, Member*>;  // By age.
-    using Partition = std::pair<model::KeyspaceId, model::SlotId>;
+    using Partition = std::pair<KeyspaceId, SlotId>;
 
     using Drive = partition::LocalReplicas::Drive;
     using Driven = partition::LocalReplicas::Driven;
-    Task<Driven> drive(base::GroupId primary, const model::Request& request, Drive how);
+    Task<Driven> drive(GroupId primary, const model::Request& request, Drive how);
     Task<Driven> read_past(const model::Request& request);
-    Result<Member*> join(base::GroupId primary, const model::Request& request, bool is_large);
+    Result<Member*> join(GroupId primary, const model::Request& request, bool is_large);
     Result<model::ProposalId> new_id();
     void enqueue(Member& member);
     void settle(Member& member, Result<model::Reply> result);

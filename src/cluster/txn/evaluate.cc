@@ -1,9 +1,5 @@
 // Steps 1 and 2 of an attempt.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "commands/coordination/sagas.h"
 #include "model/slot.h"
 #include "partition/write/gone_keys.h"
@@ -13,15 +9,13 @@
 
 namespace distkv::txn {
 
-using model::SlotId;
-
 namespace {
 
 // Each round runs the whole convoy again. After this many, those that still miss cells leave it.
 constexpr std::uint64_t kConvoyRoundsMax = 16;
 // A request that needs more is large, and fetches while it runs.
 constexpr std::uint64_t kRoundsMax = 64;
-constexpr time::Duration kSlowRun = std::chrono::milliseconds(100);
+constexpr Duration kSlowRun = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -64,7 +58,7 @@ Result<void> Attempt::follow_true_time() {
 }
 
 void Attempt::prepare_start() {
-    start_.first.hlc = time::Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
+    start_.first.hlc = Hlc{std::max(floor_, start_.now).end_of_micro().word + 1};
     start_.notified = parts_.partitions.replicas.options().notified();
     start_.feature_level = parts_.partitions.replicas.options().feature_level();
     const auto here = parts_.partitions.replicas.here(group_);
@@ -83,7 +77,7 @@ Result<model::Reply> Attempt::run_member(Member& member) {
         model::Reply reply = TRY(run_->add({.ops = {{member.request.ops[0].key, model::Look{}}}}));
         const std::string& why = member.refusal->detail;
         const bool has_code = !why.empty() && why[0] >= 'A' && why[0] <= 'Z';
-        reply.answers = {{.answer = base::Error{Errc::kInvalid, (has_code ? "" : "ERR ") + why}}};
+        reply.answers = {{.answer = Error{Errc::kInvalid, (has_code ? "" : "ERR ") + why}}};
         return reply;
     }
     const std::size_t missed = fetched_.missing().size();
@@ -102,7 +96,7 @@ bool Attempt::run_convoy() {
     replies_.clear();
     for (std::size_t i = 0; i < convoy().size(); ++i) {
         const bool was_complete = fetched_.missing().empty();
-        const time::MonoTime began = parts_.world.mono_now();
+        const MonoTime began = parts_.world.mono_now();
         replies_.push_back(run_member(*convoy()[i]));
         has_stalled_ = !replies_.back() && !commands::is_failed_step(replies_.back().error()) &&
                        parts_.world.mono_now() - began >= kSlowRun;
@@ -126,13 +120,13 @@ bool Attempt::run_convoy() {
     return true;
 }
 
-std::optional<base::Error> Attempt::silence_among_missing() const {
+std::optional<Error> Attempt::silence_among_missing() const {
     for (auto key = fetched_.missing().begin();
          !options_.silent.empty() && key != fetched_.missing().end(); ++key) {
         const SlotId slot = model::slot_of(key->first);
         if (partition_of(slot) != primary_ &&
             std::ranges::count(options_.silent, partition_of(slot)) > 0) {
-            return base::Error{
+            return Error{
                 Errc::kRetry,
                 fmt::format("the transaction needs the partition of slot {}, which does not answer",
                             slot)};
@@ -172,21 +166,21 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
 }
 
 // If this node's own stamps are ahead of its wall, so is everything that it writes anyway.
-time::Hlc Attempt::latest_here() const {
-    return std::max(time::Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
+Hlc Attempt::latest_here() const {
+    return std::max(Hlc::at(parts_.clock.stamping_wall()), parts_.clock.last());
 }
 
 // Stamps stay ahead for longer than a client would wait, so the refusals here and in take() are
 // final for the coordinator. The client may still try again later.
-Result<void> Attempt::raise_floor(time::Hlc floor, time::Hlc now, std::optional<SlotId> partition) {
+Result<void> Attempt::raise_floor(Hlc floor, Hlc now, std::optional<SlotId> partition) {
     if (floor > now.ahead_by(time::SkewLimits{}.refusal)) {
         return base::fail(
             Errc::kInvalid,
-            fmt::format(
-                "TRYAGAIN {} has timestamps up to {}, but the clock of node {} shows {}; "
-                "wait until then",
-                partition ? fmt::format("the partition of slot {}", *partition) : "a partition",
-                to_string(floor.physical()), parts_.world.node(), to_string(now.physical())));
+
+            "TRYAGAIN {} has timestamps up to {}, but the clock of node {} shows {}; "
+            "wait until then",
+            partition ? fmt::format("the partition of slot {}", *partition) : "a partition",
+            to_string(floor.physical()), parts_.world.node(), to_string(now.physical()));
     }
     floor_ = std::max(floor_, floor);
     return {};
@@ -194,15 +188,15 @@ Result<void> Attempt::raise_floor(time::Hlc floor, time::Hlc now, std::optional<
 
 Result<void> Attempt::take(Owner& owner) {
     partition::Fetched& fetched = owner.reply.fetched;
-    const time::Hlc now = latest_here();
+    const Hlc now = latest_here();
     TRY(raise_floor(fetched.floor, now, owner.call.slot));
     // The commit stamp would carry this node's lead into a partition that does not have it.
     if (parts_.clock.is_ahead() && fetched.floor.ahead_by(clock::kAheadFrom) < now) {
         return base::fail(
             Errc::kInvalid,
-            fmt::format("TRYAGAIN the timestamps of node {} are ahead until {}, so it coordinates "
-                        "no transaction with other nodes; see `distkv cluster status`",
-                        parts_.world.node(), to_string(now.physical())));
+            "TRYAGAIN the timestamps of node {} are ahead until {}, so it coordinates "
+            "no transaction with other nodes; see `distkv cluster status`",
+            parts_.world.node(), to_string(now.physical()));
     }
     if (fetched.floor >= fetched.seen.newest()) {  // Else it has locked nothing new.
         start_.seen.join(fetched.seen);

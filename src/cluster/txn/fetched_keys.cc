@@ -1,11 +1,5 @@
 #include "txn/fetched_keys.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "commands/table.h"
 #include "model/slot.h"
 
@@ -34,19 +28,19 @@ std::size_t bytes_of_key(ByteView name, const KeyState& cells) {
     return bytes;
 }
 
-std::unexpected<base::Error> not_fetched() {
-    return base::fail(Errc::kRetry, "not fetched");
+std::unexpected<Error> not_fetched() {
+    return fail(Errc::kRetry, "not fetched");
 }
 
 }  // namespace
 
-model::SlotId first_slot_of(std::span<const model::SlotRange> partitions, model::SlotId slot) {
+SlotId first_slot_of(std::span<const model::SlotRange> partitions, SlotId slot) {
     return std::prev(std::ranges::upper_bound(partitions, slot, {}, &model::SlotRange::from))->from;
 }
 
-std::map<model::SlotId, WantedKeys> by_partition(std::span<const model::SlotRange> partitions,
-                                                 WantedKeys wanted) {
-    std::map<model::SlotId, WantedKeys> split;
+std::map<SlotId, WantedKeys> by_partition(std::span<const model::SlotRange> partitions,
+                                          WantedKeys wanted) {
+    std::map<SlotId, WantedKeys> split;
     while (!wanted.empty()) {
         auto key = wanted.extract(wanted.begin());
         split[first_slot_of(partitions, model::slot_of(key.key()))].insert(std::move(key));
@@ -194,9 +188,8 @@ Result<void> FetchedKeys::add(std::map<Bytes, FetchedKey> keys) {
         key.cells.is_whole = key.cells.is_whole || sent.is_whole;
     }
     if (bytes_ > bytes_max_) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("the transaction reads more than {} bytes; split it", bytes_max_));
+        return fail(Errc::kInvalid, "the transaction reads more than {} bytes; split it",
+                    bytes_max_);
     }
     return {};
 }

@@ -4,10 +4,6 @@
 // fetches many. Such a run counts for nothing: only one that misses nothing is used.
 #pragma once
 
-#include <map>
-#include <set>
-#include <span>
-
 #include "commands/workspace.h"
 #include "model/request.h"
 #include "partition/txn/messages.h"
@@ -17,9 +13,9 @@ namespace distkv::txn {
 using partition::WantedKeys;
 
 // Both take the slots of a keyspace's partitions, and name a partition by its first slot.
-model::SlotId first_slot_of(std::span<const model::SlotRange> partitions, model::SlotId slot);
-std::map<model::SlotId, WantedKeys> by_partition(std::span<const model::SlotRange> partitions,
-                                                 WantedKeys wanted);
+SlotId first_slot_of(std::span<const model::SlotRange> partitions, SlotId slot);
+std::map<SlotId, WantedKeys> by_partition(std::span<const model::SlotRange> partitions,
+                                          WantedKeys wanted);
 
 class FetchedKeys final : public commands::Source {
 public:
@@ -35,7 +31,7 @@ public:
                                                    const partition::ElementName& element) = 0;
         // May fetch that at once. Else it counts as missing.
         virtual Result<void> miss(const model::KeyName& name, partition::Wanted wanted) = 0;
-        virtual Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) = 0;
+        virtual Result<commands::ListedKeys> list_keys(SlotId from, std::uint64_t count) = 0;
         virtual Result<commands::CountedKeys> count_keys() = 0;
         virtual lua::Interpreter& interpreter() = 0;
 
@@ -76,8 +72,8 @@ public:
     Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                          crdt::KeyState& into) override;
     [[nodiscard]] bool is_complete() const override { return missing_.empty(); }
-    [[nodiscard]] time::Hlc last_gone(ByteView key) const override { return at(key).last_gone; }
-    Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override {
+    [[nodiscard]] Hlc last_gone(ByteView key) const override { return at(key).last_gone; }
+    Result<commands::ListedKeys> list_keys(SlotId from, std::uint64_t count) override {
         return lists_ ? waits_->list_keys(from, count) : refuse_listing();
     }
     Result<commands::CountedKeys> count_keys() override {
@@ -104,7 +100,7 @@ private:
     const partition::FetchedKey* want(ByteView key);
     // Whether the next fetch has room for that many more bytes. If so, they are counted.
     bool has_room(std::size_t bytes);
-    std::unexpected<base::Error> refuse_listing() {
+    std::unexpected<Error> refuse_listing() {
         has_refused_listing_ = true;
         return commands::cannot_list_keys();
     }

@@ -1,22 +1,17 @@
 #include "txn/finisher.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::txn {
 
-using base::GroupId;
 using partition::Decision;
 using partition::TxnCall;
 using partition::TxnReply;
 
 namespace {
 
-constexpr time::Duration kRoundEvery = std::chrono::milliseconds(500);
-constexpr time::Duration kFinishTimeout = std::chrono::seconds(3);  // A later round tries again.
+constexpr Duration kRoundEvery = std::chrono::milliseconds(500);
+constexpr Duration kFinishTimeout = std::chrono::seconds(3);  // A later round tries again.
 
 }  // namespace
 
@@ -38,7 +33,7 @@ bool Finisher::is_due(const Name& name) {
     const auto [place, is_new] = known_.try_emplace(name);
     Known& known = place->second;
     known.seen_in = round_;
-    const bool is_due = !is_new && !known.is_busy && known.finished_at == time::Hlc{};
+    const bool is_due = !is_new && !known.is_busy && known.finished_at == Hlc{};
     known.is_busy = known.is_busy || is_due;
     return is_due;
 }
@@ -61,7 +56,7 @@ void Finisher::look_at(GroupId group) {
         }
     }
     std::vector<partition::AttemptId> finished;
-    time::Hlc finished_at;
+    Hlc finished_at;
     for (const auto& [attempt, decision] : record.transactions.decisions()) {
         here.attempt = attempt;
         if (is_due({group, attempt})) {
@@ -83,7 +78,7 @@ Task<Result<TxnReply>> Finisher::ask(TxnCall call) {
 
 // ---- As a primary
 
-void Finisher::finish(GroupId primary, model::KeyspaceId keyspace, Decision decision) {
+void Finisher::finish(GroupId primary, KeyspaceId keyspace, Decision decision) {
     if (decision.owners.empty()) {
         return;
     }
@@ -112,10 +107,10 @@ Task<void> Finisher::resume(GroupId primary, TxnCall call, Decision decision) {
     co_await finish_owners(primary, call.keyspace, std::move(decision));
 }
 
-Task<void> Finisher::finish_owners(GroupId primary, model::KeyspaceId keyspace, Decision decision) {
+Task<void> Finisher::finish_owners(GroupId primary, KeyspaceId keyspace, Decision decision) {
     std::size_t left = decision.owners.size();
-    time::Hlc finished_at = decision.at;
-    const auto finish_at = [&](model::SlotId owner) -> Task<void> {
+    Hlc finished_at = decision.at;
+    const auto finish_at = [&](SlotId owner) -> Task<void> {
         const Result<TxnReply> reply = co_await ask({.keyspace = keyspace,
                                                      .slot = owner,
                                                      .attempt = decision.attempt,
@@ -127,14 +122,14 @@ Task<void> Finisher::finish_owners(GroupId primary, model::KeyspaceId keyspace, 
         }
     };
     world::Scope calls(parts_.world.scheduler());
-    for (const model::SlotId owner : decision.owners) {
+    for (const SlotId owner : decision.owners) {
         calls.spawn("finish_owner", finish_at(owner));
     }
     co_await calls.join();
     Known& known = known_.at({primary, decision.attempt});
     CHECK(known.is_busy, "one task at a time works on a decision");
     known.is_busy = false;
-    known.finished_at = left == 0 ? finished_at : time::Hlc{};
+    known.finished_at = left == 0 ? finished_at : Hlc{};
 }
 
 // ---- Attempts that have failed
@@ -149,7 +144,7 @@ void Finisher::abort(std::vector<TxnCall> calls) {
 }
 
 // If the attempt has committed, its primary sends the finish.
-Task<void> Finisher::inquire(GroupId owner, TxnCall here, model::SlotId primary) {
+Task<void> Finisher::inquire(GroupId owner, TxnCall here, SlotId primary) {
     const Result<TxnReply> reply = co_await ask({.keyspace = here.keyspace,
                                                  .slot = primary,
                                                  .attempt = here.attempt,

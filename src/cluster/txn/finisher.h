@@ -4,10 +4,6 @@
 // owner, it asks the primary about an intent that stays, and aborts it if the attempt has failed.
 #pragma once
 
-#include <map>
-#include <utility>
-#include <vector>
-
 #include "txn/parts.h"
 #include "world/scope.h"
 
@@ -21,25 +17,24 @@ public:
     Task<void> run();
 
     // Begins step 5. The standbys must have the decision.
-    void finish(base::GroupId primary, model::KeyspaceId keyspace, partition::Decision decision);
+    void finish(GroupId primary, KeyspaceId keyspace, partition::Decision decision);
     // Tells owners that an attempt has failed. Those that miss it find out by themselves.
     void abort(std::vector<partition::TxnCall> calls);
 
 private:
-    using Name = std::pair<base::GroupId, partition::AttemptId>;  // Of an intent or a decision.
+    using Name = std::pair<GroupId, partition::AttemptId>;  // Of an intent or a decision.
     struct Known {
         bool is_busy = false;       // A task works on it.
-        time::Hlc finished_at;      // Not 0: every owner of the decision has finished by then.
+        Hlc finished_at;            // Not 0: every owner of the decision has finished by then.
         std::uint64_t seen_in = 0;  // The last round that found it.
     };
 
-    void look_at(base::GroupId group);
+    void look_at(GroupId group);
     // Returns whether a task should begin on it: it has stayed for a round, and none is running.
     bool is_due(const Name& name);
-    Task<void> resume(base::GroupId primary, partition::TxnCall call, partition::Decision decision);
-    Task<void> finish_owners(base::GroupId primary, model::KeyspaceId keyspace,
-                             partition::Decision decision);
-    Task<void> inquire(base::GroupId owner, partition::TxnCall here, model::SlotId primary);
+    Task<void> resume(GroupId primary, partition::TxnCall call, partition::Decision decision);
+    Task<void> finish_owners(GroupId primary, KeyspaceId keyspace, partition::Decision decision);
+    Task<void> inquire(GroupId owner, partition::TxnCall here, SlotId primary);
     Task<Result<partition::TxnReply>> ask(partition::TxnCall call);
 
     const Parts& parts_;

@@ -1,10 +1,5 @@
 #include "txn/key_pages.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-#include "base/limits.h"
 #include "crdt/liveness.h"
 #include "model/slot.h"
 #include "partition/state/entry.h"
@@ -12,7 +7,6 @@
 namespace distkv::txn {
 
 using commands::Workspace;
-using model::SlotId;
 
 namespace {
 

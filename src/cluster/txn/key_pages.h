@@ -7,11 +7,6 @@
 // has locked or written override them.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "model/scan.h"
 #include "txn/fetched_keys.h"
 
@@ -28,8 +23,7 @@ public:
         : locked_(locked), fetches_(std::move(fetches)) {}
 
     // As those of commands::Source, for the run that has this workspace.
-    Result<commands::ListedKeys> list(commands::Workspace& run, model::SlotId from,
-                                      std::uint64_t count);
+    Result<commands::ListedKeys> list(commands::Workspace& run, SlotId from, std::uint64_t count);
     Result<commands::CountedKeys> count(commands::Workspace& run);
 
     // Returns whether the run's lists agree with all keys that are locked now. They may not if it
@@ -41,12 +35,12 @@ public:
 
 private:
     Result<void> add_locked(commands::Workspace& run);
-    Result<void> fetch(commands::Workspace& run, model::SlotId from, std::uint64_t count);
+    Result<void> fetch(commands::Workspace& run, SlotId from, std::uint64_t count);
 
     const FetchedKeys& locked_;
     Fetches fetches_;
     // A locked key is here even if it is missing, because the run may create it.
-    std::map<model::SlotId, std::map<Bytes, crdt::Type>> names_;
+    std::map<SlotId, std::map<Bytes, crdt::Type>> names_;
     std::vector<bool> is_fetched_ = std::vector<bool>(model::kSlots);
     std::uint64_t fetched_names_ = 0;
     std::size_t fetched_bytes_ = 0;

@@ -93,8 +93,8 @@ TEST_F(PagedLists, LackAKeyThatWasGoneWhenItWasLocked) {
 }
 
 TEST_F(PagedLists, AreOlderThanTheWritesThatRestOnThem) {
-    const time::Hlc ahead = at(home_of("c")).clock.stamp_now().value().ahead_by(1s);
-    const time::Hlc listed =
+    const Hlc ahead = at(home_of("c")).clock.stamp_now().value().ahead_by(1s);
+    const Hlc listed =
         await(send(kOutsider, ops_of("SET c 1"), {.context = {.seen = ahead}})).value().at;
     const model::Reply reply = await(send("SET a 1, DBSIZE")).value();
     EXPECT_EQ(text_of(reply), "- :2\r\n");

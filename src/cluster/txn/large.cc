@@ -5,10 +5,7 @@
 // A run can also wait for a cell that it misses. But the stamps of a write must be above those of
 // all its keys, and a script finds its keys only as it goes. So a *scout* runs first, with stamps
 // far ahead, only to lock them. A request that only reads has no stamps, and its scout counts.
-#include <algorithm>
-#include <functional>
 
-#include "base/mutant.h"
 #include "partition/write/ticks.h"
 #include "txn/attempt.h"
 #include "txn/key_pages.h"
@@ -32,10 +29,10 @@ constexpr std::size_t kPageBytesOfName = kPageBytes / 512;  // At least.
 // this many runs, each cell evidently names the next, and the run waits for it.
 constexpr std::uint64_t kGuessingRunsMax = 12;
 
-constexpr time::Duration kScoutsAhead = std::chrono::hours(1);
+constexpr Duration kScoutsAhead = std::chrono::hours(1);
 
 // The attempt holds its locks while it waits for a list of keys. Its coordinator tries again.
-constexpr time::Duration kListingTimeout = std::chrono::seconds(4);
+constexpr Duration kListingTimeout = std::chrono::seconds(4);
 
 WantedKeys take_page(WantedKeys& all) {
     WantedKeys page;
@@ -63,7 +60,7 @@ WantedKeys take_page(WantedKeys& all) {
 // Another thread would not help: the allocator hands each block back to the reactor, which then
 // takes in all of them at once.
 template <class Keys, class ElementsOf>
-Task<void> free_in_steps(world::World& world, Keys keys, ElementsOf elements_of) {
+Task<void> free_in_steps(World& world, Keys keys, ElementsOf elements_of) {
     for (std::uint64_t freed = 1; !keys.empty(); ++freed) {
         if (auto& elements = std::invoke(elements_of, keys.begin()->second); elements.empty()) {
             keys.erase(keys.begin());
@@ -97,7 +94,7 @@ public:
         Result<model::Reply>& reply = attempt_.replies_.front();
         work_ = 0;
         attempt_.shares_ = TRY(attempt_.take_shares(reply && request_.writes()));
-        const time::Hlc first = attempt_.start_.first.hlc;
+        const Hlc first = attempt_.start_.first.hlc;
         const bool stays =
             is_scout_ || TRY(partition::stays_in_tick(first, attempt_.run_->last().hlc));
         CHECK(stays, "a run begins with a tick");
@@ -181,7 +178,7 @@ private:
         return spend(kWorkOfFetch);
     }
 
-    Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override {
+    Result<commands::ListedKeys> list_keys(SlotId from, std::uint64_t count) override {
         return pages_.list(attempt_.run_->workspace(), from, count);
     }
     Result<commands::CountedKeys> count_keys() override {
@@ -217,7 +214,7 @@ private:
     // Other scripts run during the pauses of this one.
     lua::Interpreter& interpreter() override { return interpreter_; }
 
-    [[nodiscard]] std::optional<base::GroupId> home_here(const model::KeyName& name) const {
+    [[nodiscard]] std::optional<GroupId> home_here(const model::KeyName& name) const {
         return attempt_.failure_
                    ? std::nullopt
                    : attempt_.parts_.coordinator.led_here(attempt_.keyspace_, name.slot);
@@ -244,7 +241,7 @@ private:
 
     Attempt& attempt_;
     world::Fiber& fiber_;
-    world::World& world_ = attempt_.parts_.world;
+    World& world_ = attempt_.parts_.world;
     const model::Request& request_ = attempt_.convoy().front()->request;
     const std::uint64_t work_of_step_ =
         std::min(kWorkOfStep, attempt_.parts_.partitions.replicas.options().work_at_once);
@@ -293,7 +290,7 @@ void Attempt::free_keys(world::Scope& scope) {
 
 // A fetch of no keys renews the locks. If it fails, a later step finds them lost.
 Task<void> Attempt::keep_locks() {
-    constexpr time::Duration kEvery = partition::kLockLapse / 4;
+    constexpr Duration kEvery = partition::kLockLapse / 4;
     const auto renew = [this](partition::TxnCall call, time::Budget budget) -> Task<void> {
         static_cast<void>(co_await parts_.coordinator.ask_partition(std::move(call), budget));
     };

@@ -2,9 +2,6 @@
 // request ends even if its coordinator asks again. The retry then joins it.
 #pragma once
 
-#include <optional>
-#include <utility>
-
 #include "coordinator/backoff.h"
 #include "model/request.h"
 #include "txn/fetched_keys.h"
@@ -17,36 +14,36 @@ namespace distkv::txn {
 inline constexpr std::size_t kLargeFromKeys = 1000;
 
 struct Member {
-    Member(world::World& world, base::GroupId group, model::Request asked)
+    Member(World& world, GroupId group, model::Request asked)
         : primary(group),
           request(std::move(asked)),
           backoff(world.rng()),
           answered(world.scheduler()) {}
 
-    base::GroupId primary;
+    GroupId primary;
     // Its id is its age, and a read gets one too. Its context points to nothing of the caller's.
     model::Request request;
     coordinator::Backoff backoff;
     world::Signal answered;
 
     std::optional<model::Explanation> how;  // If the client asked for one.
-    time::MonoTime queued_at{};
-    bool runs_alone = false;             // A convoy with it has failed, and it may be the reason.
-    bool is_large = false;               // It runs alone, and in steps (large.cc).
-    bool may_return = false;             // See partition::LocalReplicas::Drive.
-    bool lists_keys = false;             // And so it is returned.
-    std::optional<base::Error> refusal;  // If set, its next attempt only logs this as its answer.
+    MonoTime queued_at{};
+    bool runs_alone = false;       // A convoy with it has failed, and it may be the reason.
+    bool is_large = false;         // It runs alone, and in steps (large.cc).
+    bool may_return = false;       // See partition::LocalReplicas::Drive.
+    bool lists_keys = false;       // And so it is returned.
+    std::optional<Error> refusal;  // If set, its next attempt only logs this as its answer.
     bool shares_locks = !request.writes();
     WantedKeys known;  // What its last attempt had fetched.
 
     int callers = 0;
-    time::MonoTime left_at{};  // When the last caller left.
+    MonoTime left_at{};  // When the last caller left.
     std::optional<Result<model::Reply>> result;
     bool is_taken = false;  // A caller has the result.
     bool is_kept = false;   // The result waits for a retry, which takes it without waiting.
 
     // A coordinator that still wants the answer is back within its longest pause.
-    [[nodiscard]] bool is_given_up(time::MonoTime now) const {
+    [[nodiscard]] bool is_given_up(MonoTime now) const {
         return callers == 0 && now - left_at > std::chrono::seconds(1);
     }
 };

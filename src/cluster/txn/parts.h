@@ -1,14 +1,12 @@
 // What the classes of this module work with.
 #pragma once
 
-#include <cstdint>
-
 #include "coordinator/coordinator.h"
 
 namespace distkv::txn {
 
 struct Parts {
-    world::World& world;
+    World& world;
     clock::DurableClock& clock;
     partition::Partitions& partitions;
     coordinator::Coordinator& coordinator;

@@ -1,8 +1,5 @@
 #include "txn/run.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "commands/request.h"
 #include "model/scan.h"
 #include "model/slot.h"
@@ -10,14 +7,12 @@
 
 namespace distkv::txn {
 
-using model::SlotId;
-
 // The versions differ from run to run, and are left out.
 std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t before) {
     for (const model::OpReply& each : answers) {
         const model::Reply alone{
             .answers = {{.answer = each.answer, .did_nothing = each.did_nothing}},
-            .at = time::Hlc{before}};
+            .at = Hlc{before}};
         before = model::scan_hash(model::encode(alone));
     }
     return before;
@@ -70,7 +65,7 @@ std::map<SlotId, Share> Run::reads(const PartitionOf& partition_of) {
     std::map<SlotId, Share> shares;
     for (const auto& [name, key] : keys_.keys()) {
         static_cast<void>(keys_.spend(1));  // Only a failed attempt has an error here.
-        time::Hlc& until = shares[partition_of(key.name.slot)].expired_until;
+        Hlc& until = shares[partition_of(key.name.slot)].expired_until;
         until = std::max(until, partition::gone_since(key.header, keys_.now()));
     }
     return shares;

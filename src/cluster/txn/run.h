@@ -1,9 +1,6 @@
 // Step 2: one run of a convoy's requests on what is fetched, in one workspace. Nothing here waits.
 #pragma once
 
-#include <functional>
-#include <map>
-
 #include "model/request.h"
 #include "partition/state/entry.h"
 #include "txn/fetched_keys.h"
@@ -14,7 +11,7 @@ namespace distkv::txn {
 struct Share {
     partition::Outcome changes;
     partition::WrittenKeys keys;
-    time::Hlc expired_until;  // It has found keys expired up to then.
+    Hlc expired_until;  // It has found keys expired up to then.
 };
 
 // Continues Replay::digest with more answers.
@@ -23,13 +20,13 @@ std::uint64_t digest_of(std::span<const model::OpReply> answers, std::uint64_t b
 class Run {
 public:
     struct Start {
-        time::Hlc now;  // Keys expire by this time.
+        Hlc now;  // Keys expire by this time.
         model::Dot first;
         model::VersionVector seen;
         ByteView notified;
         bool has_journal = false;
         bool is_large = false;
-        time::Duration lag = {};  // See Workspace::set_lag().
+        Duration lag = {};  // See Workspace::set_lag().
         std::uint64_t feature_level = model::kFeatureLevelKnown;
 
         bool operator==(const Start&) const = default;
@@ -53,10 +50,9 @@ public:
     [[nodiscard]] model::Dot last() const { return keys_.writer().dot; }
 
     // Both return shares by the first slot of their partition. split() ends the run.
-    using PartitionOf = std::function<model::SlotId(model::SlotId)>;
-    std::map<model::SlotId, Share> reads(const PartitionOf& partition_of);
-    Result<std::map<model::SlotId, Share>> split(const PartitionOf& partition_of,
-                                                 model::SlotId primary);
+    using PartitionOf = std::function<SlotId(SlotId)>;
+    std::map<SlotId, Share> reads(const PartitionOf& partition_of);
+    Result<std::map<SlotId, Share>> split(const PartitionOf& partition_of, SlotId primary);
 
 private:
     FetchedKeys& fetched_;

@@ -1,19 +1,11 @@
 #include "txn/snapshot.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/evaluate.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 #include "world/scope.h"
 
 namespace distkv::txn {
-
-using model::SlotId;
 
 namespace {
 
@@ -28,7 +20,7 @@ model::Op write_of_nothing(ByteView key) {
 
 }  // namespace
 
-Snapshot::Snapshot(const Parts& parts, model::KeyspaceId keyspace, time::Hlc as_of)
+Snapshot::Snapshot(const Parts& parts, KeyspaceId keyspace, Hlc as_of)
     : parts_(parts),
       keyspace_(keyspace),
       as_of_(as_of.end_of_micro()),
@@ -43,7 +35,7 @@ Run::Start Snapshot::start_for(const model::Request& next) const {
     const model::Request& first = writes_.ops.empty() ? next : writes_;
     const auto origin = origins_.find(first_slot_of(partitions_, *first.slot()));
     return {.now = as_of_,
-            .first = {time::Hlc{as_of_.word + 1},
+            .first = {Hlc{as_of_.word + 1},
                       origin == origins_.end() ? model::Origin{{1}, 1} : origin->second},
             .seen = seen_};
 }
@@ -99,11 +91,10 @@ Result<void> Snapshot::note_writes(model::Request request, const model::Reply& r
     writes_.replay->digest = digest_of(reply.answers, writes_.replay->digest);
     if (writes_.ops.size() > base::limits::kCommandElementsMax ||
         written_bytes_ > base::limits::kValueBytesMax) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("the transaction is too large: it may have {} writes, of {} "
-                        "bytes together",
-                        base::limits::kCommandElementsMax, base::limits::kValueBytesMax));
+        return fail(Errc::kInvalid,
+                    "the transaction is too large: it may have {} writes, of {} "
+                    "bytes together",
+                    base::limits::kCommandElementsMax, base::limits::kValueBytesMax);
     }
     return {};
 }
@@ -139,7 +130,7 @@ Task<Result<void>> Snapshot::fetch_from(SlotId partition, WantedKeys keys, time:
     } while (reply.status == partition::TxnReply::Status::kBusy);
     if (reply.status == partition::TxnReply::Status::kLost) {
         moved_to_ = reply.at;
-        co_return base::fail(Errc::kRetry, "the moment is within the timestamps of a request");
+        co_return fail(Errc::kRetry, "the moment is within the timestamps of a request");
     }
     seen_.join(reply.fetched.seen);
     origins_[partition] = reply.fetched.origin;
@@ -150,7 +141,7 @@ Task<Result<void>> Snapshot::fetch_from(SlotId partition, WantedKeys keys, time:
 // A snapshot is serializable by itself, so a transaction that has changed nothing checks nothing.
 // A strong commit promises more: that a second region has what it has found. Its client may be
 // repeating a commit whose outcome it does not know, and have found its own earlier write.
-Task<Result<time::Hlc>> Snapshot::commit(model::Context context, bool checks_reads) {
+Task<Result<Hlc>> Snapshot::commit(model::Context context, bool checks_reads) {
     const bool is_strong = context.write_level == model::WriteLevel::kStrong;
     if (is_strong && writes_.ops.empty() && !fetched_.names().empty()) {
         static_cast<void>(CO_TRY(co_await run(

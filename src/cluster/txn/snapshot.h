@@ -5,10 +5,6 @@
 // effect only if the keys are unchanged since the moment, and each reply is the same.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "txn/parts.h"
 #include "txn/run.h"
 
@@ -17,17 +13,17 @@ namespace distkv::txn {
 class Snapshot {
 public:
     // The moment is the end of the microsecond of `as_of`.
-    Snapshot(const Parts& parts, model::KeyspaceId keyspace, time::Hlc as_of);
+    Snapshot(const Parts& parts, KeyspaceId keyspace, Hlc as_of);
 
     // After an error, it must not be used any more.
     Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget);
 
     // Returns the stamp of the commit. `checks_reads`: keys that it only read count too.
-    Task<Result<time::Hlc>> commit(model::Context context, bool checks_reads);
+    Task<Result<Hlc>> commit(model::Context context, bool checks_reads);
 
     // After an error: the later moment that a new snapshot must take, if this one would show half
     // of a request. The end of a tick never does.
-    [[nodiscard]] std::optional<time::Hlc> moved_to() const { return moved_to_; }
+    [[nodiscard]] std::optional<Hlc> moved_to() const { return moved_to_; }
 
     // Returns about how much memory it holds.
     [[nodiscard]] std::size_t bytes() const {
@@ -36,20 +32,20 @@ public:
 
 private:
     Task<Result<void>> fetch(time::Budget budget);
-    Task<Result<void>> fetch_from(model::SlotId partition, WantedKeys keys, time::Budget budget);
+    Task<Result<void>> fetch_from(SlotId partition, WantedKeys keys, time::Budget budget);
     [[nodiscard]] Run::Start start_for(const model::Request& next) const;
     Result<void> run_writes_again(const Run::Start& start);
     Result<void> note_writes(model::Request request, const model::Reply& reply);
 
     const Parts& parts_;
-    model::KeyspaceId keyspace_;
-    time::Hlc as_of_;
-    std::optional<time::Hlc> moved_to_;
+    KeyspaceId keyspace_;
+    Hlc as_of_;
+    std::optional<Hlc> moved_to_;
     std::vector<model::SlotRange> partitions_;
     FetchedKeys fetched_;
     model::VersionVector seen_;
-    std::map<model::SlotId, model::Origin> origins_;  // Of the partitions that have answered.
-    time::Hlc shown_;                                 // No entry that it shows is later.
+    std::map<SlotId, model::Origin> origins_;  // Of the partitions that have answered.
+    Hlc shown_;                                // No entry that it shows is later.
 
     model::Request writes_;  // The operations of all commands that write, and their digest.
     std::size_t written_bytes_ = 0;

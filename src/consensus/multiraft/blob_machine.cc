@@ -1,7 +1,5 @@
 #include "multiraft/blob_machine.h"
 
-#include <utility>
-
 #include "base/codec.h"
 #include "base/crc32c.h"
 
@@ -35,10 +33,10 @@ Result<void> BlobMachine::decode_whole(ByteView file, const Mark* said) {
     const auto found = TRY(in.fixed<std::uint32_t>());
     TRY(in.finish());
     if (found != expected) {
-        return base::fail(Errc::kCorrupt, "the checksum of the state does not match");
+        return fail(Errc::kCorrupt, "the checksum of the state does not match");
     }
     if (said != nullptr && mark != *said) {
-        return base::fail(Errc::kCorrupt, "a snapshot does not match its log position");
+        return fail(Errc::kCorrupt, "a snapshot does not match its log position");
     }
     clear();
     mark_ = {};
@@ -93,7 +91,7 @@ Task<Result<void>> BlobMachine::load(Source& source, const Mark& mark) {
         }
         whole.append(piece);
         if (whole.size() > 2 * kBlobBytesMax) {
-            co_return base::fail(Errc::kInvalid, "a snapshot is too large for this state machine");
+            co_return fail(Errc::kInvalid, "a snapshot is too large for this state machine");
         }
     }
     CO_TRY(decode_whole(whole, &mark));

@@ -2,8 +2,6 @@
 // memory and in one file, which each flush replaces as a whole.
 #pragma once
 
-#include <string>
-
 #include "multiraft/machine.h"
 #include "world/world.h"
 
@@ -11,7 +9,7 @@ namespace distkv::multiraft {
 
 class BlobMachine : public Machine {
 public:
-    BlobMachine(world::World& world, std::string path) : world_(world), path_(std::move(path)) {}
+    BlobMachine(World& world, std::string path) : world_(world), path_(std::move(path)) {}
 
     Task<Result<Mark>> open() override;
     Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) override;
@@ -33,7 +31,7 @@ private:
     // If `said` is not null, the mark in the file must equal it.
     Result<void> decode_whole(ByteView file, const Mark* said);
 
-    world::World& world_;
+    World& world_;
     std::string path_;
     Mark mark_;
 };

@@ -1,8 +1,5 @@
 #include "multiraft/blob_machine.h"
 
-#include <deque>
-#include <functional>
-
 #include <gtest/gtest.h>
 
 #include "sim/one_node.h"
@@ -11,8 +8,6 @@ namespace distkv::multiraft {
 namespace {
 
 using sim::Planet;
-using world::World;
-using namespace std::chrono_literals;
 
 // All that was written, one behind the other.
 class Scroll : public BlobMachine {
@@ -149,7 +144,7 @@ TEST(BlobMachine, AfterACrashAtAnyMomentItHoldsWhatWasFlushedOrLater) {
                 flushed = (co_await scroll.flush()).value().at.index;
             }
         };
-        const time::Duration crash_after = 100us + time::Duration(170us) * seed;
+        const Duration crash_after = 100us + Duration(170us) * seed;
         tell(story, seed, [crash_after](sim::EventQueue& events, sim::Node& node) {
             events.schedule_in(crash_after, [&node] { node.crash(); });
             events.schedule_in(crash_after + 1s, [&node] { node.start(); });

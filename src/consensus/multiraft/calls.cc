@@ -1,9 +1,5 @@
 #include "multiraft/calls.h"
 
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::multiraft {
 
 Task<Result<raft::Position>> Reply::wait() {
@@ -13,8 +9,8 @@ Task<Result<raft::Position>> Reply::wait() {
     co_return *outcome;
 }
 
-std::unexpected<base::Error> not_here(GroupId group) {
-    return base::fail(Errc::kNotFound, "group " + to_string(group) + " has no replica here");
+std::unexpected<Error> not_here(GroupId group) {
+    return fail(Errc::kNotFound, "group " + to_string(group) + " has no replica here");
 }
 
 void Calls::answer(CallNumber call, Result<raft::Position> outcome) {
@@ -83,7 +79,7 @@ void Calls::after_pass() {
     while (!ceilings_.empty()) {
         const auto [stamp, call] = *ceilings_.begin();
         if (!group_.is_leader()) {
-            answer(call, base::fail(Errc::kRedirect, "the replica does not lead any more"));
+            answer(call, fail(Errc::kRedirect, "the replica does not lead any more"));
         } else if (stamp <= group_.core.ceiling()) {
             answer(call, group_.applied.at);
         } else {
@@ -99,14 +95,14 @@ void Calls::abandon(const std::string& why) {
     answer(std::move(settled));
     const auto fail_all = [&](const auto& calls, Errc code) {
         for (const CallNumber call : calls) {
-            answer(call, base::fail(code, why));
+            answer(call, fail(code, why));
         }
     };
     fail_all(changes_, Errc::kUnknown);
     fail_all(transfers_, Errc::kUnknown);
     fail_all(reads_in_core_, Errc::kRetry);
     for (const auto& [stamp, call] : ceilings_) {
-        answer(call, base::fail(Errc::kRetry, why));
+        answer(call, fail(Errc::kRetry, why));
     }
     fail_all(reads_.abandon(), Errc::kRetry);
 }

@@ -2,19 +2,13 @@
 // caller that has gone meanwhile is skipped.
 #pragma once
 
-#include <map>
-#include <set>
-#include <span>
-#include <string>
-#include <vector>
-
 #include "multiraft/group_view.h"
 #include "multiraft/pending.h"
 #include "multiraft/reply.h"
 
 namespace distkv::multiraft {
 
-std::unexpected<base::Error> not_here(GroupId group);
+std::unexpected<Error> not_here(GroupId group);
 
 class Calls {
 public:
@@ -29,7 +23,7 @@ public:
     void add_proposal(raft::Position at, CallNumber call) { proposals_.add(at, call); }
     void add_read_at(std::uint64_t index, CallNumber call) { reads_.add(index, call); }
     void remove_read_at(std::uint64_t index, CallNumber call) { reads_.remove(index, call); }
-    void add_ceiling(time::Hlc stamp, CallNumber call) { ceilings_.emplace(stamp, call); }
+    void add_ceiling(Hlc stamp, CallNumber call) { ceilings_.emplace(stamp, call); }
 
     void take(const raft::Proposed& proposed);
     void take(const raft::ReadReady& read);
@@ -51,7 +45,7 @@ private:
     std::set<CallNumber> reads_in_core_;
     PendingProposals proposals_;
     PendingReads reads_;
-    std::multimap<time::Hlc, CallNumber> ceilings_;
+    std::multimap<Hlc, CallNumber> ceilings_;
 };
 
 }  // namespace distkv::multiraft

@@ -1,14 +1,12 @@
 #include "multiraft/elections.h"
 
-#include <algorithm>
-
 #include "multiraft/group.h"
 
 namespace distkv::multiraft {
 
 namespace {
 
-constexpr time::Duration kReportAfter = 1s;  // Elections with one cause fall within this time.
+constexpr Duration kReportAfter = 1s;  // Elections with one cause fall within this time.
 constexpr std::size_t kLinesMax = 4;
 
 }  // namespace
@@ -24,8 +22,8 @@ void Elections::after_step(Group& group) {
         group.damaged = false;
     }
     if (leads && group.elections.led_term == 0) {
-        const time::MonoTime now = host_.world.mono_now();
-        const time::Duration took = now - group.elections.leaderless_since.value_or(now);
+        const MonoTime now = host_.world.mono_now();
+        const Duration took = now - group.elections.leaderless_since.value_or(now);
         group.elections.led_term = group.core.term();
         ++host_.counts.elections_won;
         host_.counts.elections_took += took;

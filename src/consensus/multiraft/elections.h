@@ -2,9 +2,6 @@
 // after the death of a node that led hundreds.
 #pragma once
 
-#include <optional>
-#include <vector>
-
 #include "multiraft/fwd.h"
 #include "multiraft/group_view.h"
 
@@ -14,7 +11,7 @@ class Elections {
 public:
     struct PerGroup {
         std::uint64_t led_term = 0;  // The term in which this replica leads; 0: it does not.
-        std::optional<time::MonoTime> leaderless_since;
+        std::optional<MonoTime> leaderless_since;
     };
 
     explicit Elections(Context& host) : host_(host) {}
@@ -25,10 +22,10 @@ public:
 
 private:
     struct Won {
-        time::MonoTime at{};
+        MonoTime at{};
         GroupId group;
         std::uint64_t term = 0;
-        time::Duration took{};
+        Duration took{};
     };
 
     Context& host_;

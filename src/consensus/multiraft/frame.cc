@@ -1,7 +1,5 @@
 #include "multiraft/frame.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
 
 namespace distkv::multiraft {
@@ -11,11 +9,11 @@ using base::Like;
 // Pulses and their answers begin alike.
 void pulse_fields(auto& f, auto& pulse) {
     // No host promises a lease this long. A bogus number must not block elections for years.
-    constexpr time::Duration kLeaseMax = std::chrono::minutes(1);
+    constexpr Duration kLeaseMax = std::chrono::minutes(1);
     f(pulse.number);
     f.fixed(pulse.sent_at);
-    f.check(pulse.sent_at >= time::MonoTime{}, "a negative time");
-    time::Duration lease = std::max(pulse.lease, time::Duration{});
+    f.check(pulse.sent_at >= MonoTime{}, "a negative time");
+    Duration lease = std::max(pulse.lease, Duration{});
     f.number(lease, kLeaseMax.count(), "lease");
     f.derive(pulse.lease, lease);
 }

@@ -18,12 +18,7 @@
 // Frames may be lost, duplicated and reordered; every item must be safe to receive at any time.
 #pragma once
 
-#include <cstdint>
-#include <variant>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/limits.h"
 #include "multiraft/machine.h"
 #include "raft/message.h"
 #include "raft/quorum_read.h"
@@ -31,8 +26,6 @@
 #include "wal/record.h"
 
 namespace distkv::multiraft {
-
-using wal::GroupId;
 
 // The most groups on one host, and so in any list of groups.
 inline constexpr std::size_t kGroupsMax = base::limits::kGroupsMax;
@@ -49,10 +42,10 @@ struct GroupMessage {
 // Pulses also measure the round trip, whether or not any group sleeps.
 struct Pulse {
     std::uint64_t number = 0;
-    time::MonoTime sent_at{};  // The sender's own clock.
-    time::Duration lease{};
+    MonoTime sent_at{};  // The sender's own clock.
+    Duration lease{};
     std::uint64_t digest = 0;  // A hash of those groups and their terms.
-    time::Hlc closed;          // None of those groups will be stamped at or below this any more.
+    Hlc closed;                // None of those groups will be stamped at or below this any more.
 
     bool operator==(const Pulse&) const = default;
 };
@@ -67,8 +60,8 @@ struct Sleeper {
 // If the pulse's digest does not match, `asleep` lists the groups that sleep here under its sender.
 struct PulseAnswer {
     std::uint64_t number = 0;
-    time::MonoTime sent_at{};  // As received.
-    time::Duration lease{};    // As promised.
+    MonoTime sent_at{};  // As received.
+    Duration lease{};    // As promised.
     bool matches = false;
     std::vector<Sleeper> asleep;
 

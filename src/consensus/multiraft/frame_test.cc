@@ -8,7 +8,6 @@
 namespace distkv::multiraft {
 namespace {
 
-using namespace std::chrono_literals;
 using namespace std::string_literals;
 
 constexpr GroupId kGroup{300};
@@ -46,10 +45,9 @@ struct Golden {
 std::vector<Golden> golden() {
     return {
         {GroupMessage{kGroup, wake()}, "01ac02010d0102ac0200"},
-        {Pulse{9, time::MonoTime(0x0102ns), 128ns, 0xfedcba9876543210, {0x0807060504030201}},
+        {Pulse{9, MonoTime(0x0102ns), 128ns, 0xfedcba9876543210, {0x0807060504030201}},
          "0209020100000000000080011032547698badcfe0102030405060708"},
-        {PulseAnswer{
-             9, time::MonoTime(0x7fffffffffffffffns), 1ns, false, {{kGroup, 5}, {{1}, 128}}},
+        {PulseAnswer{9, MonoTime(0x7fffffffffffffffns), 1ns, false, {{kGroup, 5}, {{1}, 128}}},
          "0309ffffffffffffff7f010002ac0205018001"},
         {Rouse{{{1}, kGroup}}, "040201ac02"},
         {QuorumAsk{kGroup, {1}, 9}, "05ac020109"},

@@ -1,8 +1,7 @@
 // What the headers of a host's parts need in order to name each other.
 #pragma once
 
-#include <memory>
-#include <utility>
+#include "base/prelude.h"
 
 namespace distkv::multiraft {
 

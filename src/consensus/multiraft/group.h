@@ -4,9 +4,6 @@
 // and the others seldom read it.
 #pragma once
 
-#include <memory>
-#include <utility>
-
 #include "base/id_map.h"
 #include "multiraft/calls.h"
 #include "multiraft/elections.h"
@@ -21,7 +18,7 @@
 namespace distkv::multiraft {
 
 struct Group : GroupView {
-    Group(world::World& world, GroupView view, std::unique_ptr<Machine> its_machine)
+    Group(World& world, GroupView view, std::unique_ptr<Machine> its_machine)
         : GroupView(std::move(view)),
           machine(std::move(its_machine)),
           machine_idle(world.scheduler()),
@@ -55,7 +52,7 @@ struct Context {
         return found != nullptr && found->life == life ? found : nullptr;
     }
 
-    world::World& world;
+    World& world;
     const HostOptions options;
     const HostServices services;
     std::unique_ptr<wal::Log> log{};

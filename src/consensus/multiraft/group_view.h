@@ -3,16 +3,12 @@
 // replica may be destroyed or restarted meanwhile.
 #pragma once
 
-#include <cstdint>
-
 #include "multiraft/machine.h"
 #include "raft/core.h"
 #include "time/timeouts.h"
 #include "wal/record.h"
 
 namespace distkv::multiraft {
-
-using wal::GroupId;
 
 struct GroupView {
     [[nodiscard]] bool is_leader() const { return core.role() == raft::Role::kLeader; }
@@ -28,7 +24,7 @@ struct GroupView {
     bool damaged = false;    // The machine's last save() failed with kCorrupt.
     // The same as the core's. A leader's are those of the nearest voters that make a majority.
     time::Timeouts timeouts = {};
-    time::MonoTime apply_began = {};  // When the machine began with its latest entries.
+    MonoTime apply_began = {};  // When the machine began with its latest entries.
 };
 
 }  // namespace distkv::multiraft

@@ -1,11 +1,6 @@
 // Puts the parts of a host together, and hands each request to the part that serves it.
 #include "multiraft/host.h"
 
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "multiraft/group.h"
 #include "multiraft/quorum_reads.h"
 
@@ -23,7 +18,7 @@ constexpr std::size_t kBodyBytesMax = base::limits::kValueBytesMax + (std::size_
 
 // The parts refer to each other, so none may call another in its constructor.
 struct Host::Parts : Context {
-    Parts(world::World& its_world, HostOptions its_options, HostServices its_services)
+    Parts(World& its_world, HostOptions its_options, HostServices its_services)
         : Context{its_world, std::move(its_options), std::move(its_services)} {}
 
     Task<void> write_log() { loop.fail(co_await log->run()); }
@@ -84,7 +79,7 @@ Host::~Host() {
     parts_->groups.clear();
 }
 
-Task<Result<std::unique_ptr<Host>>> Host::open(world::World& world, HostOptions options,
+Task<Result<std::unique_ptr<Host>>> Host::open(World& world, HostOptions options,
                                                HostServices services) {
     std::unique_ptr<Host> host(
         new Host(std::make_unique<Parts>(world, std::move(options), std::move(services))));
@@ -135,12 +130,11 @@ Result<Position> Host::append(GroupId id, raft::Body body) {
         return not_here(id);
     }
     if (body.size() > kBodyBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("an entry of {} bytes; at most {} are allowed", body.size(),
-                                      kBodyBytesMax));
+        return fail(Errc::kInvalid, "an entry of {} bytes; at most {} are allowed", body.size(),
+                    kBodyBytesMax);
     }
     if (!parts_->has_room && !parts_->services.is_essential(id, body.view())) {
-        return base::fail(Errc::kRetry, "the leader's disk is full");
+        return fail(Errc::kRetry, "the leader's disk is full");
     }
     return parts_->loop.propose(*group, std::move(body));
 }
@@ -223,13 +217,13 @@ Task<Result<std::uint64_t>> Host::read(GroupId id, ReadKind kind) {
     co_return at.index;
 }
 
-void Host::want_ceiling(GroupId id, time::Hlc up_to) {
+void Host::want_ceiling(GroupId id, Hlc up_to) {
     if (Group* const group = parts_->find(id)) {
         parts_->loop.step(*group, raft::WantCeiling{up_to});
     }
 }
 
-Task<Result<void>> Host::ceiling_reaches(GroupId id, time::Hlc stamp) {
+Task<Result<void>> Host::ceiling_reaches(GroupId id, Hlc stamp) {
     Group* const group = parts_->find(id);
     if (group == nullptr) {
         co_return not_here(id);
@@ -241,9 +235,9 @@ Task<Result<void>> Host::ceiling_reaches(GroupId id, time::Hlc stamp) {
     co_return Result<void>();
 }
 
-time::Hlc Host::closed(GroupId id) const {
+Hlc Host::closed(GroupId id) const {
     const Group* const group = parts_->find(id);
-    return group == nullptr ? time::Hlc{} : parts_->sleep.closed(*group);
+    return group == nullptr ? Hlc{} : parts_->sleep.closed(*group);
 }
 
 // ---- the log
@@ -354,11 +348,11 @@ bool Host::is_silent(Address there) const {
     return parts_->sleep.link_to(there).is_silent;
 }
 
-time::Duration Host::round_trip(Address to) const {
+Duration Host::round_trip(Address to) const {
     return parts_->sleep.link_to(to).round_trip;
 }
 
-std::optional<time::Duration> Host::measured_round_trip(Address to) const {
+std::optional<Duration> Host::measured_round_trip(Address to) const {
     return link_to(to).measured;
 }
 

@@ -15,12 +15,6 @@
 // A message for an unknown group creates no replica: higher layers decide where replicas live.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "multiraft/group_view.h"
 #include "multiraft/machine.h"
 #include "multiraft/reply.h"
@@ -28,8 +22,6 @@
 #include "world/world.h"
 
 namespace distkv::multiraft {
-
-using namespace std::chrono_literals;
 
 inline constexpr std::size_t kEntryBytesMin = 512;
 
@@ -42,7 +34,7 @@ struct HostOptions {
     GroupId urgent_group;
 
     // A leader puts its group to sleep after this much idle time.
-    time::Duration sleep_after = 2s;
+    Duration sleep_after = 2s;
 
     // When all machines together have this many unflushed bytes, the host flushes them, largest
     // first, and cuts their logs. A start replays these bytes, which takes about two seconds.
@@ -87,17 +79,13 @@ struct HostServices {
 
     // Returns a stamp at or below which the leaders on this host will stamp nothing more. Zero
     // promises nothing.
-    std::function<time::Hlc()> close_time = [] { return time::Hlc{}; };
+    std::function<Hlc()> close_time = [] { return Hlc{}; };
 
     // The highest ceiling to promise a leader there. If it asks for more, its clock must be wrong.
-    std::function<time::Hlc(world::Address)> ceiling_max = [](world::Address) {
-        return time::kHlcMax;
-    };
+    std::function<Hlc(world::Address)> ceiling_max = [](world::Address) { return time::kHlcMax; };
 
     // Returns the wall time if the group's replica shall be guarded (raft::Core::set_guard).
-    std::function<std::optional<time::WallTime>(GroupId)> guard = [](GroupId) {
-        return std::nullopt;
-    };
+    std::function<std::optional<WallTime>(GroupId)> guard = [](GroupId) { return std::nullopt; };
 
     // Returns a host that gets pulses, and is about as far away as this one, which gets none.
     std::function<std::optional<world::Address>(world::Address)> as_far_as = [](world::Address) {
@@ -134,8 +122,8 @@ struct LostReplica {
 struct Link {
     bool is_silent = false;
     bool needs_detour = false;  // It is silent, and has had its time to answer.
-    time::Duration round_trip{};
-    std::optional<time::Duration> measured = {};
+    Duration round_trip{};
+    std::optional<Duration> measured = {};
     bool is_assumed = false;  // No pulses say whether it answers. See Host::spare_pulses().
 };
 
@@ -148,14 +136,14 @@ struct HostCounts {
     std::uint64_t snapshots_sent = 0;
     std::uint64_t snapshots_installed = 0;
     std::uint64_t elections_won = 0;
-    time::Duration elections_took{};  // In total, each since this replica last knew a leader.
+    Duration elections_took{};  // In total, each since this replica last knew a leader.
     std::uint64_t leaderships_lost = 0;
 };
 
 class Host {
 public:
     // Opens the log and starts every group in it. Passes on the errors of the log and the machines.
-    static Task<Result<std::unique_ptr<Host>>> open(world::World& world, HostOptions options,
+    static Task<Result<std::unique_ptr<Host>>> open(World& world, HostOptions options,
                                                     HostServices services);
     ~Host();
     Host(const Host&) = delete;
@@ -222,11 +210,11 @@ public:
 
     // On a follower of a sleeping group: returns a stamp up to which all writes that will ever
     // exist are applied here. Zero: not known.
-    [[nodiscard]] time::Hlc closed(GroupId id) const;
+    [[nodiscard]] Hlc closed(GroupId id) const;
 
-    void want_ceiling(GroupId id, time::Hlc up_to);
+    void want_ceiling(GroupId id, Hlc up_to);
     // Waits until the ceiling reaches `stamp`. kRedirect, kRetry: the replica no longer leads.
-    Task<Result<void>> ceiling_reaches(GroupId id, time::Hlc stamp);
+    Task<Result<void>> ceiling_reaches(GroupId id, Hlc stamp);
 
     // Both return null if the group has no running replica here.
     [[nodiscard]] const GroupView* find(GroupId id) const;
@@ -249,9 +237,9 @@ public:
     // Whether that host answers no pulses: it is dead, or the link is cut. Others may hear it.
     [[nodiscard]] bool is_silent(world::Address there) const;
     // The round-trip time (p99) that the timeouts for that host assume; 0: not known.
-    [[nodiscard]] time::Duration round_trip(world::Address to) const;
+    [[nodiscard]] Duration round_trip(world::Address to) const;
     // The raw median of the latest round trips; nullopt if too few pulses were answered lately.
-    [[nodiscard]] std::optional<time::Duration> measured_round_trip(world::Address to) const;
+    [[nodiscard]] std::optional<Duration> measured_round_trip(world::Address to) const;
 
     // Returns a host that may reach `silent`; nullopt if `silent` is heard, or no other host is.
     using MayRelay = std::function<bool(world::Address)>;

@@ -2,12 +2,6 @@
 // to state at one host's door than in a swarm.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "multiraft/blob_machine.h"
@@ -17,13 +11,11 @@
 
 namespace distkv::multiraft::rig {
 
-using world::World;
-
 inline constexpr GroupId kGroup{1};
 inline constexpr raft::ReplicaId kOne{1};
 inline constexpr raft::ReplicaId kTwo{2};
 inline constexpr raft::ReplicaId kThree{3};
-inline constexpr world::Address kStranger{base::NodeId{2}, {}};
+inline constexpr world::Address kStranger{NodeId{2}, {}};
 
 class Blob : public BlobMachine {
 public:
@@ -40,7 +32,7 @@ public:
     Task<Result<Mark>> flush() override {
         if (flushes_to_refuse > 0) {
             --flushes_to_refuse;
-            co_return base::fail(Errc::kFull, "the disk is full");
+            co_return fail(Errc::kFull, "the disk is full");
         }
         co_return co_await BlobMachine::flush();
     }
@@ -84,7 +76,7 @@ inline const Group& inside(const Host& host) {
     return static_cast<const Group&>(*host.find(kGroup));
 }
 
-inline sim::PlanetOptions two_nodes(time::Duration length) {
+inline sim::PlanetOptions two_nodes(Duration length) {
     sim::PlanetOptions options = sim::one_calm_node(length);
     options.sites.push_back({"there", {}});
     options.heal_percent = 99;
@@ -108,14 +100,14 @@ public:
     // What the stranger claims to hold when a quorum is asked.
     std::optional<std::uint64_t> says_of_itself{};
     std::vector<PulseAnswer> heard{};
-    time::Hlc ceiling_max = time::kHlcMax;
+    Hlc ceiling_max = time::kHlcMax;
     time::Span distance{};  // Of everybody else.
     HostOptions options{};
 
     // A host that has the group as its first replica, until the script has ended.
     void run(Script script) {
         sim::Planet planet(two_nodes(10s), [this, &script](World& world) {
-            return world.node() == base::NodeId{1} ? serve(world, script) : speak(world);
+            return world.node() == NodeId{1} ? serve(world, script) : speak(world);
         });
         planet_ = &planet;
         planet.run([this] { return ended_; });
@@ -204,7 +196,7 @@ private:
         for (;;) {
             while (!frames_.empty()) {
                 static_cast<void>(
-                    world.network().send({base::NodeId{1}, {}}, std::move(frames_.front())));
+                    world.network().send({NodeId{1}, {}}, std::move(frames_.front())));
                 frames_.pop_front();
             }
             co_await world.sleep_for(1ms);

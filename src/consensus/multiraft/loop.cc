@@ -1,21 +1,17 @@
 #include "multiraft/loop.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "multiraft/group.h"
 #include "time/skew_guard.h"
 #include "world/deadline.h"
 
 namespace distkv::multiraft {
 
-using base::Error;
 using world::Address;
 
 namespace {
 
 // Limits warnings: a leader with a wrong clock asks again and again, for all its groups.
-constexpr time::Duration kWarnEvery = 10s;
+constexpr Duration kWarnEvery = 10s;
 
 }  // namespace
 
@@ -36,8 +32,7 @@ Task<Result<void>> Loop::run() {
         fire_timers();
         pass();
         if (ready_.empty() && completed_.empty()) {
-            const time::MonoTime due =
-                timers_.empty() ? time::MonoTime::max() : timers_.top().first;
+            const MonoTime due = timers_.empty() ? MonoTime::max() : timers_.top().first;
             // The deadline is as good a reason to go on as work is.
             static_cast<void>(
                 co_await world::with_deadline(host_.world.scheduler(), due, wait_for_work()));
@@ -113,7 +108,7 @@ void Loop::after_step(Group& group) {
 }
 
 void Loop::set_timer(Group& group) {
-    time::MonoTime due = group.core.next_tick();
+    MonoTime due = group.core.next_tick();
     if (!group.loop.to_apply.empty() && !group.loading) {
         due = std::min(due, group.loop.apply_again);
     }
@@ -124,7 +119,7 @@ void Loop::set_timer(Group& group) {
 }
 
 void Loop::fire_timers() {
-    const time::MonoTime now = host_.world.mono_now();
+    const MonoTime now = host_.world.mono_now();
     while (!timers_.empty() && timers_.top().first <= now) {
         const auto [due, id] = timers_.top();
         timers_.pop();
@@ -132,7 +127,7 @@ void Loop::fire_timers() {
         if (group == nullptr || group->loop.timer_at != due) {
             continue;  // The timer was rescheduled since.
         }
-        group->loop.timer_at = time::MonoTime::max();
+        group->loop.timer_at = MonoTime::max();
         group->core.set_guard(now, host_.services.guard(id));
         if (group->core.next_tick() <= now) {
             step(*group, raft::Tick{});
@@ -183,7 +178,7 @@ bool Loop::trim_to_room(const Group& group, raft::Message& message) const {
 // A promised ceiling binds all later leaders, so a new one must be near the present time, or not
 // far above the group's last one. Otherwise it is removed; the rest of the message still counts.
 void Loop::refuse_future(Address from, const Group& group, raft::Message& message) {
-    const time::Hlc before = group.loop.ceiling_written.value_or(time::Hlc{});
+    const Hlc before = group.loop.ceiling_written.value_or(Hlc{});
     if (message.kind != raft::MessageKind::kHeartbeat || message.ceiling <= before ||
         message.ceiling <= before.ahead_by(time::SkewLimits{}.refusal) ||
         message.ceiling <= host_.services.ceiling_max(from)) {

@@ -5,10 +5,7 @@
 // written. Every input that may wake a core or change its role must go through the loop.
 #pragma once
 
-#include <deque>
-#include <optional>
 #include <queue>
-#include <vector>
 
 #include "multiraft/elections.h"
 #include "multiraft/frame.h"
@@ -23,14 +20,14 @@ Task<Result<std::vector<raft::Entry>>> read_entries(wal::Log& log, GroupId id, r
 class Loop {
 public:
     struct PerGroup {
-        bool is_ready = false;                            // It is in `ready_`.
-        time::MonoTime timer_at = time::MonoTime::max();  // Its only valid entry in `timers_`.
+        bool is_ready = false;                // It is in `ready_`.
+        MonoTime timer_at = MonoTime::max();  // Its only valid entry in `timers_`.
         std::size_t writes_in_flight = 0;
         // The Note::kPromises values that were last handed to the log; nullopt if it refused them.
-        std::optional<time::Hlc> ceiling_written;
+        std::optional<Hlc> ceiling_written;
         std::optional<raft::Position> repair_written;
         std::vector<raft::Entry> to_apply;  // Committed entries that follow Group::applied.
-        time::MonoTime apply_again{};  // The machine had no room, and is left alone until then.
+        MonoTime apply_again{};  // The machine had no room, and is left alone until then.
     };
 
     Loop(Context& host, Elections& elections, Sleep& sleep, Snapshots& snapshots,
@@ -39,7 +36,7 @@ public:
     // Runs until end() or fail().
     Task<Result<void>> run();
     void end();
-    void fail(base::Error why);
+    void fail(Error why);
 
     // Takes on a new group, whose log holds `state`.
     void add(Group& group, const raft::HardState& state);
@@ -78,7 +75,7 @@ private:
         std::vector<Write> writes;
         Result<void> outcome;
     };
-    using Timer = std::pair<time::MonoTime, GroupId>;
+    using Timer = std::pair<MonoTime, GroupId>;
 
     // loop.cc: inputs and timers
     Task<Result<void>> wait_for_work();
@@ -107,9 +104,9 @@ private:
     std::deque<GroupId> ready_;
     std::priority_queue<Timer, std::vector<Timer>, std::greater<>> timers_;
     std::deque<Completed> completed_;  // The log's answers that the cores have not heard yet.
-    time::MonoTime warn_again_{};
+    MonoTime warn_again_{};
     bool ended_ = false;
-    std::optional<base::Error> failed_;
+    std::optional<Error> failed_;
     world::Signal work_;
     world::Signal leads_more_;
 };

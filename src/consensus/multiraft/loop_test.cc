@@ -1,5 +1,4 @@
 // What the loop keeps from a core.
-#include <algorithm>
 
 #include "multiraft/host_test.h"
 
@@ -7,15 +6,15 @@ namespace distkv::multiraft::rig {
 namespace {
 
 TEST(Loop, ACeilingOfAnotherTimeIsNotPromised) {
-    constexpr time::Hlc kNow = time::Hlc::at(time::WallTime(24h));
+    constexpr Hlc kNow = Hlc::at(WallTime(24h));
     Rig rig;
     rig.ceiling_max = kNow.ahead_by(1min);
     rig.run([&](Rig& its, World& world, Host&) -> Task<void> {
-        std::vector<time::Hlc> promised;
+        std::vector<Hlc> promised;
         for (const std::chrono::seconds ahead : {1s, 3600s, 2s}) {
             Item heartbeat = Rig::message(raft::MessageKind::kHeartbeat, kTwo, 1);
             raft::Message& message = std::get<GroupMessage>(heartbeat).message;
-            message.sent_at = time::MonoTime(1s);
+            message.sent_at = MonoTime(1s);
             message.ceiling = kNow.ahead_by(ahead);
             its.sent.clear();
             its.say(heartbeat);
@@ -25,7 +24,7 @@ TEST(Loop, ACeilingOfAnotherTimeIsNotPromised) {
                 promised.push_back(answer.ceiling);
             }
         }
-        EXPECT_EQ(promised, (std::vector{kNow.ahead_by(1s), time::Hlc{}, kNow.ahead_by(2s)}));
+        EXPECT_EQ(promised, (std::vector{kNow.ahead_by(1s), Hlc{}, kNow.ahead_by(2s)}));
     });
 }
 

@@ -4,9 +4,6 @@
 // cut only below that, so the machine needs no log of its own.
 #pragma once
 
-#include <span>
-
-#include "base/result.h"
 #include "raft/effects.h"
 #include "raft/entry.h"
 #include "raft/membership.h"

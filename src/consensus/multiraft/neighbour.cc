@@ -1,9 +1,5 @@
 #include "multiraft/neighbour.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-
 namespace distkv::multiraft {
 
 namespace {
@@ -16,8 +12,8 @@ constexpr std::size_t kRoundTripsMin = 8;
 // kPlausibleMin is always plausible. One above kPlausibleMax never is: no route on earth takes that
 // much time.
 constexpr int kPlausibleFactor = 4;
-constexpr time::Duration kPlausibleMin = std::chrono::milliseconds(100);
-constexpr time::Duration kPlausibleMax = std::chrono::seconds(1);
+constexpr Duration kPlausibleMin = std::chrono::milliseconds(100);
+constexpr Duration kPlausibleMax = std::chrono::seconds(1);
 
 // Spreads every bit of its input over all bits of its output (a multiply and xor-shift mix), so
 // that sums of few groups do not cancel out.
@@ -45,7 +41,7 @@ void SleepingGroups::leave(Sleeper sleeper) {
     digest_ ^= digest_of(sleeper);
 }
 
-void RoundTrips::add(time::Duration rtt) {
+void RoundTrips::add(Duration rtt) {
     last_.push_back(rtt);
     if (last_.size() > kRoundTripsKept) {
         last_.pop_front();
@@ -65,17 +61,17 @@ std::optional<time::MeasuredRtt> RoundTrips::measured() const {
     if (last_.size() < kRoundTripsMin) {
         return std::nullopt;
     }
-    std::vector<time::Duration> sorted(last_.begin(), last_.end());
+    std::vector<Duration> sorted(last_.begin(), last_.end());
     std::ranges::sort(sorted);
     return time::MeasuredRtt{.p50 = sorted[sorted.size() / 2],
                              .p99 = sorted[sorted.size() * 99 / 100]};
 }
 
 time::Timeouts timeouts_for(time::Span distance, const RoundTrips& round_trips) {
-    const time::Duration shortest = std::min(round_trips.shortest(), kPlausibleMax);
+    const Duration shortest = std::min(round_trips.shortest(), kPlausibleMax);
     distance.route_one_way = std::max(distance.route_one_way, shortest / 2);
-    const time::Duration most = std::clamp(
-        kPlausibleFactor * time::suggest_timeouts(distance).rtt_p99, kPlausibleMin, kPlausibleMax);
+    const Duration most = std::clamp(kPlausibleFactor * time::suggest_timeouts(distance).rtt_p99,
+                                     kPlausibleMin, kPlausibleMax);
     distance.measured = round_trips.measured();
     if (distance.measured) {
         distance.measured->p50 = std::min(distance.measured->p50, most);

@@ -6,13 +6,6 @@
 //     vouched_until            ◄── same / list ────  promises not to vote for others meanwhile
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <set>
-#include <vector>
-
 #include "multiraft/frame.h"
 #include "time/timeouts.h"
 
@@ -36,7 +29,7 @@ private:
 // The last few round trips, and the shortest one, which indicates the distance.
 class RoundTrips {
 public:
-    void add(time::Duration rtt);
+    void add(Duration rtt);
     // Drops the samples. shortest() keeps its value until there are a few new ones.
     void forget() { last_.clear(); }
     [[nodiscard]] bool empty() const { return last_.empty(); }
@@ -44,11 +37,11 @@ public:
     // Returns nullopt until there are a few samples.
     [[nodiscard]] std::optional<time::MeasuredRtt> measured() const;
     // Returns 0 until there are a few samples.
-    [[nodiscard]] time::Duration shortest() const { return shortest_; }
+    [[nodiscard]] Duration shortest() const { return shortest_; }
 
 private:
-    std::deque<time::Duration> last_;
-    time::Duration shortest_{};
+    std::deque<Duration> last_;
+    Duration shortest_{};
 };
 
 // Derives timeouts from the distance, and from the measurements as far as they are plausible. A
@@ -60,31 +53,31 @@ enum class Pulses : std::uint8_t { kNone, kSlow, kFast };
 
 struct Neighbour {
     time::Span distance;
-    time::Duration pulse_every{};  // Derived from the distance alone.
+    Duration pulse_every{};  // Derived from the distance alone.
     time::Timeouts timeouts;
     RoundTrips round_trips;
     bool silent = true;        // It answers no pulses, so it cannot be asked for votes.
     std::uint64_t pulses = 0;  // The number of pulses sent.
-    time::MonoTime pulsed{};   // When the last one was due.
+    MonoTime pulsed{};         // When the last one was due.
     Pulses wanted = Pulses::kFast;
     std::uint64_t pulses_before = 0;  // `pulses` when none were wanted last.
-    time::MonoTime awaited_since{};   // Where pulses pause: when the first unanswered one was sent.
+    MonoTime awaited_since{};         // Where pulses pause: when the first unanswered one was sent.
 
     // The sleeping groups that are led here and have a member there. The newest pulse whose digest
     // matched vouches for all groups that slept when it was sent.
     SleepingGroups led;
-    time::MonoTime vouched_sent_at{};
-    time::Duration vouched_lease{};
-    time::MonoTime answered{};                 // When its last answer arrived.
+    MonoTime vouched_sent_at{};
+    Duration vouched_lease{};
+    MonoTime answered{};                       // When its last answer arrived.
     std::map<GroupId, std::uint64_t> missing;  // Groups not asleep there, and since which pulse.
 
     // The groups that sleep here under a leader there. The last pulse counts for all of them.
     SleepingGroups followed;
-    time::MonoTime heard{};
-    time::MonoTime promised_until{};  // Only grows: a later promise never shortens an earlier one.
+    MonoTime heard{};
+    MonoTime promised_until{};  // Only grows: a later promise never shortens an earlier one.
     // The closed stamp of the newest pulse whose digest matched, and when that pulse arrived.
-    time::Hlc closed;
-    time::MonoTime closed_at{};
+    Hlc closed;
+    MonoTime closed_at{};
 };
 
 }  // namespace distkv::multiraft

@@ -5,8 +5,6 @@
 namespace distkv::multiraft {
 namespace {
 
-using namespace std::chrono_literals;
-
 std::uint64_t digest_of(const std::vector<Sleeper>& sleepers) {
     SleepingGroups sleeping;
     for (const Sleeper& sleeper : sleepers) {
@@ -60,7 +58,7 @@ TEST(SleepingGroups, WhatDiffersHasAnotherDigest) {
     EXPECT_EQ(seen.size(), sets);
 }
 
-RoundTrips round_trips(int count, time::Duration each) {
+RoundTrips round_trips(int count, Duration each) {
     RoundTrips trips;
     for (int i = 0; i < count; ++i) {
         trips.add(each);
@@ -97,7 +95,7 @@ TEST(RoundTrips, WhatWasSlowIsForgottenSoon) {
 }
 
 // One way along the cables, and the straight line that is 2.5 times shorter.
-time::Span distance(time::Duration route) {
+time::Span distance(Duration route) {
     return {.floor_one_way = route * 2 / 5, .route_one_way = route, .measured = std::nullopt};
 }
 
@@ -121,15 +119,14 @@ TEST(TimeoutsFor, NothingIsFasterThanLight) {
 }
 
 TEST(TimeoutsFor, ASickLinkIsNotWaitedForByTheMinute) {
-    for (const time::Duration route :
-         {time::Duration(0ms), time::Duration(1ms), time::Duration(40ms), time::Duration(150ms)}) {
+    for (const Duration route : {Duration(0ms), Duration(1ms), Duration(40ms), Duration(150ms)}) {
         const time::Timeouts well = timeouts_for(distance(route), RoundTrips());
         RoundTrips trips = round_trips(8, 2 * route);
         for (int i = 0; i < 16; ++i) {
             trips.add(60s);
         }
         const time::Timeouts sick = timeouts_for(distance(route), trips);
-        EXPECT_EQ(sick.rtt_p99, std::clamp<time::Duration>(4 * well.rtt_p99, 100ms, 1s));
+        EXPECT_EQ(sick.rtt_p99, std::clamp<Duration>(4 * well.rtt_p99, 100ms, 1s));
         EXPECT_GE(sick.election_min, well.election_min);
     }
 }

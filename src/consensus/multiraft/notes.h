@@ -1,10 +1,6 @@
 // The notes that a group keeps in the shared log. Each value begins with a version byte.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <utility>
-
 #include "multiraft/machine.h"
 #include "raft/effects.h"
 #include "wal/log.h"
@@ -18,7 +14,7 @@ enum class Note : std::uint8_t {
     kIntent = 4,      // A snapshot is being installed, or the replica destroyed.
 };
 
-inline wal::Record note(wal::GroupId group, Note number, Bytes value) {
+inline wal::Record note(GroupId group, Note number, Bytes value) {
     return wal::note(group, static_cast<std::uint64_t>(number), std::move(value));
 }
 
@@ -33,7 +29,7 @@ Bytes encode_identity(const Identity& identity);
 Result<Identity> decode_identity(ByteView bytes);
 
 struct Promises {
-    time::Hlc ceiling;
+    Hlc ceiling;
     raft::Position repair;
 
     bool operator==(const Promises&) const = default;

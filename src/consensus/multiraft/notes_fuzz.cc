@@ -2,11 +2,6 @@
 // a crash; what is decoded encodes to itself.
 #include "multiraft/notes.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv::multiraft;
     const distkv::base::ByteView bytes(reinterpret_cast<const char*>(data), size);

@@ -1,8 +1,5 @@
 #include "multiraft/outboxes.h"
 
-#include <utility>
-
-#include "base/limits.h"
 #include "multiraft/group.h"
 
 namespace distkv::multiraft {

@@ -2,8 +2,6 @@
 // full. A frame may be lost like any other.
 #pragma once
 
-#include <map>
-
 #include "multiraft/frame.h"
 #include "multiraft/fwd.h"
 #include "world/network.h"

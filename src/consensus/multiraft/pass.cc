@@ -1,9 +1,5 @@
 // Carries out the effects of cores: a bounded number of groups per pass, one log append for all.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "multiraft/group.h"
 #include "multiraft/notes.h"
 
@@ -18,7 +14,7 @@ constexpr std::size_t kGroupsPerPass = 256;
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 
 // The pause before a machine that had no room is asked again.
-constexpr time::Duration kApplyAgainAfter = 10ms;
+constexpr Duration kApplyAgainAfter = 10ms;
 
 }  // namespace
 
@@ -179,7 +175,7 @@ void Loop::apply(Group& group) {
     if (waiting.empty() || group.loading) {
         return;
     }
-    const time::MonoTime began = host_.world.mono_now();
+    const MonoTime began = host_.world.mono_now();
     if (began < group.loop.apply_again) {
         return;
     }

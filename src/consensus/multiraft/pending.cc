@@ -1,7 +1,5 @@
 #include "multiraft/pending.h"
 
-#include <algorithm>
-
 namespace distkv::multiraft {
 
 void PendingProposals::add(raft::Position at, CallNumber call) {
@@ -22,7 +20,7 @@ void PendingProposals::applied(raft::Position at, std::vector<Settled>& settled)
         // The other entry is usually of a later term. But a later leader whose log never held our
         // entry may commit one of an earlier term here.
         settled.push_back(
-            {first.call, base::fail(Errc::kRetry, "another leader has replaced this entry")});
+            {first.call, fail(Errc::kRetry, "another leader has replaced this entry")});
     }
     // Proposals of earlier terms at later indices have failed too: no log can hold both them and
     // the entry committed here.
@@ -32,7 +30,7 @@ void PendingProposals::applied(raft::Position at, std::vector<Settled>& settled)
                 return false;
             }
             settled.push_back(
-                {waiting.call, base::fail(Errc::kRetry, "another leader has replaced this log")});
+                {waiting.call, fail(Errc::kRetry, "another leader has replaced this log")});
             return true;
         });
     }
@@ -48,10 +46,10 @@ void PendingProposals::skipped(raft::Position at, std::vector<Settled>& settled)
             settled.push_back({waiting.call, at});
         } else if (waiting.at.index >= at.index) {
             settled.push_back(
-                {waiting.call, base::fail(Errc::kRetry, "another leader has replaced this log")});
+                {waiting.call, fail(Errc::kRetry, "another leader has replaced this log")});
         } else {
             settled.push_back(
-                {waiting.call, base::fail(Errc::kUnknown, "a snapshot has replaced this entry")});
+                {waiting.call, fail(Errc::kUnknown, "a snapshot has replaced this entry")});
         }
         return true;
     });
@@ -59,7 +57,7 @@ void PendingProposals::skipped(raft::Position at, std::vector<Settled>& settled)
 
 void PendingProposals::abandon(const std::string& why, std::vector<Settled>& settled) {
     for (const Waiting& waiting : waiting_) {
-        settled.push_back({waiting.call, base::fail(Errc::kUnknown, why)});
+        settled.push_back({waiting.call, fail(Errc::kUnknown, why)});
     }
     waiting_.clear();
 }

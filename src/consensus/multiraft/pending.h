@@ -5,12 +5,6 @@
 // hold it any more. Its outcome is unknown if a snapshot skips its index.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <vector>
-
-#include "base/result.h"
 #include "raft/entry.h"
 
 namespace distkv::multiraft {

@@ -1,6 +1,4 @@
 // Which hosts get pulses and how often, and what the answers say about the links to them.
-#include <algorithm>
-#include <utility>
 
 #include "multiraft/group.h"
 
@@ -19,7 +17,7 @@ constexpr int kSilentAfter = 2 * kPulsesPerElection;
 // round trip on earth.
 constexpr std::uint64_t kFirstPulses = 2 * std::uint64_t{kSilentAfter};
 
-constexpr time::Duration kNeighbourKeptFor = 10s;  // After its last pulse, if it gets none.
+constexpr Duration kNeighbourKeptFor = 10s;  // After its last pulse, if it gets none.
 
 bool is_new(const Neighbour& there) {
     return there.pulses - there.pulses_before <= kFirstPulses;
@@ -62,7 +60,7 @@ void Sleep::spare_pulses(std::optional<std::vector<Address>> watched) {
 
 // A large group needs pulses only to its voters, and fast ones only among them.
 void Sleep::choose_neighbours() {
-    const time::MonoTime now = host_.world.mono_now();
+    const MonoTime now = host_.world.mono_now();
     choose_again_ = now + kSlowPulse;
     for (auto& [address, there] : neighbours_) {
         there.wanted = there.led.empty() && there.followed.empty() ? Pulses::kNone : Pulses::kSlow;
@@ -90,8 +88,8 @@ void Sleep::choose_neighbours() {
     });
 }
 
-time::Duration Sleep::pulse_interval() const {
-    time::Duration shortest = time::suggest_timeouts({}).election_min / kPulsesPerElection;
+Duration Sleep::pulse_interval() const {
+    Duration shortest = time::suggest_timeouts({}).election_min / kPulsesPerElection;
     for (const auto& [address, there] : neighbours_) {
         shortest = std::min(shortest, there.pulse_every);
     }
@@ -101,7 +99,7 @@ time::Duration Sleep::pulse_interval() const {
 // Slow pulses turn fast while round trips are measured, and while an answer is late. So one lost
 // frame makes no host silent.
 bool Sleep::is_due(const Neighbour& there) const {
-    const time::MonoTime now = host_.world.mono_now();
+    const MonoTime now = host_.world.mono_now();
     const bool is_late =
         there.answered < there.awaited_since && now - there.awaited_since > there.timeouts.rtt_p99;
     const bool is_fast = there.wanted == Pulses::kFast || is_new(there) ||
@@ -113,9 +111,9 @@ void Sleep::pulse() {
     if (watched_ && host_.world.mono_now() >= choose_again_) {
         choose_neighbours();
     }
-    const time::Duration interval = pulse_interval();
+    const Duration interval = pulse_interval();
     for (auto& [address, there] : neighbours_) {
-        const time::MonoTime now = host_.world.mono_now();
+        const MonoTime now = host_.world.mono_now();
         if (there.wanted == Pulses::kNone) {
             there.silent = true;
             there.pulses_before = there.pulses;
@@ -130,10 +128,9 @@ void Sleep::pulse() {
             send_pulse(address, there);
         }
         // A pause between pulses is no silence, but only an answer ends one.
-        const time::MonoTime quiet_since = there.silent || !watched_ ? there.answered
-                                           : there.answered < there.awaited_since
-                                               ? there.awaited_since
-                                               : now;
+        const MonoTime quiet_since = there.silent || !watched_              ? there.answered
+                                     : there.answered < there.awaited_since ? there.awaited_since
+                                                                            : now;
         // Allow for a lost frame, which the network resends after a little over a round trip.
         const bool silent =
             now - quiet_since > kSilentAfter * there.pulse_every + there.timeouts.rtt_p99;

@@ -1,8 +1,5 @@
 #include "multiraft/quorum_reads.h"
 
-#include <utility>
-
-#include "base/mutant.h"
 #include "multiraft/group.h"
 #include "world/deadline.h"
 
@@ -30,8 +27,7 @@ Task<Result<std::uint64_t>> QuorumReads::read(Group& asking) {
     if (group->applied.at.index < index || group->loading) {
         Reply reply(host_.world);
         group->calls.add_read_at(index, reply.number());
-        const time::MonoTime patience =
-            host_.world.mono_now() + sleep_.timeouts_of(*group).failover;
+        const MonoTime patience = host_.world.mono_now() + sleep_.timeouts_of(*group).failover;
         static_cast<void>(
             co_await world::with_deadline(host_.world.scheduler(), patience, reply.wait()));
         group = host_.find(id, life);
@@ -39,13 +35,13 @@ Task<Result<std::uint64_t>> QuorumReads::read(Group& asking) {
             if (group != nullptr) {
                 group->calls.remove_read_at(index, reply.number());
             }
-            co_return base::fail(
-                Errc::kRetry, "a replica has an entry that is not committed, or not applied here");
+            co_return fail(Errc::kRetry,
+                           "a replica has an entry that is not committed, or not applied here");
         }
         static_cast<void>(CO_TRY(std::move(*reply.outcome)));
     }
     if (group == nullptr || !round.read.may_answer(group->core)) {
-        co_return base::fail(Errc::kRetry, "the membership has changed during the read");
+        co_return fail(Errc::kRetry, "the membership has changed during the read");
     }
     co_return index;
 }
@@ -55,7 +51,7 @@ Task<Result<void>> QuorumReads::ask(Group& group, Round& round) {
     const GroupId id = group.id;
     const std::uint64_t life = group.life;
     const raft::ReplicaId self = group.replica;
-    const time::Duration patience = sleep_.timeouts_of(group).rpc_deadline;
+    const Duration patience = sleep_.timeouts_of(group).rpc_deadline;
     const std::vector<raft::ReplicaId> everyone = group.core.membership().everyone();
     round.read.take(self, raft::answer_quorum_read(group.core));
     while (!round.read.apply_first()) {
@@ -81,7 +77,7 @@ Task<Result<void>> QuorumReads::ask(Group& group, Round& round) {
         }
         if (!round.read.may_answer(now->core)) {
             // The replicas that we ask may have left the group, and never answer.
-            co_return base::fail(Errc::kRetry, "the membership has changed during the read");
+            co_return fail(Errc::kRetry, "the membership has changed during the read");
         }
     }
     co_return Result<void>();

@@ -1,8 +1,6 @@
 // Reads that ask a majority themselves, and so need no leader (raft/quorum_read.h).
 #pragma once
 
-#include <map>
-
 #include "multiraft/frame.h"
 #include "multiraft/fwd.h"
 #include "world/world.h"

@@ -1,7 +1,5 @@
 // Reads that ask a majority themselves.
-#include <set>
 
-#include "base/mutant.h"
 #include "multiraft/host_test.h"
 
 namespace distkv::multiraft::rig {
@@ -50,7 +48,7 @@ std::set<std::uint64_t> numbers_of_two_lives() {
         }
     };
     sim::Planet planet(two_nodes(20s), [&listen](World& world) {
-        return world.node() == base::NodeId{1} ? ask(world) : listen(world);
+        return world.node() == NodeId{1} ? ask(world) : listen(world);
     });
     planet.stage().events.schedule_in(5s, [&] { planet.node({1}).crash(); });
     planet.stage().events.schedule_in(6s, [&] { planet.node({1}).start(); });

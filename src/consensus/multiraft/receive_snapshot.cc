@@ -7,12 +7,7 @@
 //                        where it was                           │
 //                                                               ▼
 //                          intent cleared, file gone ◄── machine loads
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "multiraft/group.h"
 #include "multiraft/notes.h"
 #include "multiraft/snapshot_file.h"
@@ -34,9 +29,9 @@ constexpr std::size_t kIncomingMax = 64;
 constexpr int kOfferTimeouts = 5;
 
 // The largest burst that the rate limit for snapshots allows.
-constexpr time::Duration kBurst = 50ms;
+constexpr Duration kBurst = 50ms;
 
-constexpr time::Duration kAgainAfter = 1s;  // The pause after the disk was full.
+constexpr Duration kAgainAfter = 1s;  // The pause after the disk was full.
 
 }  // namespace
 
@@ -156,7 +151,7 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
     while (incoming.have < offer.size) {
         if (host_.world.mono_now() - incoming.offered >
             kOfferTimeouts * sleep_.timeouts_to(incoming.from).election_max) {
-            co_return base::fail(Errc::kRetry, "the sender has gone silent");
+            co_return fail(Errc::kRetry, "the sender has gone silent");
         }
         incoming.arrived.erase(incoming.arrived.begin(),
                                incoming.arrived.lower_bound(incoming.have));
@@ -170,10 +165,9 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
         const std::uint64_t size = piece.size();
         CO_TRY(co_await file->append(std::move(piece)));
         incoming.have += size;
-        const time::MonoTime now = host_.world.mono_now();
-        paid_until_ =
-            std::max(paid_until_, now) +
-            time::Duration(size * 1'000'000'000 / host_.options.snapshot_bytes_per_second);
+        const MonoTime now = host_.world.mono_now();
+        paid_until_ = std::max(paid_until_, now) +
+                      Duration(size * 1'000'000'000 / host_.options.snapshot_bytes_per_second);
         co_await host_.world.sleep_until(paid_until_ - kBurst);
     }
     CO_TRY(co_await file->sync());
@@ -189,7 +183,7 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
 // A snapshot has no log in which the core could find a contradiction, so the machine looks for one.
 Task<Result<void>> Snapshots::compare(Group& group, Source& snapshot) {
     if (group.applied.at.index < group.core.commit()) {
-        co_return base::fail(Errc::kRetry, "the replica is still applying its log");
+        co_return fail(Errc::kRetry, "the replica is still applying its log");
     }
     const bool would_lose = CO_TRY(co_await group.machine->would_lose_by(snapshot));
     if (would_lose) {

@@ -4,7 +4,7 @@
 
 namespace distkv::multiraft {
 
-Task<Result<void>> refound(world::World& world, GroupSpec spec, Machine& machine) {
+Task<Result<void>> refound(World& world, GroupSpec spec, Machine& machine) {
     // The log begins after a cut, so that later members get the state as a snapshot.
     constexpr raft::Position kCut{.index = 1, .term = 1};
     const auto log = CO_TRY(co_await wal::Log::open(world, {}));

@@ -1,9 +1,5 @@
 #include "multiraft/replicas.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "multiraft/group.h"
 #include "multiraft/notes.h"
 #include "multiraft/snapshot_file.h"
@@ -18,7 +14,7 @@ constexpr std::size_t kReadBytes = std::size_t{4} << 20;
 constexpr int kReadAttempts = 5;
 
 // A group's pending writes to the log finish within a few of these polls.
-constexpr time::Duration kReopenPoll = 5ms;
+constexpr Duration kReopenPoll = 5ms;
 
 }  // namespace
 
@@ -120,12 +116,12 @@ Task<Result<Replicas::Found>> Replicas::find_state(GroupId id) {
     const wal::GroupLog* log = host_.log->find(id);
     CHECK(log != nullptr);
     if (log->promises_lost()) {
-        co_return base::fail(Errc::kCorrupt, "its term and vote are damaged");
+        co_return fail(Errc::kCorrupt, "its term and vote are damaged");
     }
     const auto identity = log->note(static_cast<std::uint64_t>(Note::kIdentity));
     const auto membership = log->note(static_cast<std::uint64_t>(Note::kMembership));
     if (!identity) {
-        co_return base::fail(Errc::kCorrupt, "its identity is missing");
+        co_return fail(Errc::kCorrupt, "its identity is missing");
     }
     found.identity = CO_TRY(decode_identity(*identity));
     found.start.membership = CO_TRY(decode_members(membership.value_or(Bytes())));
@@ -158,13 +154,13 @@ Task<Result<Replicas::Found>> Replicas::find_state(GroupId id) {
         found.mark.membership = found.start.membership;
     }
     if (found.mark.at.index < found.start.cut.index) {
-        co_return base::fail(Errc::kCorrupt, "its log begins after its state ends");
+        co_return fail(Errc::kCorrupt, "its log begins after its state ends");
     }
     CO_TRY(co_await close_holes(found));
     CO_TRY(co_await load_entries(found));
     if (found.start.damage ? found.start.damage->first <= found.mark.at.index
                            : host_.log->find(id)->last() < found.mark.at.index) {
-        co_return base::fail(Errc::kCorrupt, "its log ends before its state does");
+        co_return fail(Errc::kCorrupt, "its log ends before its state does");
     }
     found.machine->may_have_seen({host_.log->find(id)->last(), found.start.hard_state.term});
     co_return found;
@@ -190,7 +186,7 @@ Task<Result<void>> Replicas::finish_intent(GroupId id, Found& found) {
     if (found.mark.at.index < staged.mark.at.index) {
         const auto file = co_await host_.world.disk().open(staged.path, world::OpenMode::kExisting);
         if (!file && file.error().code == Errc::kNotFound) {
-            co_return base::fail(Errc::kCorrupt, "the snapshot that it was installing is missing");
+            co_return fail(Errc::kCorrupt, "the snapshot that it was installing is missing");
         }
         if (!file) {
             co_return std::unexpected(file.error());
@@ -330,14 +326,14 @@ Task<void> Replicas::reopen(GroupId id, std::uint64_t life) {
 
 Task<Result<void>> Replicas::create(GroupSpec spec) {
     if (host_.groups.size() + in_transition_.size() >= kGroupsMax) {
-        co_return base::fail(Errc::kInvalid, "this host has " + std::to_string(kGroupsMax) +
-                                                 " groups, which is the limit");
+        co_return fail(Errc::kInvalid, "this host has " + std::to_string(kGroupsMax) +
+                                           " groups, which is the limit");
     }
     if (host_.log->find(spec.group) != nullptr || host_.groups.contains(spec.group) ||
         !in_transition_.insert(spec.group).second) {
-        co_return base::fail(Errc::kInvalid, "group " + to_string(spec.group) +
-                                                 " has a replica here already; it must be "
-                                                 "destroyed before another one can come");
+        co_return fail(Errc::kInvalid, "group " + to_string(spec.group) +
+                                           " has a replica here already; it must be "
+                                           "destroyed before another one can come");
     }
     const Guard creating = on_exit([this, id = spec.group] { in_transition_.erase(id); });
     Found found{.id = spec.group, .identity = {spec.replica}};
@@ -356,8 +352,7 @@ Task<Result<void>> Replicas::create(GroupSpec spec) {
 
 Task<Result<void>> Replicas::destroy(GroupId id) {
     if (in_transition_.contains(id)) {
-        co_return base::fail(Errc::kRetry,
-                             "group " + to_string(id) + " is being created or destroyed");
+        co_return fail(Errc::kRetry, "group " + to_string(id) + " is being created or destroyed");
     }
     // Ask the log: only it knows a replica whose destruction failed half-way.
     if (host_.log->find(id) == nullptr) {

@@ -5,10 +5,6 @@
 // start, and can only be destroyed.
 #pragma once
 
-#include <set>
-#include <string>
-#include <vector>
-
 #include "multiraft/fwd.h"
 #include "multiraft/host.h"
 

@@ -2,10 +2,6 @@
 // away. The caller may destroy it earlier, and is then skipped.
 #pragma once
 
-#include <functional>
-#include <optional>
-
-#include "base/result.h"
 #include "raft/entry.h"
 #include "world/signal.h"
 #include "world/world.h"
@@ -14,7 +10,7 @@ namespace distkv::multiraft {
 
 // Its number is also the ticket that the core gets.
 struct Reply : world::PendingCalls::Call {
-    explicit Reply(world::World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
+    explicit Reply(World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
 
     Task<Result<raft::Position>> wait();
 

@@ -1,10 +1,5 @@
 #include "multiraft/retention.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "multiraft/group.h"
 
 namespace distkv::multiraft {
@@ -12,7 +7,7 @@ namespace distkv::multiraft {
 namespace {
 
 // The pause after a flush failed on a full disk.
-constexpr time::Duration kFlushAgainAfter = 1s;
+constexpr Duration kFlushAgainAfter = 1s;
 
 // A log this short costs a start nothing, and spares new members a snapshot. It is cut only when
 // its own group has the most to flush.

@@ -1,5 +1,4 @@
 // When machines are flushed, and where logs are cut.
-#include <utility>
 
 #include "multiraft/host_test.h"
 

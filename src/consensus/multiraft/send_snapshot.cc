@@ -1,9 +1,6 @@
 // Sends snapshots to members whose next entries were cut from the log. The state is saved to a file
 // once, offered to each such member, and sent in the pieces that they ask for.
-#include <algorithm>
-#include <utility>
 
-#include "base/format.h"
 #include "multiraft/group.h"
 #include "multiraft/snapshot_file.h"
 #include "world/deadline.h"
@@ -24,7 +21,7 @@ constexpr std::size_t kLearnersAtOnceMax = 4;
 constexpr int kRequestTimeouts = 5;
 
 // How long a snapshot file is kept after it was last wanted.
-constexpr time::Duration kKeptFor = 10s;
+constexpr Duration kKeptFor = 10s;
 
 bool has_outgoing(const Group& group, std::uint64_t transfer) {
     return group.snapshots.outgoing && group.snapshots.outgoing->transfer == transfer;
@@ -180,7 +177,7 @@ Task<bool> Snapshots::offer(Group& group, raft::ReplicaId to, SnapshotOffer what
     });
     while (has_outgoing(group, what.transfer) && group.is_leader()) {
         const std::optional<bool> taken = group.snapshots.outgoing->taken[to];
-        const time::MonoTime now = host_.world.mono_now();
+        const MonoTime now = host_.world.mono_now();
         const auto where = host_.services.address_of(group.id, to);
         if (taken && !*taken) {
             co_await drop_outgoing(group);  // It is damaged, here or there.

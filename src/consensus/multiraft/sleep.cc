@@ -1,10 +1,5 @@
 #include "multiraft/sleep.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "multiraft/group.h"
 
 namespace distkv::multiraft {
@@ -17,7 +12,7 @@ constexpr std::uint64_t kRenewEvery = 8;  // Timeouts are recomputed every so ma
 constexpr int kChangeDivisor = 10;        // Groups hear only of changes of a tenth of election_min.
 
 // Longer round trips are ignored: the answer may be to a pulse of an earlier boot.
-constexpr time::Duration kRoundTripMax = 60s;
+constexpr Duration kRoundTripMax = 60s;
 
 }  // namespace
 
@@ -85,8 +80,7 @@ void Sleep::renew_timeouts(Group& group) {
 
 void Sleep::send_pulse(Address to, Neighbour& there) {
     ++there.pulses;
-    const time::Duration lease =
-        host_.options.raft.leases ? there.timeouts.election_min : time::Duration{};
+    const Duration lease = host_.options.raft.leases ? there.timeouts.election_min : Duration{};
     host_.outboxes.add(to, Pulse{.number = first_pulse_ + there.pulses,
                                  .sent_at = host_.world.mono_now(),
                                  .lease = lease,
@@ -97,9 +91,8 @@ void Sleep::send_pulse(Address to, Neighbour& there) {
 void Sleep::take(Address from, Pulse& item) {
     Neighbour& there = neighbour(from);
     there.heard = host_.world.mono_now();
-    const time::Duration lease = host_.options.raft.leases
-                                     ? std::min(item.lease, host_.options.raft.lease_max)
-                                     : time::Duration{};
+    const Duration lease =
+        host_.options.raft.leases ? std::min(item.lease, host_.options.raft.lease_max) : Duration{};
     there.promised_until = std::max(there.promised_until, there.heard + lease);
     PulseAnswer answer{.number = item.number,
                        .sent_at = item.sent_at,
@@ -118,8 +111,8 @@ void Sleep::take(Address from, Pulse& item) {
 
 void Sleep::take(Address from, PulseAnswer& item) {
     const auto found = neighbours_.find(from);
-    const time::Duration rtt = host_.world.mono_now() - item.sent_at;
-    if (found == neighbours_.end() || rtt < time::Duration{} || rtt > kRoundTripMax ||
+    const Duration rtt = host_.world.mono_now() - item.sent_at;
+    if (found == neighbours_.end() || rtt < Duration{} || rtt > kRoundTripMax ||
         item.number <= first_pulse_ || item.number > first_pulse_ + found->second.pulses) {
         return;
     }
@@ -143,8 +136,7 @@ void Sleep::take(Address from, PulseAnswer& item) {
 // Round trips always vary a little. The groups, perhaps a thousand, hear only of large changes.
 void Sleep::renew_timeouts(Neighbour& there) {
     const time::Timeouts renewed = timeouts_for(there.distance, there.round_trips);
-    const time::Duration change =
-        std::chrono::abs(renewed.election_min - there.timeouts.election_min);
+    const Duration change = std::chrono::abs(renewed.election_min - there.timeouts.election_min);
     if (change * kChangeDivisor < there.timeouts.election_min) {
         return;
     }
@@ -215,8 +207,8 @@ void Sleep::take(Address from, Rouse& item) {
 // pause between slow pulses. That is the timeout for this host's distance. A group's own may just
 // have grown to cover a farther voter, and a follower would wait for it twice, asleep and awake.
 void Sleep::wake_if_silent(Neighbour& there) {
-    const time::MonoTime now = host_.world.mono_now() - (watched_ ? kSlowPulse : 0ms);
-    const auto silent_since = [&](const std::set<Sleeper>& sleepers, time::MonoTime heard) {
+    const MonoTime now = host_.world.mono_now() - (watched_ ? kSlowPulse : 0ms);
+    const auto silent_since = [&](const std::set<Sleeper>& sleepers, MonoTime heard) {
         std::vector<Group*> alone;
         if (now - heard <= there.timeouts.election_min) {
             return alone;  // The usual case, which must not walk a thousand groups.
@@ -241,7 +233,7 @@ void Sleep::wake_if_silent(Neighbour& there) {
 
 // A leader falls asleep with everything committed, and its sleeping followers have all entries. It
 // stamps nothing more up to its closed stamp, and no later leader stamps up to its ceiling.
-time::Hlc Sleep::closed(const Group& group) const {
+Hlc Sleep::closed(const Group& group) const {
     if (!group.sleep.is_listed || group.sleep.leads || group.sleep.peers.empty() ||
         group.applied.at.index < group.core.log().last_index()) {
         return {};
@@ -251,7 +243,7 @@ time::Hlc Sleep::closed(const Group& group) const {
         return there.closed;
     }
     return there.closed_at > group.sleep.since ? std::min(there.closed, group.core.slept_ceiling())
-                                               : time::Hlc{};
+                                               : Hlc{};
 }
 
 // ---- one group
@@ -291,7 +283,7 @@ void Sleep::after_step(Group& group) {
 }
 
 void Sleep::after_tick(Group& group) {
-    const time::MonoTime now = host_.world.mono_now();
+    const MonoTime now = host_.world.mono_now();
     if (now - group.sleep.active_at < host_.options.sleep_after || !group.core.can_sleep() ||
         group.applied.at.index < group.core.commit()) {
         return;
@@ -373,7 +365,7 @@ void Sleep::update_core(Group& group) {
     if (!group.sleep.is_listed || !group.core.is_asleep()) {
         return;
     }
-    const time::MonoTime now = host_.world.mono_now();
+    const MonoTime now = host_.world.mono_now();
     for (const Peer& other : group.sleep.peers) {
         const Neighbour& there = neighbour(other.at);
         if (group.sleep.leads && there.vouched_sent_at > group.sleep.since) {

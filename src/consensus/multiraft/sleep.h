@@ -16,10 +16,6 @@
 // them before any other input. For that, the loop calls update_core() and after_step().
 #pragma once
 
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "multiraft/fwd.h"
 #include "multiraft/host.h"
 #include "multiraft/neighbour.h"
@@ -29,7 +25,7 @@ namespace distkv::multiraft {
 
 class Sleep {
 public:
-    static constexpr time::Duration kSlowPulse = 500ms;
+    static constexpr Duration kSlowPulse = 500ms;
 
     struct Peer {
         world::Address at;
@@ -43,11 +39,11 @@ public:
         bool operator==(const TimedFor&) const = default;
     };
     struct PerGroup {
-        time::MonoTime active_at{};  // Its last request or log write.
+        MonoTime active_at{};  // Its last request or log write.
         TimedFor timed_for;
         // Whether it is in the lists of the neighbours in `peers`. The rest is valid only then.
         bool is_listed = false;
-        time::MonoTime since{};
+        MonoTime since{};
         std::uint64_t term = 0;
         bool leads = false;
         std::vector<Peer> peers;  // On the leader: the other members. Else only the leader.
@@ -70,7 +66,7 @@ public:
 
     // Sends the pulses that are due, and notices silent hosts. Call it every pulse_interval().
     void pulse();
-    [[nodiscard]] time::Duration pulse_interval() const;
+    [[nodiscard]] Duration pulse_interval() const;
     void take(world::Address from, Pulse& item);
     void take(world::Address from, PulseAnswer& item);
     void take(world::Address from, Rouse& item);
@@ -88,7 +84,7 @@ public:
     void spare_pulses(std::optional<std::vector<world::Address>> watched);
     [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent,
                                                           const Host::MayRelay& may_relay);
-    [[nodiscard]] time::Hlc closed(const Group& group) const;
+    [[nodiscard]] Hlc closed(const Group& group) const;
     [[nodiscard]] std::size_t sleeping() const { return listed_; }
 
 private:
@@ -110,7 +106,7 @@ private:
     std::map<world::Address, Neighbour> neighbours_;
     std::map<world::Address, Link> borrowed_;
     std::optional<std::vector<world::Address>> watched_;  // Set while pulses are spared.
-    time::MonoTime choose_again_{};
+    MonoTime choose_again_{};
     std::uint64_t first_pulse_;  // Random, so that an answer from before a restart fits no pulse.
     std::size_t listed_ = 0;     // The groups with `is_listed`.
 };

@@ -1,8 +1,5 @@
 #include "multiraft/snapshot_file.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/crc32c.h"
 
 namespace distkv::multiraft {
@@ -23,7 +20,7 @@ Task<Result<Bytes>> FileSource::read(std::size_t bytes_max) {
     const std::size_t wanted = std::min<std::uint64_t>({bytes_max, kFileReadBytes, size_ - at_});
     Bytes piece = CO_TRY(co_await file_.read(at_, wanted));
     if (piece.size() != wanted) {
-        co_return base::fail(Errc::kCorrupt, "a snapshot's file is shorter than it was");
+        co_return fail(Errc::kCorrupt, "a snapshot's file is shorter than it was");
     }
     at_ += wanted;
     co_return piece;
@@ -40,7 +37,7 @@ Task<Result<void>> verify(world::File& file, std::uint64_t size, std::uint32_t c
         found = base::crc32c(piece, found);
     }
     if (found != crc) {
-        co_return base::fail(Errc::kCorrupt, "the checksum of a snapshot does not match");
+        co_return fail(Errc::kCorrupt, "the checksum of a snapshot does not match");
     }
     co_return Result<void>();
 }

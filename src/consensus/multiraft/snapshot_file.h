@@ -1,9 +1,6 @@
 // A whole state as a file on the way from one node to another.
 #pragma once
 
-#include <memory>
-#include <string>
-
 #include "multiraft/machine.h"
 #include "world/disk.h"
 

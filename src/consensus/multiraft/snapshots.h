@@ -4,11 +4,6 @@
 // only after an intent is durable in the log, so a start can finish what a crash interrupted.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "multiraft/frame.h"
 #include "multiraft/fwd.h"
 #include "multiraft/notes.h"
@@ -22,7 +17,7 @@ struct Incoming {
     SnapshotOffer offer;
     std::uint64_t have = 0;                  // Bytes in the file, perhaps not synced yet.
     std::map<std::uint64_t, Bytes> arrived;  // Pieces not yet written, by offset.
-    time::MonoTime offered{};                // When the sender last offered it.
+    MonoTime offered{};                      // When the sender last offered it.
     Guard counted;                           // Counts it in Snapshots::incoming_.
 };
 
@@ -35,7 +30,7 @@ struct Outgoing {
     Mark mark;
     bool is_checked = false;  // It was saved after the first commit of the leader of that time.
     std::shared_ptr<world::File> file;
-    time::MonoTime wanted{};                               // When a member last wanted it.
+    MonoTime wanted{};                                     // When a member last wanted it.
     std::map<raft::ReplicaId, std::optional<bool>> taken;  // Each receiver's answer.
     int offers = 0;                                        // Offers in progress.
 };
@@ -106,7 +101,7 @@ private:
     Sleep& sleep_;
     Retention& retention_;
     std::map<GroupId, std::string> partial_files_;  // Paths of partly received snapshots.
-    time::MonoTime paid_until_{};  // When the rate limit has allowed all bytes received so far.
+    MonoTime paid_until_{};  // When the rate limit has allowed all bytes received so far.
     std::size_t chunks_in_flight_ = 0;
     std::size_t incoming_ = 0;
 };

@@ -1,8 +1,6 @@
 // Advances the commit index, and hands committed entries to the owner.
-#include <algorithm>
 #include <iterator>
 
-#include "base/check.h"
 #include "raft/core.h"
 
 namespace distkv::raft {

@@ -7,27 +7,24 @@
 // Ceilings are promised by a majority of the membership in effect at the time. Before the
 // membership changes, a majority of the present one must have promised them too. Then the next
 // leader learns of them, under either membership.
-#include <algorithm>
-#include <utility>
 
-#include "base/mutant.h"
 #include "raft/core.h"
 
 namespace distkv::raft {
 
 namespace {
 
-base::Error retry(std::string why) {
+Error retry(std::string why) {
     return {Errc::kRetry, std::move(why)};
 }
 
 }  // namespace
 
-std::optional<base::Error> Core::refusal() const {
+std::optional<Error> Core::refusal() const {
     if (role_ != Role::kLeader) {
-        return base::Error{Errc::kRedirect, leader_ == kNobody
-                                                ? "no leader is known"
-                                                : "replica " + to_string(leader_) + " leads"};
+        return Error{Errc::kRedirect, leader_ == kNobody
+                                          ? "no leader is known"
+                                          : "replica " + to_string(leader_) + " leads"};
     }
     if (transfer_) {
         return retry("leadership is being handed to replica " + to_string(transfer_->to));
@@ -35,7 +32,7 @@ std::optional<base::Error> Core::refusal() const {
     return std::nullopt;
 }
 
-Result<Position> Core::propose(time::MonoTime now, std::vector<Body> bodies) {
+Result<Position> Core::propose(MonoTime now, std::vector<Body> bodies) {
     now_ = std::max(now_, now);
     touched_ = true;
     return propose(std::move(bodies));
@@ -50,10 +47,10 @@ Result<Position> Core::propose(std::vector<Body> bodies) {
         return std::unexpected(*why);
     }
     if (membership_.find(options_.id) == nullptr) {
-        return base::fail(Errc::kRetry, "this replica is no longer a member");
+        return fail(Errc::kRetry, "this replica is no longer a member");
     }
     if (bodies.empty()) {
-        return base::fail(Errc::kInvalid, "a proposal has at least one entry");
+        return fail(Errc::kInvalid, "a proposal has at least one entry");
     }
     std::size_t bytes = 0;
     for (const Body& body : bodies) {
@@ -61,8 +58,8 @@ Result<Position> Core::propose(std::vector<Body> bodies) {
     }
     // Always admit one proposal, or a very large one would never fit.
     if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max) {
-        return base::fail(Errc::kRetry, "too much is uncommitted: " +
-                                            std::to_string(uncommitted_bytes_) + " bytes");
+        return fail(Errc::kRetry,
+                    "too much is uncommitted: " + std::to_string(uncommitted_bytes_) + " bytes");
     }
     if (asleep_) {
         wake();

@@ -1,8 +1,6 @@
-#include <algorithm>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "raft/chaos_test.h"
 
 namespace distkv::raft {
@@ -56,10 +54,10 @@ void Chaos::judge_leader(ReplicaId id, const Core& core) {
         }
     }
     // A leader may have read up to its ceiling, so later leaders must stamp above it.
-    time::Hlc& used = ceiling_used_[core.term()];
+    Hlc& used = ceiling_used_[core.term()];
     used = std::max(used, core.ceiling());
     floors_[core.term()] = core.stamp_floor();
-    time::Hlc highest{};
+    Hlc highest{};
     for (const auto& [term, ceiling] : ceiling_used_) {
         const auto floor = floors_.find(term);
         if (floor != floors_.end() && floor->second < highest) {

@@ -1,5 +1,4 @@
 // The requests, membership changes and faults that hit the group. See chaos_test.h.
-#include <algorithm>
 
 #include "raft/chaos_test.h"
 
@@ -19,8 +18,8 @@ void Chaos::clients_move() {
             return step(id, Read{.ticket = ticket, .may_use_lease = rng_.below(2) == 0});
         case 2:
             if (replica.core->role() == Role::kLeader) {
-                const time::Hlc here{static_cast<std::uint64_t>(true_time_.count()) +
-                                     rng_.below(1'000'000'000)};
+                const Hlc here{static_cast<std::uint64_t>(true_time_.count()) +
+                               rng_.below(1'000'000'000)};
                 step(id, WantCeiling{std::max(here, replica.core->stamp_floor())});
             }
             return;

@@ -1,10 +1,6 @@
 #include "raft/chaos_test.h"
 
-#include <algorithm>
-
 namespace distkv::raft {
-
-using namespace std::chrono_literals;
 
 bool ChaosDisk::holds(Position at) const {
     if (at.index <= base.at.index) {
@@ -74,9 +70,9 @@ Chaos::Chaos(const ChaosPlan& plan) : plan_(plan), rng_(plan.seed), weather_(rng
     }
 }
 
-time::MonoTime Chaos::now(const ChaosReplica& replica) const {
-    const time::Duration since = true_time_ - replica.booted.time_since_epoch();
-    return time::MonoTime(true_time_ + since * replica.drift_ppm / 1'000'000);
+MonoTime Chaos::now(const ChaosReplica& replica) const {
+    const Duration since = true_time_ - replica.booted.time_since_epoch();
+    return MonoTime(true_time_ + since * replica.drift_ppm / 1'000'000);
 }
 
 void Chaos::start(ReplicaId id, const Membership& membership) {
@@ -90,7 +86,7 @@ void Chaos::restart(ReplicaId id) {
     ChaosReplica& replica = replicas_.at(id);
     damage(id);
     ChaosDisk& disk = replica.disk;
-    replica.booted = time::MonoTime(true_time_);
+    replica.booted = MonoTime(true_time_);
     replica.applied = disk.base.at.index;
     replica.applied_membership = disk.base.membership;
     replica.commit_seen = 0;
@@ -212,7 +208,7 @@ void Chaos::obey(ReplicaId id, Effects effects) {
         }
         Result<std::vector<Entry>> answer = std::move(entries);
         if (answer->empty()) {
-            answer = base::fail(Errc::kNotFound, "cut");
+            answer = fail(Errc::kNotFound, "cut");
         }
         replica.fetched.push_back({fetch, std::move(answer)});
     }
@@ -291,7 +287,7 @@ void Chaos::storage_moves() {
 }
 
 void Chaos::time_passes() {
-    true_time_ += time::Duration(std::chrono::microseconds(rng_.below(weather_.time_step_us)));
+    true_time_ += Duration(std::chrono::microseconds(rng_.below(weather_.time_step_us)));
     for (auto& [id, replica] : replicas_) {
         if (replica.core && replica.core->next_tick() <= now(replica)) {
             step(id, Tick{});

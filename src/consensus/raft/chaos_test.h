@@ -6,13 +6,6 @@
 // Time passes only in small steps, and each replica's clock runs at its own rate.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "base/rng.h"
 #include "raft/core.h"
 #include "raft_lab/disk.h"
@@ -32,7 +25,7 @@ struct ChaosReplica {
     bool stalls = false;       // The disk does nothing, for now.
     std::uint64_t applied = 0;
     Membership applied_membership;
-    time::MonoTime booted{};
+    MonoTime booted{};
     std::int64_t drift_ppm = 0;
     std::vector<Persisted> answers;  // Given by the disk, not yet heard.
     std::vector<Fetched> fetched;    // Likewise.
@@ -97,7 +90,7 @@ private:
     void obey(ReplicaId id, Effects effects);
     void take_snapshot_from(ReplicaId leader, ReplicaId to);
     void calm();
-    [[nodiscard]] time::MonoTime now(const ChaosReplica& replica) const;
+    [[nodiscard]] MonoTime now(const ChaosReplica& replica) const;
     [[nodiscard]] ReplicaId any_up();
     [[nodiscard]] std::optional<ReplicaId> a_leader();
     void step(ReplicaId id, Input input);
@@ -123,7 +116,7 @@ private:
     base::Rng rng_;
     ChaosWeather weather_;
     Options options_;
-    time::Duration true_time_{std::chrono::seconds(10)};
+    Duration true_time_{std::chrono::seconds(10)};
     Replicas replicas_;
     std::deque<Message> net_;
     std::set<std::pair<ReplicaId, ReplicaId>> cut_;
@@ -140,9 +133,9 @@ private:
     std::vector<Position> agreed_;          // The committed entries, from index 1.
     std::vector<std::uint64_t> agreed_in_;  // The term in which each was committed.
     std::uint64_t known_commit_ = 0;
-    std::map<std::uint64_t, ReplicaId> leaders_;       // By term.
-    std::map<std::uint64_t, time::Hlc> ceiling_used_;  // By term.
-    std::map<std::uint64_t, time::Hlc> floors_;        // By term.
+    std::map<std::uint64_t, ReplicaId> leaders_;  // By term.
+    std::map<std::uint64_t, Hlc> ceiling_used_;   // By term.
+    std::map<std::uint64_t, Hlc> floors_;         // By term.
     std::uint64_t reads_done_ = 0;
     std::uint64_t changes_ = 0;
 };

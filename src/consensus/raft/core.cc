@@ -1,14 +1,8 @@
 #include "raft/core.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::raft {
 
-Core::Core(Options options, Start start, time::MonoTime now, base::Rng rng)
+Core::Core(Options options, Start start, MonoTime now, base::Rng rng)
     : options_(options),
       rng_(rng),
       now_(now),
@@ -59,7 +53,7 @@ Core::Core(Options options, Start start, time::MonoTime now, base::Rng rng)
     wait_for_election();
 }
 
-void Core::step(time::MonoTime now, Input input) {
+void Core::step(MonoTime now, Input input) {
     CHECK(now >= now_);
     now_ = now;
     touched_ = true;
@@ -95,7 +89,7 @@ void Core::tick() {
             return false;
         }
         effects_.reads.push_back(
-            {read.second.ticket, base::fail(Errc::kRetry, "the leader did not answer in time")});
+            {read.second.ticket, fail(Errc::kRetry, "the leader did not answer in time")});
         return true;
     });
     if (role_ == Role::kLeader) {
@@ -112,12 +106,11 @@ void Core::tick() {
     }
 }
 
-time::MonoTime Core::next_tick() const {
+MonoTime Core::next_tick() const {
     if (asleep_) {
-        return time::MonoTime::max();
+        return MonoTime::max();
     }
-    time::MonoTime due =
-        role_ == Role::kLeader ? std::min(heartbeat_due_, check_due_) : election_due_;
+    MonoTime due = role_ == Role::kLeader ? std::min(heartbeat_due_, check_due_) : election_due_;
     for (const auto& [context, read] : follower_reads_) {
         due = std::min(due, read.gives_up);
     }
@@ -271,11 +264,11 @@ Status Core::status() const {
             .membership = membership_};
 }
 
-time::Hlc Core::ceiling() const {
+Hlc Core::ceiling() const {
     if (role_ != Role::kLeader) {
         return {};
     }
-    const time::Hlc reached{membership_.reached([this](ReplicaId id) {
+    const Hlc reached{membership_.reached([this](ReplicaId id) {
         if (id == options_.id) {
             return durable_.ceiling.word;
         }
@@ -286,11 +279,11 @@ time::Hlc Core::ceiling() const {
     return reached;
 }
 
-time::MonoTime Core::lease_until() const {
+MonoTime Core::lease_until() const {
     const bool may =
         role_ == Role::kLeader && options_.leases && !lease_given_up_ && has_committed_in_term();
     if (!may) {
-        return time::MonoTime::min();
+        return MonoTime::min();
     }
     const std::uint64_t until = membership_.reached([this](ReplicaId id) -> std::uint64_t {
         if (id == options_.id) {
@@ -301,7 +294,7 @@ time::MonoTime Core::lease_until() const {
             found == progress_.end() ? 0 : found->second.lease_until.time_since_epoch().count();
         return static_cast<std::uint64_t>(std::max<std::int64_t>(at, 0));
     });
-    return time::MonoTime(time::Duration(static_cast<std::int64_t>(until)));
+    return MonoTime(Duration(static_cast<std::int64_t>(until)));
 }
 
 void Core::on(const WantCeiling& want) {

@@ -18,12 +18,6 @@
 // redirects.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "base/rng.h"
 #include "raft/effects.h"
 #include "raft/log.h"
@@ -48,7 +42,7 @@ struct Options {
     // lease_max, and a restarted voter waits that long before it votes. So lease_max must not
     // shrink from one start to the next (unlike the timeouts, which are measured).
     bool leases = true;
-    time::Duration lease_max = std::chrono::seconds(1);
+    Duration lease_max = std::chrono::seconds(1);
 
     // Followers learn the commit index from the next append or heartbeat, and apply a little later.
     // This saves two of the six messages that a lone proposal costs with three voters.
@@ -89,14 +83,14 @@ struct Start {
 class Core {
 public:
     // A voter that restarts waits out one lease before it votes: it may have promised one.
-    Core(Options options, Start start, time::MonoTime now, base::Rng rng);
+    Core(Options options, Start start, MonoTime now, base::Rng rng);
 
     // Feeds one input to the core. `now` never goes back.
-    void step(time::MonoTime now, Input input);
+    void step(MonoTime now, Input input);
 
     // Like stepping a Propose, but returns the position at once. The leader's next proposal follows
     // this one in the log, so it may build on it.
-    Result<Position> propose(time::MonoTime now, std::vector<Body> bodies);
+    Result<Position> propose(MonoTime now, std::vector<Body> bodies);
 
     // Adds to the body of the entry at `at`. Returns false, and adds nothing, unless that entry is
     // the last, and was proposed since effects were last taken: no disk or follower has it yet.
@@ -107,7 +101,7 @@ public:
     Effects take_effects();
 
     // Returns when the next Tick is due; MonoTime::max() while the core sleeps.
-    [[nodiscard]] time::MonoTime next_tick() const;
+    [[nodiscard]] MonoTime next_tick() const;
 
     // Also shortens running timers that would wait longer than the new timeouts.
     void set_timeouts(const time::Timeouts& timeouts);
@@ -115,7 +109,7 @@ public:
     // A voter on an older copy of its disk can help to elect a leader that lacks committed entries.
     // A *guarded* replica that has those entries notices this, and keeps them (guard.cc). Pass the
     // wall time to turn the guard on, and nullopt to turn it off.
-    void set_guard(time::MonoTime now, std::optional<time::WallTime> wall);
+    void set_guard(MonoTime now, std::optional<WallTime> wall);
     [[nodiscard]] bool is_guarded() const { return wall_offset_.has_value(); }
     // Whether the leader of this term lacks what is committed here. The replica then ignores it.
     [[nodiscard]] bool has_diverged() const { return diverged_in_ == hard_state_.term; }
@@ -138,12 +132,12 @@ public:
     [[nodiscard]] const Log& log() const { return log_; }
 
     // The leader must not stamp, read or expire above this. Zero: it may do none of that yet.
-    [[nodiscard]] time::Hlc ceiling() const;
+    [[nodiscard]] Hlc ceiling() const;
     // The leader must not stamp at or below this: an earlier leader may have read there.
-    [[nodiscard]] time::Hlc stamp_floor() const { return stamp_floor_; }
+    [[nodiscard]] Hlc stamp_floor() const { return stamp_floor_; }
 
     // Until this time the leader may answer reads without asking a quorum.
-    [[nodiscard]] time::MonoTime lease_until() const;
+    [[nodiscard]] MonoTime lease_until() const;
 
     // The log is durable up to this index on this replica. Leaderless reads collect this from a
     // quorum: see quorum_read.h.
@@ -155,7 +149,7 @@ public:
     [[nodiscard]] bool is_repairing() const { return hard_state_.repair.index > 0; }
     [[nodiscard]] bool is_asleep() const { return asleep_; }
     // On a sleeping follower: no other leader will ever stamp at or below this.
-    [[nodiscard]] time::Hlc slept_ceiling() const { return slept_ceiling_; }
+    [[nodiscard]] Hlc slept_ceiling() const { return slept_ceiling_; }
     // Whether this is an idle leader whose members have all entries and know they are committed.
     [[nodiscard]] bool can_sleep() const;
 
@@ -189,11 +183,11 @@ private:
     };
     struct FollowerRead {
         std::uint64_t ticket = 0;
-        time::MonoTime gives_up{};
+        MonoTime gives_up{};
     };
     struct Transferring {
         ReplicaId to;
-        time::MonoTime gives_up{};
+        MonoTime gives_up{};
     };
     struct Handed {  // Entries handed to the owner to apply.
         std::uint64_t last = 0;
@@ -295,7 +289,7 @@ private:
     void send_heartbeat(ReplicaId to, Progress& progress, bool wants_answer);
     void append(EntryKind kind, Body body);
     void advance_commit();
-    void take_lease(Progress& progress, time::MonoTime sent_at, time::Duration promised) const;
+    void take_lease(Progress& progress, MonoTime sent_at, Duration promised) const;
     [[nodiscard]] std::uint64_t match_of(ReplicaId id) const;
     void sync_progress();
     void check_quorum();
@@ -316,7 +310,7 @@ private:
     void removed_from_group();
     Result<Position> propose(std::vector<Body> bodies);
     [[nodiscard]] Result<Position> change(const Change& change);
-    [[nodiscard]] std::optional<base::Error> refusal() const;
+    [[nodiscard]] std::optional<Error> refusal() const;
 
     // transfer.cc
     Result<Position> begin_transfer(ReplicaId to);
@@ -331,7 +325,7 @@ private:
 
     Options options_;
     base::Rng rng_;
-    time::MonoTime now_;
+    MonoTime now_;
 
     HardState hard_state_;
     Membership membership_;               // The membership in effect.
@@ -353,7 +347,7 @@ private:
     std::optional<SnapshotMeta> snapshot_;  // Set until its installation is durable.
     bool snapshot_asked_ = false;
     bool refused_ = false;  // The storage currently refuses writes.
-    time::MonoTime persist_again_{};
+    MonoTime persist_again_{};
 
     std::uint64_t applied_ = 0;
     std::uint64_t handed_ = 0;
@@ -361,29 +355,29 @@ private:
     std::size_t handed_bytes_ = 0;
     bool fetching_ = false;  // Entries to apply are being read from the disk.
     bool fetch_failed_ = false;
-    time::MonoTime fetch_again_{};
+    MonoTime fetch_again_{};
 
     // State of followers and candidates.
     std::map<ReplicaId, bool> votes_;
-    time::MonoTime election_due_{};
-    time::MonoTime no_campaign_until_{};  // No campaign before this; others may reach more members.
-    time::MonoTime promised_until_{};  // Before this time, the replica votes only for promised_to_.
+    MonoTime election_due_{};
+    MonoTime no_campaign_until_{};  // No campaign before this; others may reach more members.
+    MonoTime promised_until_{};     // Before this time, the replica votes only for promised_to_.
     ReplicaId promised_to_;
-    std::optional<time::MonoTime> leader_heard_;
+    std::optional<MonoTime> leader_heard_;
     std::uint64_t verified_ = 0;  // Up to here the log matches that of this term's leader.
     std::map<std::uint64_t, FollowerRead> follower_reads_;
     std::uint64_t next_context_ = 0;
 
-    std::optional<time::Duration> wall_offset_;  // If guarded: the wall time minus now_.
-    std::optional<std::uint64_t> diverged_in_;   // A term.
+    std::optional<Duration> wall_offset_;       // If guarded: the wall time minus now_.
+    std::optional<std::uint64_t> diverged_in_;  // A term.
     bool is_outgrown_ = false;
 
     // State of leaders.
     std::map<ReplicaId, Progress> progress_;
     std::uint64_t term_start_ = 0;  // The first entry of the term.
-    time::MonoTime heartbeat_due_{};
-    time::MonoTime learners_due_{};  // In a large group: the next heartbeat for its learners.
-    time::MonoTime check_due_{};
+    MonoTime heartbeat_due_{};
+    MonoTime learners_due_{};  // In a large group: the next heartbeat for its learners.
+    MonoTime check_due_{};
     std::deque<std::pair<std::uint64_t, std::size_t>> uncommitted_;
     std::size_t uncommitted_bytes_ = 0;
     std::uint64_t shown_ = 0;  // The last index when effects were last taken.
@@ -392,13 +386,13 @@ private:
     bool reads_unsent_ = false;
     std::optional<Transferring> transfer_;
     bool lease_given_up_ = false;
-    mutable time::Hlc ceiling_used_;
-    time::Hlc stamp_floor_;
+    mutable Hlc ceiling_used_;
+    Hlc stamp_floor_;
 
     std::uint64_t held_by_all_ = 0;
     std::uint64_t held_for_others_ = UINT64_MAX;
     bool asleep_ = false;
-    time::Hlc slept_ceiling_;
+    Hlc slept_ceiling_;
     bool touched_ = true;
     Effects effects_;
 };

@@ -3,14 +3,6 @@
 // bits, in units of 16 ms) and what the owner does first (3 bits, see Act).
 #include "raft/core.h"
 
-#include <cstddef>
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <vector>
-
-#include "base/check.h"
-
 namespace {
 
 using namespace distkv;

@@ -1,13 +1,9 @@
 // One replica and its owner; see core_test.h.
-#include <algorithm>
 #include <ranges>
 
-#include "base/check.h"
 #include "raft/core_test.h"
 
 namespace distkv::raft {
-
-using namespace std::chrono_literals;
 
 std::vector<Member> members(const std::vector<std::uint64_t>& ids) {
     std::vector<Member> all;

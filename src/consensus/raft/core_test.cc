@@ -8,8 +8,6 @@
 namespace distkv::raft {
 namespace {
 
-using namespace std::chrono_literals;
-
 Start fresh(std::uint64_t voters = 3) {
     return {.membership = voters_up_to(voters)};
 }
@@ -148,13 +146,13 @@ TEST(CoreDoor, NobodyPromisesALeaseFromTheFuture) {
     Message m = message_to_one(MessageKind::kHeartbeatAnswer, kTwo, 1);
     m.at.index = m.hint.index = 1;
     m.lease = 200ms;
-    for (const time::MonoTime sent_at :
-         {one.now() + 1ns, one.now() + std::chrono::years(100), time::MonoTime::max()}) {
+    for (const MonoTime sent_at :
+         {one.now() + 1ns, one.now() + std::chrono::years(100), MonoTime::max()}) {
         m.sent_at = sent_at;
         one.step(m);
         EXPECT_LE(one.core().lease_until(), one.now());
     }
-    m.sent_at = time::MonoTime::min();
+    m.sent_at = MonoTime::min();
     one.step(m);
     EXPECT_LE(one.core().lease_until(), one.now());
     m.sent_at = one.now();
@@ -175,13 +173,13 @@ TEST(CoreDoor, NobodyConfirmsARoundOrACeilingThatWasNotAskedFor) {
     one.step(WantCeiling{{500}});
     one.step(Read{.ticket = 1, .may_use_lease = false});
     EXPECT_TRUE(one.reads.empty());
-    EXPECT_EQ(one.core().ceiling(), time::Hlc{});
+    EXPECT_EQ(one.core().ceiling(), Hlc{});
     m.read_id = 1;
     m.ceiling = {500};
     one.step(m);
     ASSERT_EQ(one.reads.size(), 1U);
     EXPECT_EQ(one.reads[0].index.value(), 1U);
-    EXPECT_EQ(one.core().ceiling(), time::Hlc{500});
+    EXPECT_EQ(one.core().ceiling(), Hlc{500});
 }
 
 // ---- Membership ---------------------------------------------------------------------------------
@@ -224,7 +222,7 @@ TEST(CoreLimits, TooMuchUncommittedIsRefusedForNowButOneProposalNever) {
     ASSERT_EQ(one.proposed.size(), 2U);
     EXPECT_EQ(one.proposed[0].at.value(), (Position{2, 1}));
     EXPECT_EQ(one.proposed[1].at.error(),
-              (base::Error{Errc::kRetry, "too much is uncommitted: 1032 bytes"}));
+              (Error{Errc::kRetry, "too much is uncommitted: 1032 bytes"}));
     Message m = message_to_one(MessageKind::kAppendAnswer, kTwo, 1);
     m.at.index = 2;
     one.step(m);
@@ -246,7 +244,7 @@ TEST(CoreLimits, AProposalHasAtLeastOneEntry) {
     ASSERT_EQ(one.proposed.size(), 1U);
     EXPECT_EQ(one.proposed[0].ticket, 7U);
     EXPECT_EQ(one.proposed[0].at.error(),
-              (base::Error{Errc::kInvalid, "a proposal has at least one entry"}));
+              (Error{Errc::kInvalid, "a proposal has at least one entry"}));
 }
 
 TEST(CoreLimits, WhoDoesNotLeadNamesWhoDoes) {
@@ -257,9 +255,9 @@ TEST(CoreLimits, WhoDoesNotLeadNamesWhoDoes) {
     one.step(ProposeChange{.ticket = 3, .change = {.remove = {kTwo}}});
     one.step(Transfer{.ticket = 4, .to = kTwo});
     ASSERT_EQ(one.proposed.size(), 4U);
-    EXPECT_EQ(one.proposed[0].at.error(), (base::Error{Errc::kRedirect, "no leader is known"}));
+    EXPECT_EQ(one.proposed[0].at.error(), (Error{Errc::kRedirect, "no leader is known"}));
     for (std::size_t i = 1; i < 4; ++i) {
-        EXPECT_EQ(one.proposed[i].at.error(), (base::Error{Errc::kRedirect, "replica 3 leads"}));
+        EXPECT_EQ(one.proposed[i].at.error(), (Error{Errc::kRedirect, "replica 3 leads"}));
     }
 }
 
@@ -269,7 +267,7 @@ TEST(CoreLimits, SoManyReadsWaitAndNoMore) {
     OneReplica one(fresh(), options);
     one.step(Read{.ticket = 1});
     ASSERT_EQ(one.reads.size(), 1U);
-    EXPECT_EQ(one.reads[0].index.error(), (base::Error{Errc::kRetry, "no leader is known"}));
+    EXPECT_EQ(one.reads[0].index.error(), (Error{Errc::kRetry, "no leader is known"}));
     one.step(message_to_one(MessageKind::kHeartbeat, kThree, 4));
     for (std::uint64_t ticket = 2; ticket <= 4; ++ticket) {
         one.step(Read{.ticket = ticket});
@@ -277,13 +275,13 @@ TEST(CoreLimits, SoManyReadsWaitAndNoMore) {
     ASSERT_EQ(one.reads.size(), 2U);
     EXPECT_EQ(one.reads[1].ticket, 4U);
     EXPECT_EQ(one.reads[1].index.error(),
-              (base::Error{Errc::kRetry, "too many reads wait for the leader already"}));
+              (Error{Errc::kRetry, "too many reads wait for the leader already"}));
     EXPECT_EQ(one.core().next_tick(), one.now() + 200ms);
     one.pass(200ms);
     one.step(Tick{});
     ASSERT_EQ(one.reads.size(), 4U);
     EXPECT_EQ(one.reads[2].index.error(),
-              (base::Error{Errc::kRetry, "the leader did not answer in time"}));
+              (Error{Errc::kRetry, "the leader did not answer in time"}));
 }
 
 TEST(CoreLimits, ALeaderKeepsSoManyReadsToo) {
@@ -296,8 +294,7 @@ TEST(CoreLimits, ALeaderKeepsSoManyReadsToo) {
     }
     ASSERT_EQ(one.reads.size(), 1U);
     EXPECT_EQ(one.reads[0].ticket, 3U);
-    EXPECT_EQ(one.reads[0].index.error(),
-              (base::Error{Errc::kRetry, "too many reads wait already"}));
+    EXPECT_EQ(one.reads[0].index.error(), (Error{Errc::kRetry, "too many reads wait already"}));
     Message m = message_to_one(MessageKind::kReadIndex, kThree, 1);
     m.context = 77;
     m.forced = true;
@@ -415,19 +412,19 @@ TEST(CoreStorage, ADiskThatStallsIsNotBuriedInWork) {
         one.step(m);
     }
     ASSERT_EQ(one.persists.size(), 4U);
-    EXPECT_EQ(one.persists[3].hard_state->ceiling, time::Hlc{4});
+    EXPECT_EQ(one.persists[3].hard_state->ceiling, Hlc{4});
     EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer), nullptr);
     one.step(answer_to(one.persists[3]));
-    EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer)->ceiling, time::Hlc{4});
+    EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer)->ceiling, Hlc{4});
     ASSERT_EQ(one.persists.size(), 5U);
-    EXPECT_EQ(one.persists[4].hard_state->ceiling, time::Hlc{100});
+    EXPECT_EQ(one.persists[4].hard_state->ceiling, Hlc{100});
     one.step(answer_to(one.persists[4]));
-    EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer)->ceiling, time::Hlc{10});
+    EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer)->ceiling, Hlc{10});
     EXPECT_EQ(one.sent.size(), 10U);  // The others count as lost.
     one.disk_waits(false);
     m.ceiling = {101};
     one.step(m);
-    EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer)->ceiling, time::Hlc{101});
+    EXPECT_EQ(one.said(MessageKind::kHeartbeatAnswer)->ceiling, Hlc{101});
 }
 
 TEST(CoreStorage, ALeaderThatIsRefusedStepsDown) {
@@ -461,7 +458,7 @@ OneReplica asleep_with_entries_on_disk() {
 TEST(CoreSleep, ASleeperHasNoTimers) {
     OneReplica one = asleep_with_entries_on_disk();
     EXPECT_TRUE(one.core().is_asleep());
-    EXPECT_EQ(one.core().next_tick(), time::MonoTime::max());
+    EXPECT_EQ(one.core().next_tick(), MonoTime::max());
     one.pass(1h);
     one.sent.clear();
     one.step(Tick{});
@@ -484,7 +481,7 @@ TEST(CoreSleep, WhatASleeperStillFetchesArrives) {
 TEST(CoreSleep, ASleeperThatCannotReadItsLogWakesToTryAgain) {
     OneReplica one = asleep_with_entries_on_disk();
     ASSERT_EQ(one.fetches.size(), 1U);
-    one.step(Fetched{one.fetches[0], base::fail(Errc::kRetry, "the disk is busy")});
+    one.step(Fetched{one.fetches[0], fail(Errc::kRetry, "the disk is busy")});
     EXPECT_FALSE(one.core().is_asleep());
     one.pass(one.core().next_tick() - one.now());
     one.step(Tick{});

@@ -2,8 +2,6 @@
 // group under chaos.
 #pragma once
 
-#include <vector>
-
 #include "raft/core.h"
 
 namespace distkv::raft {
@@ -25,7 +23,7 @@ public:
     explicit OneReplica(Start start, Options options = test_options(kOne));
 
     void step(Input input);
-    void pass(time::Duration time) { now_ += time; }
+    void pass(Duration time) { now_ += time; }
     void disk_waits(bool waits) { disk_waits_ = waits; }
     // Makes it the leader with replica 2's vote, and commits its no-op.
     void lead();
@@ -41,13 +39,13 @@ public:
     std::vector<ReadReady> reads{};
 
     [[nodiscard]] Core& core() { return core_; }
-    [[nodiscard]] time::MonoTime now() const { return now_; }
+    [[nodiscard]] MonoTime now() const { return now_; }
 
 private:
     void obey();
     void obey(Effects effects);
 
-    time::MonoTime now_{std::chrono::seconds(10)};
+    MonoTime now_{std::chrono::seconds(10)};
     bool disk_waits_ = false;
     Core core_;
 };

@@ -1,12 +1,6 @@
 // The effects that a core asks of its owner, and the inputs that it takes.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <variant>
-#include <vector>
-
-#include "base/result.h"
 #include "raft/entry.h"
 #include "raft/membership.h"
 #include "raft/message.h"
@@ -19,7 +13,7 @@ struct HardState {
     std::uint64_t term = 0;
     ReplicaId vote;
     std::uint64_t commit = 0;  // Covers every membership entry that has taken effect.
-    time::Hlc ceiling;         // The highest ceiling acknowledged to a leader, or used as leader.
+    Hlc ceiling;               // The highest ceiling acknowledged to a leader, or used as leader.
 
     // Disk damage destroyed entries up to this index, in this term, and they are not back yet. The
     // replica may have acknowledged them, so it does not lead, and votes only for a log that
@@ -127,7 +121,7 @@ struct Read {
 };
 // Asks for the right to stamp, read and expire up to here. ceiling() says how much is granted.
 struct WantCeiling {
-    time::Hlc up_to;
+    Hlc up_to;
 };
 // The owner holds a whole and verified snapshot that `from` sent in `term`.
 struct OfferSnapshot {
@@ -154,12 +148,12 @@ struct Wake {};          // Ends the sleep; timers run from now.
 // sleeping follower that its node heard the leader's at `heard_at`, and promised `lease` from then.
 struct PeerContact {
     ReplicaId peer;
-    time::MonoTime sent_at{};
-    time::Duration lease{};
+    MonoTime sent_at{};
+    Duration lease{};
 };
 struct LeaderContact {
-    time::MonoTime heard_at{};
-    time::Duration lease{};
+    MonoTime heard_at{};
+    Duration lease{};
 };
 
 using Input = std::variant<Tick, Message, Persisted, PersistRefused, Applied, Fetched, Propose,

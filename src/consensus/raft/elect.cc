@@ -1,8 +1,4 @@
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "raft/core.h"
 
 namespace distkv::raft {
@@ -12,8 +8,7 @@ void Core::wait_for_election() {
     const auto span = (timeouts.election_max - timeouts.election_min).count();
     CHECK(span >= 0);
     const auto random = rng_.below(static_cast<std::uint64_t>(span) + 1);
-    election_due_ =
-        now_ + timeouts.election_min + time::Duration(static_cast<std::int64_t>(random));
+    election_due_ = now_ + timeouts.election_min + Duration(static_cast<std::int64_t>(random));
     election_due_ = std::max(election_due_, no_campaign_until_);
     const Member* self = membership_.find(options_.id);
     if (self == nullptr) {
@@ -22,12 +17,12 @@ void Core::wait_for_election() {
     // Voters with a higher priority campaign first.
     const bool others_first = std::ranges::any_of(
         membership_.voters, [&](const Member& other) { return other.priority > self->priority; });
-    election_due_ += others_first ? timeouts.election_min : time::Duration(0);
+    election_due_ += others_first ? timeouts.election_min : Duration(0);
 }
 
 void Core::set_timeouts(const time::Timeouts& timeouts) {
     options_.timeouts = timeouts;
-    const time::MonoTime due = election_due_;
+    const MonoTime due = election_due_;
     wait_for_election();
     election_due_ = std::min(due, election_due_);
     // A leader's next check may have been set under longer timeouts.

@@ -1,7 +1,6 @@
 #include "raft/entry.h"
 
 #include "base/codec.h"
-#include "base/format.h"
 
 namespace distkv::raft {
 
@@ -24,8 +23,8 @@ Result<Entry> decode_from_log(Position position, ByteView record_body) {
     static_cast<void>(TRY(in.version(kVersion)));
     const auto kind = TRY(in.fixed<std::uint8_t>());
     if (kind < 1 || kind > static_cast<std::uint8_t>(EntryKind::kMembership)) {
-        return base::fail(Errc::kCorrupt, fmt::format("entry {} is of kind {}; known are 1 to 3",
-                                                      position.index, kind));
+        return fail(Errc::kCorrupt, "entry {} is of kind {}; known are 1 to 3", position.index,
+                    kind);
     }
     return Entry{position.index, position.term, static_cast<EntryKind>(kind),
                  Body(Bytes(in.rest()))};

@@ -6,14 +6,7 @@
 //     ...     body
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <utility>
-
-#include "base/bytes.h"
-#include "base/check.h"
-#include "base/id.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::raft {
 

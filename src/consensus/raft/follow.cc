@@ -1,6 +1,4 @@
-#include <algorithm>
 
-#include "base/mutant.h"
 #include "raft/core.h"
 
 namespace distkv::raft {
@@ -82,7 +80,7 @@ void Core::take_heartbeat(const Message& m) {
     }
     commit_to(std::min(m.commit, verified_));
     settle_membership();
-    if (m.sent_at == time::MonoTime{}) {
+    if (m.sent_at == MonoTime{}) {
         return;
     }
     Message answer = message(MessageKind::kHeartbeatAnswer, m.from);
@@ -92,7 +90,7 @@ void Core::take_heartbeat(const Message& m) {
     answer.read_id = m.read_id;
     answer.sent_at = m.sent_at;
     answer.forgot = is_repairing();
-    if (options_.leases && m.lease > time::Duration{}) {
+    if (options_.leases && m.lease > Duration{}) {
         answer.lease = std::min(m.lease, options_.lease_max);
         promised_until_ = std::max(promised_until_, now_ + answer.lease);
         promised_to_ = m.from;

@@ -3,13 +3,12 @@
 //   - No term is used twice, so a position still names one entry                     (next_term).
 //   - The commit index survives a restart                                            (commit_to).
 //   - Only what was compared with the leader's log is acknowledged              (presumed_match).
-#include <algorithm>
 
 #include "raft/core.h"
 
 namespace distkv::raft {
 
-void Core::set_guard(time::MonoTime now, std::optional<time::WallTime> wall) {
+void Core::set_guard(MonoTime now, std::optional<WallTime> wall) {
     wall_offset_.reset();
     if (wall) {
         wall_offset_ = wall->time_since_epoch() - now.time_since_epoch();

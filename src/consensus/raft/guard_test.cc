@@ -9,7 +9,7 @@ namespace {
 class Guarded : public testing::Test {
 protected:
     Guarded() {
-        one.core().set_guard(one.now(), time::WallTime(std::chrono::seconds(1000)));
+        one.core().set_guard(one.now(), WallTime(std::chrono::seconds(1000)));
         append(1, {}, {normal(1, 1), normal(2, 1), normal(3, 1)});
     }
     void append(std::uint64_t term, Position after, std::vector<Entry> entries) {

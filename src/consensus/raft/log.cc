@@ -1,9 +1,5 @@
 #include "raft/log.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-
 namespace distkv::raft {
 
 std::optional<std::uint64_t> Log::term_at(std::uint64_t index) const {

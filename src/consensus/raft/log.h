@@ -6,12 +6,6 @@
 //      ▼───────────────▼──────────────────────▼
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "raft/entry.h"
 #include "raft/membership.h"
 

@@ -1,7 +1,5 @@
 #include "raft/log.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

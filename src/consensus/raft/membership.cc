@@ -1,10 +1,5 @@
 #include "raft/membership.h"
 
-#include <algorithm>
-#include <array>
-#include <span>
-
-#include "base/check.h"
 #include "base/fields.h"
 
 namespace distkv::raft {

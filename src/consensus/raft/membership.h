@@ -12,14 +12,7 @@
 //     byte    auto_leave
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "raft/entry.h"
 
 namespace distkv::raft {

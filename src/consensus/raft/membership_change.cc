@@ -1,5 +1,3 @@
-#include <algorithm>
-#include <set>
 
 #include "raft/membership.h"
 
@@ -32,11 +30,11 @@ Result<void> check_names(const Change& change, const Membership& now) {
     std::set<ReplicaId> named;
     const auto name = [&named](ReplicaId id) -> Result<void> {
         if (id == kNobody) {
-            return base::fail(Errc::kInvalid, "replicas are numbered from 1");
+            return fail(Errc::kInvalid, "replicas are numbered from 1");
         }
         if (!named.insert(id).second) {
-            return base::fail(Errc::kInvalid,
-                              "replica " + to_string(id) + " is named twice in one change");
+            return fail(Errc::kInvalid,
+                        "replica " + to_string(id) + " is named twice in one change");
         }
         return {};
     };
@@ -48,8 +46,8 @@ Result<void> check_names(const Change& change, const Membership& now) {
     for (const ReplicaId id : change.remove) {
         TRY(name(id));
         if (now.find(id) == nullptr) {
-            return base::fail(Errc::kInvalid,
-                              "replica " + to_string(id) + " is no member and cannot be removed");
+            return fail(Errc::kInvalid,
+                        "replica " + to_string(id) + " is no member and cannot be removed");
         }
     }
     return {};
@@ -58,10 +56,10 @@ Result<void> check_names(const Change& change, const Membership& now) {
 Result<Membership> leave(const Change& change, const Membership& now) {
     if (!change.add_voters.empty() || !change.add_learners.empty() || !change.remove.empty() ||
         change.regions_min) {
-        return base::fail(Errc::kInvalid, "to leave the joint membership is a change of its own");
+        return fail(Errc::kInvalid, "to leave the joint membership is a change of its own");
     }
     if (!now.is_joint()) {
-        return base::fail(Errc::kInvalid, "the membership is not joint: nothing to leave");
+        return fail(Errc::kInvalid, "the membership is not joint: nothing to leave");
     }
     Membership next = now;
     next.outgoing.clear();
@@ -70,15 +68,14 @@ Result<Membership> leave(const Change& change, const Membership& now) {
 
 Result<void> check_result(const Membership& next, const Membership& now) {
     if (next.voters.empty()) {
-        return base::fail(Errc::kInvalid, "a group needs a voter: none would be left");
+        return fail(Errc::kInvalid, "a group needs a voter: none would be left");
     }
     if (next.voters.size() > kVotersMax || next.everyone().size() > kMembersMax) {
-        return base::fail(Errc::kInvalid, "a group has at most " + std::to_string(kMembersMax) +
-                                              " members, and " + std::to_string(kVotersMax) +
-                                              " voters");
+        return fail(Errc::kInvalid, "a group has at most " + std::to_string(kMembersMax) +
+                                        " members, and " + std::to_string(kVotersMax) + " voters");
     }
     if (next == now) {
-        return base::fail(Errc::kInvalid, "the change alters nothing");
+        return fail(Errc::kInvalid, "the change alters nothing");
     }
     return {};
 }
@@ -90,8 +87,7 @@ Result<Membership> apply(const Change& change, const Membership& now) {
         return leave(change, now);
     }
     if (now.is_joint()) {
-        return base::fail(Errc::kInvalid,
-                          "the membership is joint: leave that first, then change again");
+        return fail(Errc::kInvalid, "the membership is joint: leave that first, then change again");
     }
     TRY(check_names(change, now));
     Membership next = now;

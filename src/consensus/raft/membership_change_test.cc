@@ -1,5 +1,4 @@
 // Tests apply(Change, Membership): its results, its refusals, and that successive quorums overlap.
-#include <algorithm>
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,5 @@
 #include "raft/membership.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"

@@ -1,6 +1,5 @@
 #include "raft/message.h"
 
-#include "base/check.h"
 #include "base/fields.h"
 
 namespace distkv::raft {

@@ -2,11 +2,6 @@
 // every message must be safe to receive at any time, from any present or former member.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string_view>
-#include <vector>
-
 #include "base/codec.h"
 #include "raft/entry.h"
 #include "raft/membership.h"
@@ -56,9 +51,9 @@ struct Message {
 
     std::uint64_t read_id = 0;  // Counted by the leader, rising over its whole life.
     std::uint64_t context = 0;  // A follower's id for a read; unique across its restarts.
-    time::MonoTime sent_at{};   // The leader's own clock; meaningless on other nodes.
-    time::Duration lease{};     // For this long after receipt, the receiver votes for no other.
-    time::Hlc ceiling{};
+    MonoTime sent_at{};         // The leader's own clock; meaningless on other nodes.
+    Duration lease{};           // For this long after receipt, the receiver votes for no other.
+    Hlc ceiling{};
     std::uint64_t held_by_all = 0;  // All members have the log up to here.
 
     bool operator==(const Message&) const = default;

@@ -2,11 +2,6 @@
 // to the same bytes.
 #include "raft/message.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);

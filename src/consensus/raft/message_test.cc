@@ -9,7 +9,6 @@
 namespace distkv::raft {
 namespace {
 
-using namespace std::chrono_literals;
 using namespace std::string_view_literals;
 
 Bytes encoded(const Message& message) {
@@ -75,7 +74,7 @@ Message heartbeat() {
     Message m = message_of(MessageKind::kHeartbeat);
     m.commit = 6;
     m.read_id = 9;
-    m.sent_at = time::MonoTime(0x0102ns);
+    m.sent_at = MonoTime(0x0102ns);
     m.lease = 128ns;
     m.ceiling = {1};
     m.held_by_all = 4;
@@ -87,7 +86,7 @@ Message heartbeat_answer() {
     m.at = {7, 0};
     m.hint = {6, 0};
     m.read_id = 9;
-    m.sent_at = time::MonoTime(-1ns);
+    m.sent_at = MonoTime(-1ns);
     m.lease = 1ns;
     m.ceiling = {1};
     return m;
@@ -238,8 +237,8 @@ Message random_message(base::Rng& rng) {
     m.forced = some();
     m.read_id = some() ? rng.next() : 0;
     m.context = some() ? rng.next() : 0;
-    m.sent_at = time::MonoTime(time::Duration(some() ? static_cast<std::int64_t>(rng.next()) : 0));
-    m.lease = time::Duration(some() ? static_cast<std::int64_t>(rng.next() >> 1) : 0);
+    m.sent_at = MonoTime(Duration(some() ? static_cast<std::int64_t>(rng.next()) : 0));
+    m.lease = Duration(some() ? static_cast<std::int64_t>(rng.next() >> 1) : 0);
     m.ceiling = {some() ? rng.next() : 0};
     m.held_by_all = some() ? random_count(rng) : 0;
     return m;

@@ -9,11 +9,7 @@
 // membership takes effect only after the commit index that covers it is durable. Otherwise a
 // replica with *two* newer memberships in its log could restart with the one before them, and elect
 // a leader with a majority that overlaps no majority of the newest.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "raft/core.h"
 
 namespace distkv::raft {

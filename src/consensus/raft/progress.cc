@@ -1,11 +1,10 @@
 #include "raft/progress.h"
 
-#include <algorithm>
 #include <iterator>
 
 namespace distkv::raft {
 
-void Progress::sent(std::uint64_t last, std::size_t bytes, time::MonoTime now) {
+void Progress::sent(std::uint64_t last, std::size_t bytes, MonoTime now) {
     inflight_.push_back({last, bytes, now});
     inflight_bytes_ += bytes;
 }
@@ -17,7 +16,7 @@ void Progress::acked(std::uint64_t index) {
     }
 }
 
-std::optional<std::uint64_t> Progress::sent_before(time::MonoTime at) const {
+std::optional<std::uint64_t> Progress::sent_before(MonoTime at) const {
     const auto after = std::ranges::lower_bound(inflight_, at, {}, &Sent::at);
     return after == inflight_.begin() ? std::nullopt : std::optional(std::prev(after)->last);
 }

@@ -8,10 +8,6 @@
 //     snapshot ◄─────────────────────────────────┘
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <optional>
-
 #include "time/hlc.h"
 #include "time/instant.h"
 
@@ -31,16 +27,16 @@ public:
     std::uint64_t snapshot_index = 0;
     std::uint64_t commit_told = 0;  // The highest commit that was sent to it.
 
-    time::MonoTime heard{};        // When it last answered anything in this term.
-    time::MonoTime lease_until{};  // It votes for no other before this, by the leader's clock.
+    MonoTime heard{};              // When it last answered anything in this term.
+    MonoTime lease_until{};        // It votes for no other before this, by the leader's clock.
     std::uint64_t read_acked = 0;  // The newest read_id that it has answered.
-    time::Hlc ceiling_acked;
+    Hlc ceiling_acked;
 
     // Track the appends in flight. For an append without entries, `last` is the index before it.
-    void sent(std::uint64_t last, std::size_t bytes, time::MonoTime now);
+    void sent(std::uint64_t last, std::size_t bytes, MonoTime now);
     void acked(std::uint64_t index);
     // Returns the last index of the appends in flight that were sent before `at`, if there are any.
-    [[nodiscard]] std::optional<std::uint64_t> sent_before(time::MonoTime at) const;
+    [[nodiscard]] std::optional<std::uint64_t> sent_before(MonoTime at) const;
     [[nodiscard]] std::size_t inflight() const { return inflight_.size(); }
     [[nodiscard]] std::size_t inflight_bytes() const { return inflight_bytes_; }
 
@@ -53,7 +49,7 @@ private:
     struct Sent {
         std::uint64_t last;
         std::size_t bytes;
-        time::MonoTime at;
+        MonoTime at;
     };
     std::deque<Sent> inflight_;
     std::size_t inflight_bytes_ = 0;

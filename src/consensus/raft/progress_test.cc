@@ -1,15 +1,11 @@
 #include "raft/progress.h"
 
-#include <functional>
-
 #include <gtest/gtest.h>
 
 namespace distkv::raft {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr time::MonoTime kStart{1s};
+constexpr MonoTime kStart{1s};
 
 TEST(Progress, BeginsWithAProbe) {
     const Progress progress(7);
@@ -90,7 +86,7 @@ TEST(Progress, EveryChangeOfPaceForgetsWhatWasUnderWay) {
         EXPECT_EQ(progress.read_acked, 2U);
         EXPECT_EQ(progress.heard, kStart);
         EXPECT_EQ(progress.lease_until, kStart + 1s);
-        EXPECT_EQ(progress.ceiling_acked, time::Hlc{77});
+        EXPECT_EQ(progress.ceiling_acked, Hlc{77});
     }
 }
 

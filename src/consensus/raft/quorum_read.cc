@@ -1,7 +1,5 @@
 #include "raft/quorum_read.h"
 
-#include <algorithm>
-
 namespace distkv::raft {
 
 QuorumReadAnswer answer_quorum_read(const Core& core) {

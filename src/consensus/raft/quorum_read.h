@@ -7,10 +7,6 @@
 // before the read began, its entry would be in the log of a replica that was asked.)
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-
 #include "raft/core.h"
 
 namespace distkv::raft {

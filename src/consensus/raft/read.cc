@@ -2,8 +2,6 @@
 // has applied that index may serve it. The leader must be sure that it still leads: by a lease, or
 // by a round of heartbeats that began after the read. Rounds are numbered over the whole life of a
 // core, so an answer to a round of an earlier term never counts.
-#include <algorithm>
-#include <utility>
 
 #include "raft/core.h"
 
@@ -23,7 +21,7 @@ void Core::on(const Read& read) {
         return;
     }
     const auto refuse = [&](Errc code, std::string why) {
-        effects_.reads.push_back({read.ticket, base::fail(code, std::move(why))});
+        effects_.reads.push_back({read.ticket, fail(code, std::move(why))});
     };
     if (leader_ == kNobody) {
         return refuse(Errc::kRetry, "no leader is known");
@@ -100,7 +98,7 @@ void Core::answer_read(const PendingRead& read) {
 
 void Core::refuse_read(const PendingRead& read, std::string why) {
     if (read.from == options_.id) {
-        effects_.reads.push_back({read.ticket, base::fail(Errc::kRetry, std::move(why))});
+        effects_.reads.push_back({read.ticket, fail(Errc::kRetry, std::move(why))});
         return;
     }
     Message m = message(MessageKind::kReadIndexAnswer, read.from);
@@ -132,8 +130,7 @@ void Core::take_read_answer(const Message& m) {
     }
     if (m.rejected) {
         effects_.reads.push_back(
-            {found->second.ticket,
-             base::fail(Errc::kRetry, "the replica that was asked does not lead")});
+            {found->second.ticket, fail(Errc::kRetry, "the replica that was asked does not lead")});
     } else {
         commit_to(std::min(m.commit, verified_));
         settle_membership();

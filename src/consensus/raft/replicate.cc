@@ -1,7 +1,4 @@
-#include <algorithm>
-#include <utility>
 
-#include "base/mutant.h"
 #include "raft/core.h"
 
 namespace distkv::raft {
@@ -12,7 +9,7 @@ namespace {
 constexpr std::size_t kAppendsPerPass = 64;
 
 // For the learners of a large group. They hold no election, so a heartbeat only finds lost appends.
-constexpr time::Duration kLearnerHeartbeat = std::chrono::milliseconds(500);
+constexpr Duration kLearnerHeartbeat = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -134,7 +131,7 @@ void Core::send_heartbeat(ReplicaId to, Progress& progress, bool wants_answer) {
     if (wants_answer) {
         m.sent_at = now_;
         m.read_id = read_id_;
-        m.lease = options_.leases ? options_.timeouts.election_min : time::Duration{};
+        m.lease = options_.leases ? options_.timeouts.election_min : Duration{};
         m.ceiling = hard_state_.ceiling;
         m.held_by_all = held_by_all_;
     }
@@ -143,7 +140,7 @@ void Core::send_heartbeat(ReplicaId to, Progress& progress, bool wants_answer) {
 
 // Heartbeats are due at multiples of their interval, so those of a node's groups share a frame.
 void Core::send_heartbeats() {
-    const time::Duration every = options_.timeouts.heartbeat;
+    const Duration every = options_.timeouts.heartbeat;
     heartbeat_due_ = now_ + (every - now_.time_since_epoch() % every);
     // Each read begins a round too. If all learners read, rounds to all would cost their square.
     if (membership_.is_large() && now_ < learners_due_) {
@@ -242,10 +239,10 @@ void Core::take_heartbeat_answer(const Message& m) {
     leave_joint();
 }
 
-void Core::take_lease(Progress& progress, time::MonoTime sent_at, time::Duration promised) const {
+void Core::take_lease(Progress& progress, MonoTime sent_at, Duration promised) const {
     // The two oscillators may drift in opposite directions.
-    const time::Duration lease = std::min(promised, options_.timeouts.election_max);
-    const time::Duration error = (options_.drift + options_.drift).over(lease);
+    const Duration lease = std::min(promised, options_.timeouts.election_max);
+    const Duration error = (options_.drift + options_.drift).over(lease);
     progress.lease_until = std::max(progress.lease_until, sent_at + lease - error);
 }
 
@@ -290,7 +287,7 @@ bool Core::has_caught_up(ReplicaId id) const {
     }
     const Progress& progress = found->second;
     const bool is_seldom_asked = membership_.is_large() && !membership_.is_voter(id);
-    const time::Duration pause = is_seldom_asked ? kLearnerHeartbeat : time::Duration{};
+    const Duration pause = is_seldom_asked ? kLearnerHeartbeat : Duration{};
     const bool answers = asleep_ || now_ - progress.heard < options_.timeouts.election_max + pause;
     return answers && progress.match + kEntriesBehindMax >= hard_state_.commit;
 }

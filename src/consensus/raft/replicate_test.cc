@@ -1,5 +1,4 @@
 // When a leader sends to its followers.
-#include <algorithm>
 
 #include <gtest/gtest.h>
 
@@ -8,12 +7,10 @@
 namespace distkv::raft {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Replicate, LeadersThatBeganAtDifferentTimesSendHeartbeatsTogether) {
-    for (const time::Duration later : {0ms, 7ms, 49ms}) {
+    for (const Duration later : {0ms, 7ms, 49ms}) {
         OneReplica one({.membership = voters_up_to(3)});
-        const time::MonoTime began = one.now();
+        const MonoTime began = one.now();
         one.pass(later);
         one.lead();
         EXPECT_EQ(one.core().next_tick(), began + 50ms);
@@ -58,7 +55,7 @@ TEST(Replicate, ALearnerOfALargeGroupStaysCaughtUpBetweenItsHeartbeats) {
     Message answer = message_to_one(MessageKind::kAppendAnswer, {9}, one.core().term());
     answer.at.index = one.core().log().last_index();
     one.step(answer);
-    const auto pass = [&one](time::Duration time) {
+    const auto pass = [&one](Duration time) {
         one.pass(time);
         one.step(message_to_one(MessageKind::kHeartbeatAnswer, kTwo, one.core().term()));
     };

@@ -3,7 +3,6 @@
 //
 // Any message but kSleep wakes a sleeping follower. A large group stays awake: each entry would
 // wake hundreds of members, and one dead learner would keep them from sleeping.
-#include <algorithm>
 
 #include "raft/core.h"
 

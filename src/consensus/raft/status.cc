@@ -1,10 +1,5 @@
 #include "raft/status.h"
 
-#include <functional>
-
-#include "base/check.h"
-#include "base/format.h"
-
 namespace distkv::raft {
 
 namespace {

@@ -1,11 +1,6 @@
 // A replica, seen from outside.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "raft/membership.h"
 
 namespace distkv::raft {

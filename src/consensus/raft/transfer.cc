@@ -15,8 +15,8 @@ Result<Position> Core::begin_transfer(ReplicaId to) {
         return std::unexpected(*why);
     }
     if (to == options_.id || !membership_.is_voter(to)) {
-        return base::fail(Errc::kInvalid, "leadership goes to another voter; the group has " +
-                                              to_string(membership_));
+        return fail(Errc::kInvalid,
+                    "leadership goes to another voter; the group has " + to_string(membership_));
     }
     if (asleep_) {
         wake();

@@ -1,14 +1,9 @@
 // Builds blocks at the end of the newest segment, writes and syncs them, or takes them back.
 #include "wal/block.h"
 
-#include <utility>
-
-#include "base/mutant.h"
 #include "wal/log.h"
 
 namespace distkv::wal {
-
-using base::Error;
 
 namespace {
 
@@ -63,7 +58,7 @@ Log::Block Log::make_block(const std::vector<const Record*>& records) {
 Task<Result<void>> Log::put(Block& block) {
     const auto file = segments_.at(block.at.segment).file;
     const std::uint64_t offset = block.at.offset;
-    Result<void> done = base::fail(Errc::kFull, "");
+    Result<void> done = fail(Errc::kFull, "");
     writing_since_.push_back(world_.mono_now());
     if (block.zeros_behind) {
         done = co_await put(*file, offset, block.bytes, options_.zeros_ahead);

@@ -1,8 +1,6 @@
 // A block, from when it is built until it is durable or taken back. Private to the log.
 #pragma once
 
-#include <vector>
-
 #include "wal/log.h"
 
 namespace distkv::wal {

@@ -1,9 +1,6 @@
 // Frees segments, always oldest first: a record may undo an earlier one (a cut, a truncation, a
 // newer hard state), so none may go while an earlier one stays.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "wal/log.h"
 #include "wal/segments.h"
 

@@ -2,11 +2,8 @@
 
 #include <cstring>
 
-#include "base/check.h"
 #include "base/crc32c.h"
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 
 namespace distkv::wal {
 
@@ -90,15 +87,13 @@ Result<SegmentHeader> decode_segment_header(ByteView bytes) {
         }
         const auto version = get<std::uint32_t>(copy, 24);
         if (version != kFormatVersion) {
-            return base::fail(
-                Errc::kInvalid,
-                fmt::format("a log segment of format {}; this program knows format {}", version,
-                            kFormatVersion));
+            return fail(Errc::kInvalid, "a log segment of format {}; this program knows format {}",
+                        version, kFormatVersion);
         }
         return SegmentHeader{get<std::uint64_t>(copy, 8), get<std::uint64_t>(copy, 16),
                              get<std::uint64_t>(copy, 32)};
     }
-    return base::fail(Errc::kCorrupt, "no valid header at the beginning of a log segment");
+    return fail(Errc::kCorrupt, "no valid header at the beginning of a log segment");
 }
 
 // ---- blocks

@@ -27,12 +27,7 @@
 // where the header of a record is damaged too.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "wal/record.h"
 
 namespace distkv::wal {

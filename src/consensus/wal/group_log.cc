@@ -1,9 +1,5 @@
 #include "wal/group_log.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-
 namespace distkv::wal {
 
 std::optional<Bytes> GroupLog::note(std::uint64_t number) const {

@@ -3,14 +3,6 @@
 // same order, during recovery.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <memory>
-#include <optional>
-#include <set>
-#include <vector>
-
 #include "wal/format.h"
 
 namespace distkv::wal {

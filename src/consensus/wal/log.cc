@@ -1,9 +1,5 @@
 #include "wal/log.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "wal/segments.h"
 
 namespace distkv::wal {
@@ -36,12 +32,12 @@ bool Recovery::anyone_may_have_lost() const {
     return std::ranges::any_of(damage, [](const Damage& each) { return !each.all_named; });
 }
 
-Log::Log(world::World& world, LogOptions options)
+Log::Log(World& world, LogOptions options)
     : world_(world), options_(std::move(options)), work_(world.scheduler()) {}
 
 Log::~Log() = default;
 
-Task<Result<std::unique_ptr<Log>>> Log::open(world::World& world, LogOptions options) {
+Task<Result<std::unique_ptr<Log>>> Log::open(World& world, LogOptions options) {
     std::unique_ptr<Log> log(new Log(world, std::move(options)));
     CO_TRY(co_await log->recover());
     co_return log;

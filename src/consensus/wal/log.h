@@ -20,20 +20,11 @@
 // the end, so one laggard never pins the disk.
 #pragma once
 
-#include <deque>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "wal/group_log.h"
 #include "wal/scan.h"
 #include "world/world.h"
 
 namespace distkv::wal {
-
-using namespace std::chrono_literals;
 
 struct LogOptions {
     std::string directory = "log";
@@ -57,7 +48,7 @@ struct LogOptions {
     std::size_t behind_bytes = std::size_t{16} << 10;
 
     // After this long without traffic, an empty block is written to cover the last one.
-    time::Duration idle_after = 20ms;
+    Duration idle_after = 20ms;
 
     // The log may grow to this many times its live bytes, plus a few segments, before the live
     // records of the oldest segment are copied forward.
@@ -97,11 +88,11 @@ Record forget(GroupId group);
 class Log : private PlaceObserver {
 public:
     // Fails with kCorrupt or kInvalid only if nothing could be read. recovery() reports damage.
-    static Task<Result<std::unique_ptr<Log>>> open(world::World& world, LogOptions options);
+    static Task<Result<std::unique_ptr<Log>>> open(World& world, LogOptions options);
     ~Log() override;
 
     // Writes blocks and frees segments. Returns only when the disk can no longer be trusted.
-    Task<base::Error> run();
+    Task<Error> run();
 
     // Takes the records at once; `done` is called when they are durable (and in the index), or
     // refused, in the order of submission. It must not call back, and must not outlive its owner:
@@ -138,7 +129,7 @@ public:
     // Nothing waits, and the last block is covered.
     [[nodiscard]] bool idle() const;
     // How long the disk has been busy with the oldest block in flight; 0 if there is none.
-    [[nodiscard]] time::Duration writing_for() const;
+    [[nodiscard]] Duration writing_for() const;
 
 private:
     struct Segment {
@@ -163,7 +154,7 @@ private:
         std::size_t bytes;
     };
 
-    Log(world::World& world, LogOptions options);
+    Log(World& world, LogOptions options);
 
     void placed(GroupId group, Place at, std::size_t bytes) override;
     void released(GroupId group, Place at, std::size_t bytes) override;
@@ -187,12 +178,12 @@ private:
     [[nodiscard]] bool may_launch(const std::deque<Batch>& in_flight,
                                   const std::optional<Batch>& landed) const;
     Task<void> write_batch(Batch& batch);
-    Task<base::Error> take_back(const Batch& batch);
+    Task<Error> take_back(const Batch& batch);
     void answer(const Submission& submission, const Result<void>& result);
     void tell_some(Batch& landed);
     Task<Result<void>> rest();
     Task<Result<void>> wait_for_work();
-    void refuse_all(const base::Error& why, const std::deque<Batch>& in_flight);
+    void refuse_all(const Error& why, const std::deque<Batch>& in_flight);
 
     // block.cc
     struct Block;
@@ -202,7 +193,7 @@ private:
     Task<Result<void>> put(Block& block);
     static Task<Result<void>> put(world::File& file, std::uint64_t offset, Bytes bytes,
                                   std::size_t zeros);
-    Task<base::Error> take_back(base::Error why, const Block& block);
+    Task<Error> take_back(Error why, const Block& block);
     Task<Result<void>> next_segment();
     Task<Result<std::shared_ptr<world::File>>> make_segment(std::string path, Bytes header);
 
@@ -229,7 +220,7 @@ private:
     GroupLog& group(GroupId id);
     [[nodiscard]] std::string path_of(std::uint64_t number) const;
 
-    world::World& world_;
+    World& world_;
     LogOptions options_;
     std::uint64_t log_id_ = 0;
     std::map<std::uint64_t, Segment> segments_;
@@ -243,11 +234,11 @@ private:
     bool is_renewal_asked_ = false;
     std::uint64_t renewed_until_ = 0;  // The segments up to this one go, and none becomes a spare.
 
-    std::deque<time::MonoTime> writing_since_;  // One for each block in flight, oldest first.
+    std::deque<MonoTime> writing_since_;  // One for each block in flight, oldest first.
     std::deque<Submission> queue_;
     std::size_t queue_bytes_ = 0;
     world::Signal work_;  // Wakes run() after a submission, or when a block's write has ended.
-    std::optional<base::Error> failed_;
+    std::optional<Error> failed_;
     std::deque<Waiting*> waiting_;  // Tasks in write(), oldest first; null if cancelled.
     std::uint64_t first_waiting_ = 0;
 

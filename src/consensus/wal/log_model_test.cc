@@ -35,7 +35,7 @@ Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& m
         if (place == nullptr || place->term != entry.first) {
             co_return who + "entry " + std::to_string(index) + " has another term or is not there";
         }
-        Result<std::vector<Record>> read = base::fail(Errc::kRetry, "");
+        Result<std::vector<Record>> read = fail(Errc::kRetry, "");
         for (int attempt = 0; !read && attempt < 100; ++attempt) {
             read = co_await log.read(id, {index, index}, 1);
         }

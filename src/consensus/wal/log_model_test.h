@@ -1,11 +1,6 @@
 // A model of the shared log: groups in plain maps, changed record by record.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "wal/log.h"
 
 namespace distkv::wal::test {

@@ -1,12 +1,8 @@
 // Tests the log against a model, on a simulated disk with all its faults. After each crash, the
 // acknowledged records are there byte for byte, and the refused ones are not.
-#include <algorithm>
-#include <deque>
-#include <memory>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "base/seeds_test.h"
 #include "sim/planet.h"
@@ -14,8 +10,6 @@
 
 namespace distkv::wal::test {
 namespace {
-
-using world::World;
 
 constexpr std::uint64_t kGroups = 5;
 
@@ -103,11 +97,11 @@ private:
     // ---- trouble
 
     sim::Node& node() { return planet_->node({1}); }
-    void later(time::Duration span, std::function<void()> act) {
+    void later(Duration span, std::function<void()> act) {
         planet_->stage().events.schedule_in(span, std::move(act));
     }
     void schedule_trouble() {
-        later(time::Duration(rng_.between(1'000'000, 200'000'000)), [this] {
+        later(Duration(rng_.between(1'000'000, 200'000'000)), [this] {
             trouble();
             schedule_trouble();
         });
@@ -120,7 +114,7 @@ private:
         }
         if (faults_.full && rng_.chance(400'000)) {
             node().disk().set_full(true);
-            later(time::Duration(rng_.between(0, 1'000'000'000)),
+            later(Duration(rng_.between(0, 1'000'000'000)),
                   [this] { node().disk().set_full(false); });
             return;
         }
@@ -133,9 +127,8 @@ private:
 
     void crash() {
         if (faults_.in_a_write && rng_.chance(700'000)) {
-            node().disk().on_next_write([this] {
-                later(time::Duration(rng_.between(0, 150'000)), [this] { crash_now(); });
-            });
+            node().disk().on_next_write(
+                [this] { later(Duration(rng_.between(0, 150'000)), [this] { crash_now(); }); });
         } else {
             crash_now();
         }
@@ -278,8 +271,7 @@ private:
     Task<void> load(World& world, Log& log) {
         for (;;) {
             const bool pause = idle_load_ && rng_.chance(50'000);
-            co_await world.sleep_for(
-                time::Duration(rng_.between(0, pause ? 200'000'000 : load_every_)));
+            co_await world.sleep_for(Duration(rng_.between(0, pause ? 200'000'000 : load_every_)));
             if (rng_.chance(30'000)) {
                 co_await check_reads(log);
             } else if (pending_.size() < 30) {

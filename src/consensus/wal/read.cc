@@ -1,8 +1,5 @@
 // Reads entries: recent ones from the cache, older ones from their segments.
-#include <algorithm>
-#include <utility>
 
-#include "base/format.h"
 #include "wal/log.h"
 
 namespace distkv::wal {
@@ -44,15 +41,13 @@ Task<Result<std::vector<Record>>> Log::read(GroupId id, IndexRange range, std::s
             if (!records.empty()) {
                 break;
             }
-            co_return base::fail(Errc::kNotFound,
-                                 fmt::format("group {} has no entry {} in the log", id, next));
+            co_return fail(Errc::kNotFound, "group {} has no entry {} in the log", id, next);
         }
         if (!place->there()) {
             if (!records.empty()) {
                 break;
             }
-            co_return base::fail(Errc::kCorrupt,
-                                 fmt::format("entry {} of group {} is damaged", next, id));
+            co_return fail(Errc::kCorrupt, "entry {} of group {} is damaged", next, id);
         }
         if (place->cached) {
             bytes += place->cached->size();
@@ -118,7 +113,7 @@ Task<Result<std::vector<Record>>> Log::read_run(GroupId id, IndexRange run) {
         const GroupLog* const group = find(id);
         const EntryPlace* const now = group == nullptr ? nullptr : group->entry(index);
         if (now == nullptr || now->term != place.term) {
-            co_return base::fail(Errc::kRetry, "the log changed while it was read");
+            co_return fail(Errc::kRetry, "the log changed while it was read");
         }
         if (parsed.state != ParsedRecord::State::kWhole || parsed.record.index != index ||
             parsed.record.group != id) {
@@ -126,9 +121,8 @@ Task<Result<std::vector<Record>>> Log::read_run(GroupId id, IndexRange run) {
                 report({place.at, place.size, {{RecordKind::kCopy, id, index, index}}, true});
                 groups_.at(id).lose_entry(index, *this);
             }
-            co_return base::fail(Errc::kCorrupt,
-                                 fmt::format("entry {} of group {} is damaged at {}", index, id,
-                                             to_string(place.at)));
+            co_return fail(Errc::kCorrupt, "entry {} of group {} is damaged at {}", index, id,
+                           to_string(place.at));
         }
         parsed.record.kind = RecordKind::kEntry;
         records.push_back(std::move(parsed.record));

@@ -16,8 +16,6 @@
 namespace distkv::wal {
 namespace {
 
-using world::World;
-
 constexpr std::uint64_t kWriters = 8;
 constexpr std::uint64_t kEntriesBeforeTheKill = 200;  // Of one group, in each life.
 

@@ -12,16 +12,11 @@
 //     40       body
 #pragma once
 
-#include <cstdint>
-#include <string_view>
-
-#include "base/bytes.h"
-#include "base/id.h"
+#include "base/prelude.h"
 
 namespace distkv::wal {
 
 // A Raft group.
-using GroupId = base::GroupId;
 
 enum class RecordKind : std::uint8_t {
     kEntry = 1,      // At `index`; what stood there and beyond is gone.

@@ -1,8 +1,6 @@
 // Recovery: the log reads its segments, reports damage, cuts the tail, and makes sure that the
 // state it continues from is on the disk.
-#include <utility>
 
-#include "base/mutant.h"
 #include "wal/log.h"
 #include "wal/segments.h"
 

@@ -1,10 +1,5 @@
 #include "wal/scan.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-
 namespace distkv::wal {
 namespace {
 

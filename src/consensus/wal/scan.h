@@ -8,12 +8,6 @@
 //     is cut, even if parts of it, also later ones, did reach the disk.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <optional>
-#include <variant>
-#include <vector>
-
 #include "wal/format.h"
 
 namespace distkv::wal {

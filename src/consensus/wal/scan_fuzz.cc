@@ -2,11 +2,6 @@
 // bytes.
 #include "wal/scan.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 using namespace distkv;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,9 +1,6 @@
 #include "wal/segments.h"
 
-#include <algorithm>
-
 #include "base/digits.h"
-#include "base/format.h"
 
 namespace distkv::wal {
 
@@ -42,7 +39,7 @@ Result<SegmentFacts> look_at_segment(std::uint64_t number, ByteView bytes) {
     SegmentFacts facts{.number = number, .header = {}, .id_in_blocks = {}};
     const auto header = decode_segment_header(bytes);
     if (!header && header.error().code == Errc::kInvalid) {
-        return base::fail(Errc::kInvalid, segment_name(number) + ": " + header.error().detail);
+        return fail(Errc::kInvalid, segment_name(number) + ": " + header.error().detail);
     }
     if (header && header->number == number) {
         facts.header = *header;

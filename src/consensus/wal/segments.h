@@ -1,13 +1,6 @@
 // The names and headers of a log's files, examined before their blocks are read. Pure.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "wal/group_log.h"
 #include "wal/scan.h"
 

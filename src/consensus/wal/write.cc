@@ -1,17 +1,10 @@
 // The one writer: takes the waiting submissions, writes them as a block, and answers the callers.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "wal/block.h"
 #include "wal/log.h"
 #include "world/deadline.h"
 
 namespace distkv::wal {
-
-using base::Error;
 
 namespace {
 
@@ -144,9 +137,8 @@ Task<Error> Log::run() {
     }
 }
 
-time::Duration Log::writing_for() const {
-    return writing_since_.empty() ? time::Duration::zero()
-                                  : world_.mono_now() - writing_since_.front();
+Duration Log::writing_for() const {
+    return writing_since_.empty() ? Duration::zero() : world_.mono_now() - writing_since_.front();
 }
 
 bool Log::may_launch(const std::deque<Batch>& in_flight, const std::optional<Batch>& landed) const {
@@ -267,7 +259,7 @@ Task<Result<void>> Log::wait_for_work() {
             co_return Result<void>();
         }
     };
-    const auto limit = covered_ ? time::Duration(1h) : options_.idle_after;
+    const auto limit = covered_ ? Duration(1h) : options_.idle_after;
     co_return co_await world::with_deadline(world_.scheduler(), world_.mono_now() + limit,
                                             Wait::for_work(*this));
 }

@@ -1,9 +1,5 @@
 // Tests which writer gets which answer, and when: with cancelled writers, two blocks in flight and
 // a full disk.
-#include <algorithm>
-#include <functional>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -12,8 +8,6 @@
 
 namespace distkv::wal {
 namespace {
-
-using world::World;
 
 constexpr GroupId kGroup{1};
 

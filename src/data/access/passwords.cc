@@ -2,9 +2,6 @@
 
 #include <sodium.h>
 
-#include <array>
-
-#include "base/check.h"
 #include "base/digits.h"
 #include "wire/digest.h"
 

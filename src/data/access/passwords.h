@@ -4,9 +4,7 @@
 // Hashing takes tens of milliseconds and 19 MiB, so it must not run on a reactor.
 #pragma once
 
-#include <string>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::access {
 

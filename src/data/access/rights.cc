@@ -1,16 +1,13 @@
 #include "access/rights.h"
 
-#include <algorithm>
-#include <utility>
-
 namespace distkv::access {
 
 namespace {
 
 constexpr ByteView kKeyspacesRule = "keyspaces=";
 
-std::unexpected<base::Error> bad_rule(std::string why) {
-    return base::fail(Errc::kInvalid, std::move(why));
+std::unexpected<Error> bad_rule(std::string why) {
+    return fail(Errc::kInvalid, std::move(why));
 }
 
 void append_rule(std::string& rules, ByteView sign, ByteView rest = {}) {

@@ -9,15 +9,7 @@
 // This module knows no command. commands/permit.h says what each needs.
 #pragma once
 
-#include <cstdint>
-#include <span>
-#include <string>
-#include <utility>
-#include <vector>
-
-#include "base/bytes.h"
 #include "base/glob.h"
-#include "base/result.h"
 
 namespace distkv::access {
 

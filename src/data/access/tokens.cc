@@ -2,7 +2,6 @@
 
 #include <sodium.h>
 
-#include <algorithm>
 #include <ranges>
 
 #include "base/codec.h"
@@ -51,8 +50,8 @@ std::uint64_t number_of_generation(ByteView text) {
 
 constexpr auto kSessionFields = [](auto& f, auto& session) {
     f(session.seen, session.checked);
-    bool is_exposed = session.unprotected != time::Hlc{};
-    bool has_snapshot = session.snapshot != time::Hlc{};
+    bool is_exposed = session.unprotected != Hlc{};
+    bool has_snapshot = session.snapshot != Hlc{};
     bool has_regions = !session.regions.empty();
     f.bits(is_exposed, has_snapshot, has_regions);
     if (has_regions) {
@@ -127,15 +126,14 @@ Result<model::SessionToken> parse_token(const Signer& signer, ByteView text) {
     const std::optional<Bytes> body = signer.verify(Purpose::kSession, text);
     if (!body && number_of_generation(generation_in(text)) >
                      number_of_generation(generation_in(signer.sign(Purpose::kSession, "")))) {
-        return base::fail(Errc::kRetry,
-                          "this node has not heard yet that the cluster's secrets were replaced, "
-                          "or the session token belongs to another cluster");
+        return fail(Errc::kRetry,
+                    "this node has not heard yet that the cluster's secrets were replaced, "
+                    "or the session token belongs to another cluster");
     }
     if (!body) {
-        return base::fail(
-            Errc::kInvalid,
-            "invalid session token: it is corrupt, or belongs to another cluster; "
-            "get one from SESSION, or from the X-DistKV-Session header of a response");
+        return fail(Errc::kInvalid,
+                    "invalid session token: it is corrupt, or belongs to another cluster; "
+                    "get one from SESSION, or from the X-DistKV-Session header of a response");
     }
     return base::from_bytes<model::SessionToken>(*body, "session token", kSessionFields);
 }

@@ -12,13 +12,6 @@
 // key, and accept it. A session token logs no client in, so it outlasts the key that signed it.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "model/session_token.h"
 #include "model/shared_settings.h"
 

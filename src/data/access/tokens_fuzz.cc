@@ -1,11 +1,6 @@
 // Any text is accepted or refused, without a crash. So is any body that the cluster has signed.
 #include "access/tokens.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv::access;
     const distkv::model::SharedSettings settings;

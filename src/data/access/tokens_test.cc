@@ -6,7 +6,6 @@ namespace distkv::access {
 namespace {
 
 using model::SessionToken;
-using time::Hlc;
 
 const model::SharedSettings kKeyed{.texts = {{std::string(kKeySetting), "a key"}}};
 const Signer kSigner({7}, kKeyed);

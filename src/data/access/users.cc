@@ -1,11 +1,7 @@
 #include "access/users.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "access/passwords.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "model/memory_limit.h"
 #include "time/duration_text.h"
 
@@ -32,8 +28,8 @@ constexpr LimitRule kLimitRules[] = {{"maxconnections=", &UserLimits::connection
                                      {"maxidle=", &UserLimits::idle_seconds, false},
                                      {"maxrequests=", &UserLimits::requests_per_s, false}};
 
-std::unexpected<base::Error> wrong(std::string why) {
-    return base::fail(Errc::kInvalid, std::move(why));
+std::unexpected<Error> wrong(std::string why) {
+    return fail(Errc::kInvalid, std::move(why));
 }
 
 bool is_about_password(ByteView rule) {
@@ -95,7 +91,6 @@ Result<void> give_keyspace(User& user, ByteView name) {
 }
 
 Result<void> give_level(User& user, ByteView text) {
-    using namespace std::chrono_literals;
     const std::size_t colon = std::min(text.find(':'), text.size());
     user.level = TRY(model::parse_level(text.substr(0, colon)));
     user.age_max_ms = 0;

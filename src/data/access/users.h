@@ -14,12 +14,6 @@
 // The directory keeps each user as a shared setting: its rules, one on each line.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <vector>
-
 #include "access/rights.h"
 #include "model/level.h"
 #include "model/shared_settings.h"

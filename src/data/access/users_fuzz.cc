@@ -1,11 +1,6 @@
 // Any rules are accepted or refused, without a crash. A user's own rules make the same user again.
 #include "access/users.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv::access;
     const User user = user_from_setting("u", {reinterpret_cast<const char*>(data), size});

@@ -3,7 +3,6 @@
 #include <cmath>
 
 #include "base/fields.h"
-#include "base/limits.h"
 #include "commands/strings/real.h"
 #include "commands/words.h"
 

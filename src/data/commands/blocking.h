@@ -5,11 +5,7 @@
 // A key of another type is an error only at first. Once the client waits, it counts as missing.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::commands {
 

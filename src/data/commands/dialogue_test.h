@@ -1,12 +1,6 @@
 // Runs commands, as a person would type them, on one partition in memory.
 #pragma once
 
-#include <map>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "commands/source.h"
 #include "time/hlc.h"
 #include "wire/resp/resp_reply.h"
@@ -31,7 +25,7 @@ public:
         wait(std::chrono::milliseconds(1));
         return evaluate({words}).value();
     }
-    void wait(time::Duration span) { now_ = now_.ahead_by(span); }
+    void wait(Duration span) { now_ = now_.ahead_by(span); }
     [[nodiscard]] const crdt::KeyState& stored(const Bytes& key) const { return keys_.at(key); }
     // Counts the versions that a store would still have after trimming.
     [[nodiscard]] std::size_t rows() const { return rows_.size(); }
@@ -45,7 +39,7 @@ private:
     std::set<Bytes> rows_;
     Bytes logged_;
     model::VersionVector seen_;
-    time::Hlc now_ = time::Hlc::at(time::WallTime(std::chrono::seconds(1'800'000'000)));
+    Hlc now_ = Hlc::at(WallTime(std::chrono::seconds(1'800'000'000)));
 };
 
 // Sends each line, and checks its reply.

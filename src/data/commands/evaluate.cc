@@ -1,8 +1,5 @@
 #include "commands/evaluate.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "commands/step.h"
 
 namespace distkv::commands {
@@ -56,11 +53,11 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
     return done;
 }
 
-model::OpReply answer(const model::Action& action, const crdt::KeyState& state, time::Hlc now) {
+model::OpReply answer(const model::Action& action, const crdt::KeyState& state, Hlc now) {
     return read_reply(action, look_at(state, now));
 }
 
-model::Version version_of(const crdt::KeyState& state, time::Hlc now) {
+model::Version version_of(const crdt::KeyState& state, Hlc now) {
     return look_at(state, now).version();
 }
 

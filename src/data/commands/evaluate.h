@@ -8,7 +8,6 @@
 // One file per family: strings.cc, numbers.cc, keys.cc, expiry.cc.
 #pragma once
 
-#include "base/result.h"
 #include "crdt/key_state.h"
 #include "crdt/writer.h"
 #include "model/op.h"
@@ -30,11 +29,11 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
                            const crdt::Writer& writer, const Bytes* merged = nullptr);
 
 // Evaluates an action that only reads.
-model::OpReply answer(const model::Action& action, const crdt::KeyState& state, time::Hlc now);
+model::OpReply answer(const model::Action& action, const crdt::KeyState& state, Hlc now);
 
 // Returns the greatest dot of what clients see of the key; 0@0.0 if they see no key. A writer that
 // has seen the whole state gives every change a greater one. (Concurrent changes may share one
 // version: it only tells apart what one region wrote, or several in turn.)
-model::Version version_of(const crdt::KeyState& state, time::Hlc now);
+model::Version version_of(const crdt::KeyState& state, Hlc now);
 
 }  // namespace distkv::commands

@@ -1,8 +1,5 @@
 #include "commands/gate.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "commands/families.h"
 #include "commands/not_built.h"
 #include "commands/words.h"
@@ -47,7 +44,7 @@ constexpr std::pair<ByteView, ByteView> kWhyNotForScripts[] = {
      "needs what only the client's node knows, and a script runs where its keys are; send it by "
      "itself, and pass the answer as an argument"}};
 
-std::unexpected<base::Error> not_for_scripts(ByteView name) {
+std::unexpected<Error> not_for_scripts(ByteView name) {
     for (const auto& [names, why] : kWhyNotForScripts) {
         if (is_among(name.substr(0, name.find('|')), names)) {
             return refuse(fmt::format("{}: {} {}", kNotForScripts, in_quotes(name), why));
@@ -63,8 +60,8 @@ bool is_only_for_nodes(ByteView name) {
            std::ranges::binary_search(kOnlyForNodes, name.substr(0, name.find('|')));
 }
 
-std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
-                                             Caller caller) {
+std::unexpected<Error> unknown_command(wire::RespArguments words, bool is_subcommand,
+                                       Caller caller) {
     std::string name = lower_case(words[0].substr(0, kNameBytesMax));
     if (is_subcommand) {
         name += "|" + lower_case(words[1].substr(0, kNameBytesMax));
@@ -93,7 +90,7 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_
                               in_quotes(words[0]), shown));
 }
 
-std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller) {
+std::unexpected<Error> wrong_arity(ByteView name, Caller caller) {
     if (is_script(caller) && is_only_for_nodes(name)) {
         return refuse(kNotForScripts);
     }

@@ -3,8 +3,6 @@
 // resp/rights.h and scripts.cc then ask the user's Permit (permit.h).
 #pragma once
 
-#include <cstdint>
-
 #include "commands/table.h"
 
 namespace distkv::commands {
@@ -18,9 +16,9 @@ enum class Caller : std::uint8_t {
 };
 
 // The parts of admit() that do not depend on the table.
-std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
-                                             Caller caller);
-std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller);
+std::unexpected<Error> unknown_command(wire::RespArguments words, bool is_subcommand,
+                                       Caller caller);
+std::unexpected<Error> wrong_arity(ByteView name, Caller caller);
 Result<void> check_caller(ByteView name, unsigned flags, Caller caller);
 
 // Returns the row of the command if the caller may use it with so many words. kInvalid has Redis's

@@ -1,11 +1,6 @@
 // One key and its clock, for tests that run actions on it in a given order.
 #pragma once
 
-#include <string>
-#include <utility>
-#include <variant>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "commands/evaluate.h"
@@ -30,7 +25,7 @@ inline std::string text_of(const model::OpReply& reply) {
             return "type " + std::to_string(info.type) +
                    (info.expires_ms ? " until " + std::to_string(*info.expires_ms) : "");
         }
-        std::string operator()(const base::Error& error) const {
+        std::string operator()(const Error& error) const {
             EXPECT_EQ(error.code, Errc::kInvalid);
             return error.detail;
         }
@@ -42,8 +37,8 @@ class Key {
 public:
     crdt::KeyState state;
 
-    [[nodiscard]] time::Hlc now() const { return {clock_}; }
-    void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << time::Hlc::kCounterBits; }
+    [[nodiscard]] Hlc now() const { return {clock_}; }
+    void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << Hlc::kCounterBits; }
 
     // Evaluates the action, merges its effects, and returns them with the reply.
     Evaluated run(const model::Action& action, std::uint64_t region = 1) {
@@ -77,7 +72,7 @@ private:
     }
 
     model::VersionVector seen_;
-    std::uint64_t clock_ = (kStartMs * 1000) << time::Hlc::kCounterBits;
+    std::uint64_t clock_ = (kStartMs * 1000) << Hlc::kCounterBits;
 };
 
 inline model::Lifetime until(std::int64_t ms) {

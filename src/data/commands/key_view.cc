@@ -1,8 +1,5 @@
 #include "commands/key_view.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
 #include "crdt/counted.h"
 #include "crdt/liveness.h"
 #include "crdt/types/hyperloglog.h"
@@ -12,7 +9,7 @@ namespace distkv::commands {
 
 using crdt::Tag;
 
-KeyView look_at(const crdt::KeyState& state, time::Hlc now) {
+KeyView look_at(const crdt::KeyState& state, Hlc now) {
     KeyView key_view{.state = state, .now = now, .header = crdt::header_of(state)};
     key_view.type = crdt::type_at(state, key_view.header, now);
     if (key_view.type == crdt::Type::kSiblings) {

@@ -9,7 +9,7 @@ namespace distkv::commands {
 
 struct KeyView {
     const crdt::KeyState& state;
-    time::Hlc now;
+    Hlc now;
     const crdt::Header& header;
     crdt::Type type = crdt::Type::kNone;  // kNone if there is no such key.
     bool has_siblings = false;      // Its type is then kString, and its text the newest of them,
@@ -30,6 +30,6 @@ struct KeyView {
     [[nodiscard]] model::Version version() const;
 };
 
-KeyView look_at(const crdt::KeyState& state, time::Hlc now);
+KeyView look_at(const crdt::KeyState& state, Hlc now);
 
 }  // namespace distkv::commands

@@ -1,8 +1,5 @@
 #include "commands/labels.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
 #include "commands/collections/collection.h"
 #include "commands/copies/pieces.h"
 #include "commands/key_view.h"
@@ -211,7 +208,7 @@ Result<std::vector<Bytes>> Workspace::label_merges(bool all) {
 }
 
 Result<Bytes> Workspace::label_piece(OpenKey& key, ByteView from, std::uint64_t elements_max) {
-    CHECK(dot_.origin == model::kLocalOrigin && now_ == time::Hlc{}, "it is for merges");
+    CHECK(dot_.origin == model::kLocalOrigin && now_ == Hlc{}, "it is for merges");
     if (!labelling_) {
         return {};
     }
@@ -233,7 +230,7 @@ Result<std::vector<Label>> Workspace::labels() {
     }
     EffectsByKey effects = effects_by_key(*set);
     std::vector<Label> all;
-    const time::Hlc now = std::exchange(now_, {});  // A label has the deadline, passed or not.
+    const Hlc now = std::exchange(now_, {});  // A label has the deadline, passed or not.
     for (auto& [name, key] : keys_) {
         Bytes& event = labelling_.value().events[name];
         const bool is_labelled = dot_.origin == model::kLocalOrigin

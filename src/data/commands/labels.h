@@ -3,10 +3,6 @@
 // value stands twice in an entry.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "model/journal.h"
 #include "storage/change_set.h"
 

@@ -1,10 +1,7 @@
 // Compares commands with a model of Redis, which maps keys to texts and expiries and has no cells.
 // Two regions take turns. Each has seen all writes of the other, so the answers must be those of a
 // single server.
-#include <array>
-#include <map>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "base/seeds_test.h"
 #include "commands/key_test.h"
@@ -164,7 +161,7 @@ private:
     }
 
     // Checks that a version names one state, and that a later state has a greater version.
-    std::string compare_versions(time::Hlc now) {
+    std::string compare_versions(Hlc now) {
         const auto plain = redis_.seen(static_cast<std::int64_t>(now.micros() / 1000));
         const Version version = version_of(state_, now);
         if ((version == Version{}) != !plain) {
@@ -195,9 +192,9 @@ std::string first_difference(std::uint64_t seed) {
     Rng rng(seed);
     std::array<Twin, 3> keys;
     VersionVector seen;
-    std::uint64_t clock = (kStartMs * 1000) << time::Hlc::kCounterBits;
+    std::uint64_t clock = (kStartMs * 1000) << Hlc::kCounterBits;
     for (int i = 0; i < kSteps; ++i) {
-        clock += 1 + (rng.chance(300'000) ? rng.below(15'000) << time::Hlc::kCounterBits : 0);
+        clock += 1 + (rng.chance(300'000) ? rng.below(15'000) << Hlc::kCounterBits : 0);
         const Dot dot{{clock}, {RegionId{1 + rng.below(2)}, 1}};
         const VersionVector seen_before = seen;
         const std::string wrong = keys[rng.below(keys.size())].step(rng, {dot, seen_before}, seen);

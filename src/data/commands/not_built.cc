@@ -1,7 +1,5 @@
 #include "commands/not_built.h"
 
-#include <algorithm>
-
 namespace distkv::commands {
 
 namespace {

@@ -1,7 +1,7 @@
 // Commands of Redis 8 and Valkey 9 that DistKV lacks. They are "not implemented", not "unknown".
 #pragma once
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::commands {
 

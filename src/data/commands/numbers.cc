@@ -1,7 +1,6 @@
 // INCRBY and its relatives, INCRBYFLOAT.
 #include <cmath>
 
-#include "base/mutant.h"
 #include "commands/step.h"
 #include "commands/strings/real.h"
 #include "crdt/counted.h"

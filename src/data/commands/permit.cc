@@ -1,11 +1,7 @@
 #include "commands/permit.h"
 
-#include <algorithm>
 #include <bit>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

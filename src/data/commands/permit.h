@@ -2,11 +2,6 @@
 // Keys and channels are judged as Redis 7 judges them; docs/guide/users.md lists the differences.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "access/rights.h"
 #include "commands/table.h"
 

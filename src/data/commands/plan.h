@@ -2,10 +2,6 @@
 // into a reply. It gives the same reply alone, or after others in a transaction.
 #pragma once
 
-#include <cstdint>
-#include <span>
-#include <vector>
-
 #include "model/request.h"
 #include "wire/resp/resp_request.h"
 #include "wire/resp/resp_writer.h"
@@ -15,7 +11,7 @@ namespace distkv::commands {
 // The answers of a plan's operations.
 struct Answers {
     std::span<const model::OpReply> of;
-    time::Hlc at;  // When it happened.
+    Hlc at;  // When it happened.
 };
 // Writes exactly one reply.
 using SayAnswers = void (*)(const Answers& answers, wire::RespWriter& out);

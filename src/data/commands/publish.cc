@@ -1,5 +1,4 @@
 // PUBLISH and SPUBLISH are writes: a message is a part of the log entry of its request.
-#include "base/limits.h"
 #include "commands/families.h"
 #include "commands/words.h"
 #include "commands/workspace.h"

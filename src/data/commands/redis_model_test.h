@@ -1,10 +1,6 @@
 // A model of Redis: a key has a text and an expiry, and commands work directly on them.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "model/op.h"
 
 namespace distkv::commands {

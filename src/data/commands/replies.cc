@@ -1,6 +1,5 @@
 #include "commands/replies.h"
 
-#include "base/limits.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -29,7 +28,7 @@ Result<void> say_bulks(wire::RespWriter& out, std::span<const Bytes> items) {
 }
 
 Result<ByteView> bytes_in(const model::OpReply& reply) {
-    if (const auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
+    if (const auto* const refusal = std::get_if<Error>(&reply.answer)) {
         return std::unexpected(*refusal);
     }
     const auto* const bytes = std::get_if<model::MaybeBytes>(&reply.answer);

@@ -2,9 +2,6 @@
 // length of a reply is checked while it grows.
 #pragma once
 
-#include <span>
-
-#include "base/result.h"
 #include "model/op.h"
 #include "wire/resp/resp_writer.h"
 

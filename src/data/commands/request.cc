@@ -1,11 +1,5 @@
 #include "commands/request.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/evaluate.h"
 
@@ -31,8 +25,8 @@ Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool 
         return true;
     }
     // The key may have come and gone. If it has expired, it may still have all its cells.
-    constexpr time::Hlc kBeforeItsTime{};
-    const time::Hlc remains = version_of(key.core, kBeforeItsTime).hlc;
+    constexpr Hlc kBeforeItsTime{};
+    const Hlc remains = version_of(key.core, kBeforeItsTime).hlc;
     return std::max(remains, keys.source().last_gone(watched.key)) <= watched.version.hlc;
 }
 
@@ -86,10 +80,8 @@ Result<void> run_all(Workspace& keys, std::span<const model::Op> ops, std::uint6
         // Thousands of reads may each ask for the same large value.
         bytes += model::bytes_max_of(reply.answers.emplace_back(*std::move(answer)));
         if (bytes > base::limits::kRequestBytesMax) {
-            return base::fail(
-                Errc::kInvalid,
-                fmt::format("the reply would exceed {} bytes; read fewer keys at once",
-                            base::limits::kRequestBytesMax));
+            return fail(Errc::kInvalid, "the reply would exceed {} bytes; read fewer keys at once",
+                        base::limits::kRequestBytesMax);
         }
         if (end && end->is_due(reply, bytes)) {
             break;
@@ -108,7 +100,7 @@ Result<void> run_request(Workspace& keys, const model::Request& request, std::ui
                        may_end_early ? std::optional(EarlyEnd(request.writes())) : std::nullopt);
     }
     // All its keys are watched, so no key or field has expired since that time.
-    const time::Hlc now = keys.now();
+    const Hlc now = keys.now();
     keys.set_now(request.replay->as_of);
     Result<void> ran = run_all(keys, request.ops, request.replay->seed, reply, std::nullopt);
     keys.set_now(now);

@@ -6,8 +6,6 @@
 // ask Source::is_complete() before it believes the reply, or an error.
 #pragma once
 
-#include <span>
-
 #include "commands/workspace.h"
 #include "model/request.h"
 

@@ -1,7 +1,5 @@
 #include "commands/request.h"
 
-#include <set>
-
 #include <gtest/gtest.h>
 
 namespace distkv::commands {
@@ -12,7 +10,7 @@ struct ColdKeys : WholeKeys {
     ColdKeys()
         : WholeKeys([this](ByteView key) -> Result<const crdt::KeyState*> {
               missed.emplace(key);
-              return base::fail(Errc::kRetry, "not in memory");
+              return fail(Errc::kRetry, "not in memory");
           }) {}
     [[nodiscard]] bool is_complete() const override { return missed.empty(); }
 

@@ -1,8 +1,5 @@
 // How the answers of operations become replies.
-#include <algorithm>
-#include <functional>
 
-#include "base/check.h"
 #include "commands/blocking.h"
 #include "commands/plan.h"
 #include "crdt/field.h"
@@ -49,7 +46,7 @@ namespace {
 // Writes the first error among the answers, if there is one.
 bool said_error(const Answers& answers, RespWriter& out) {
     for (const OpReply& reply : answers.of) {
-        if (const auto* error = std::get_if<base::Error>(&reply.answer)) {
+        if (const auto* error = std::get_if<Error>(&reply.answer)) {
             out.error(error->detail);
             return true;
         }
@@ -169,14 +166,14 @@ void existing(const Answers& answers, RespWriter& out) {
 
 void values(const Answers& answers, RespWriter& out) {
     for (const OpReply& reply : answers.of) {
-        const auto* const error = std::get_if<base::Error>(&reply.answer);
+        const auto* const error = std::get_if<Error>(&reply.answer);
         if (error != nullptr && error->detail.starts_with("SIBLINGS ")) {
             return out.error(error->detail);  // A null would say that the string is missing.
         }
     }
     out.array(answers.of.size());
     for (const OpReply& reply : answers.of) {
-        if (std::holds_alternative<base::Error>(reply.answer)) {
+        if (std::holds_alternative<Error>(reply.answer)) {
             out.null();  // As in Redis, MGET treats a key of another type as missing.
         } else {
             bulk_or_null(as<MaybeBytes>(reply), out);

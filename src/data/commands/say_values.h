@@ -5,10 +5,8 @@
 #pragma once
 
 #include <concepts>
-#include <cstdint>
 #include <iterator>
 
-#include "base/bytes.h"
 #include "wire/resp/resp_writer.h"
 
 namespace distkv::commands {

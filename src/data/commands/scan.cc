@@ -1,7 +1,6 @@
 #include "commands/scan.h"
 
 #include "base/digits.h"
-#include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
 #include "commands/collections/set_algebra.h"

@@ -11,10 +11,6 @@
 // anew if the leaf is gone. So a member that keeps its score all the time comes at least once.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "base/glob.h"
 #include "commands/table.h"
 #include "crdt/field.h"

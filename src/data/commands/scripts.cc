@@ -23,7 +23,7 @@ constexpr KeyWords kScriptKeys{.find = keys_counted_by_second};
 constexpr int kLostCommandsMax = 5000;
 
 // These are the texts of Redis 7.2, but for the user's name, which a partition is not told.
-std::unexpected<base::Error> denied_in_script(const Denial& denial) {
+std::unexpected<Error> denied_in_script(const Denial& denial) {
     return refuse("ERR ACL failure in script: " +
                   (denial.reason == Denial::Reason::kCommand
                        ? "User " + denial.text()

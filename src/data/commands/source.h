@@ -1,10 +1,6 @@
 // Where a workspace finds keys. It asks for the core of a key first, then for single elements.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-
 #include "crdt/key_state.h"
 #include "lua/interpreter.h"
 #include "model/key_name.h"
@@ -15,14 +11,14 @@ namespace distkv::commands {
 // The visible keys of some slots.
 struct ListedKeys {
     std::map<Bytes, crdt::Type> keys;
-    model::SlotId until{model::kSlots};  // The first slot after them.
+    SlotId until{model::kSlots};  // The first slot after them.
 };
 struct CountedKeys {
     std::int64_t keys = 0;
     std::int64_t expiring = 0;
 };
 // The kInvalid of a source that cannot list or count all keys of its keyspace.
-std::unexpected<base::Error> cannot_list_keys();
+std::unexpected<Error> cannot_list_keys();
 
 // The work that a request may do without a pause. One that needs more is *large* (txn/large.cc).
 inline constexpr std::uint64_t kWorkAtOnce = 16'000;
@@ -35,7 +31,7 @@ struct Allowance {
     [[nodiscard]] bool is_exceeded() const { return spent > most; }
     Result<void> spend(std::uint64_t work) {
         spent += work;
-        return is_exceeded() ? base::fail(Errc::kInvalid, "too much work") : Result<void>();
+        return is_exceeded() ? fail(Errc::kInvalid, "too much work") : Result<void>();
     }
 };
 
@@ -56,7 +52,7 @@ public:
     // Whether it has had all that it was asked for. If not, no answer and no error counts.
     [[nodiscard]] virtual bool is_complete() const { return true; }
     // For a key that is missing: returns a stamp that its last write was not above.
-    [[nodiscard]] virtual time::Hlc last_gone(ByteView /*key*/) const { return {}; }
+    [[nodiscard]] virtual Hlc last_gone(ByteView /*key*/) const { return {}; }
     // Fast path: returns the element's value if that is in memory, and is its only cell.
     virtual std::optional<Bytes> lone_value(const model::KeyName& /*name*/, crdt::Tag /*tag*/,
                                             ByteView /*element*/) {
@@ -64,7 +60,7 @@ public:
     }
     // These two include what the workspace has written. A list has whole slots from `from` on, with
     // about `count` keys.
-    virtual Result<ListedKeys> list_keys(model::SlotId /*from*/, std::uint64_t /*count*/) {
+    virtual Result<ListedKeys> list_keys(SlotId /*from*/, std::uint64_t /*count*/) {
         return cannot_list_keys();
     }
     virtual Result<CountedKeys> count_keys() { return cannot_list_keys(); }

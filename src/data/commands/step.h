@@ -2,11 +2,6 @@
 // Redis: clients get them as they are.
 #pragma once
 
-#include <optional>
-#include <string_view>
-#include <utility>
-
-#include "base/result.h"
 #include "commands/key_view.h"
 #include "crdt/cell.h"
 #include "crdt/writer.h"
@@ -28,7 +23,7 @@ inline constexpr std::string_view kWrongType =
 inline constexpr std::string_view kTooLong =
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
-inline base::Error error(std::string_view text) {
+inline Error error(std::string_view text) {
     return {Errc::kInvalid, std::string(text)};
 }
 

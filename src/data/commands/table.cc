@@ -85,7 +85,7 @@ const Table<Command>& table() {
     return kTable;
 }
 
-std::unexpected<base::Error> wrong_arity(ByteView name) {
+std::unexpected<Error> wrong_arity(ByteView name) {
     return refuse("ERR wrong number of arguments for '" + lower_case(name) + "' command");
 }
 

@@ -5,13 +5,6 @@
 //     Run        its words travel to the partition as a model::Call, and a function runs there
 #pragma once
 
-#include <algorithm>
-#include <array>
-#include <optional>
-#include <span>
-#include <variant>
-#include <vector>
-
 #include "commands/blocking.h"
 #include "commands/plan.h"
 
@@ -160,7 +153,7 @@ const Table<Command>& table();
 inline const Command* row_for(wire::RespArguments words) {
     return table().row_for(words);
 }
-std::unexpected<base::Error> wrong_arity(ByteView name);
+std::unexpected<Error> wrong_arity(ByteView name);
 
 // Returns the operation that runs these words at the partition of their first key.
 model::Op call_of(wire::RespArguments words, unsigned flags, const KeyWords& keys,

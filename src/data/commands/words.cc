@@ -1,6 +1,5 @@
 #include "commands/words.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "wire/resp/resp_line.h"

@@ -1,13 +1,7 @@
 // Parses the words of a command: numbers, options, patterns. As strict as Redis.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
-#include "base/bytes.h"
 #include "base/glob.h"
-#include "base/result.h"
 
 namespace distkv::commands {
 
@@ -19,8 +13,8 @@ inline constexpr ByteView kSelectedDatabase = "selected:";
 inline constexpr ByteView kSyntaxError = "ERR syntax error";
 inline constexpr ByteView kNotAnInteger = "ERR value is not an integer or out of range";
 
-inline std::unexpected<base::Error> refuse(ByteView text) {
-    return base::fail(Errc::kInvalid, std::string(text));
+inline std::unexpected<Error> refuse(ByteView text) {
+    return fail(Errc::kInvalid, std::string(text));
 }
 
 // Compares, ignoring case. `word` is as the client wrote it; `name` must be in capitals.

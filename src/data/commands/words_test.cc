@@ -1,8 +1,6 @@
 #include "commands/words.h"
 
-#include <string>
 #include <tuple>
-#include <vector>
 
 #include <gtest/gtest.h>
 

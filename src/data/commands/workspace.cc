@@ -1,6 +1,5 @@
 #include "commands/workspace.h"
 
-#include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
 #include "commands/collections/lifetimes.h"
@@ -52,9 +51,8 @@ bool is_of_active_region(const storage::RowName& row) {
 
 }  // namespace
 
-std::unexpected<base::Error> too_many_changes() {
-    return base::fail(Errc::kInvalid,
-                      "the request's changes do not fit in one log entry; split it");
+std::unexpected<Error> too_many_changes() {
+    return fail(Errc::kInvalid, "the request's changes do not fit in one log entry; split it");
 }
 
 bool OpenKey::is_gone() const {
@@ -82,7 +80,7 @@ Workspace::~Workspace() {
     }
 }
 
-void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
+void Workspace::begin(Hlc now, model::Dot first, model::VersionVector seen) {
     now_ = now;
     first_ = first.hlc;
     dot_ = first;
@@ -103,7 +101,7 @@ base::Rng& Workspace::rng() {
 
 // ---- Limits
 
-std::unexpected<base::Error> Workspace::spoil(base::Error why) {
+std::unexpected<Error> Workspace::spoil(Error why) {
     return std::unexpected(spoiled_ ? *spoiled_ : spoiled_.emplace(std::move(why)));
 }
 
@@ -136,7 +134,7 @@ Result<void> Workspace::count_read(std::size_t bytes) {
 
 // A few bytes may ask for a large value in each of thousands of keys.
 Result<void> Workspace::count_written(std::size_t bytes) {
-    if (first_ == time::Hlc{}) {
+    if (first_ == Hlc{}) {
         return spoil({Errc::kInvalid, "a read-only request tried to write"});
     }
     bytes_ += bytes;
@@ -243,12 +241,12 @@ Result<bool> Workspace::load_whole(ByteView name, std::uint64_t elements_max,
     return true;
 }
 
-Result<bool> Workspace::has_lost_fields_since(OpenKey& key, time::Hlc then) {
+Result<bool> Workspace::has_lost_fields_since(OpenKey& key, Hlc then) {
     if (!key.header.has_expired_fields(now_)) {
         return false;
     }
     const std::uint64_t by_now = TRY(Lifetimes(*this, key).count_expired());
-    const time::Hlc now = std::exchange(now_, then);
+    const Hlc now = std::exchange(now_, then);
     Result<std::uint64_t> by_then = Lifetimes(*this, key).count_expired();
     now_ = now;
     return by_now > TRY(std::move(by_then));

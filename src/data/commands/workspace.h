@@ -6,12 +6,6 @@
 // its owner throws it away, so nothing has happened.
 #pragma once
 
-#include <map>
-#include <memory>
-#include <optional>
-#include <utility>
-#include <vector>
-
 #include "base/rng.h"
 #include "commands/active/branch.h"
 #include "commands/collections/node_bytes.h"
@@ -78,7 +72,7 @@ struct OpenKey {
     bool had_elements = false;  // The source may have some.
     bool changed = false;
     bool was_missing = false;  // At its last notification. Kept only for the class `n`.
-    time::Hlc written;         // When a client last changed it.
+    Hlc written;               // When a client last changed it.
     std::uint64_t opened_expires_ms = UINT64_MAX;  // Of the value that the request builds on.
     bool is_active = false;  // Other regions write it too, so its dead cells stay (active/merge.h).
     Revealed revealed = Revealed::kOnlyCells;
@@ -104,7 +98,7 @@ struct Written {
 };
 
 // The kInvalid of a request whose changes do not fit in one log entry.
-std::unexpected<base::Error> too_many_changes();
+std::unexpected<Error> too_many_changes();
 
 class Workspace {
 public:
@@ -126,15 +120,15 @@ public:
 
     // Expiry is judged as of `now`. Writes are stamped from `first` upwards, which must be above
     // all of `seen`. Without `first` the workspace only reads.
-    void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
+    void begin(Hlc now, model::Dot first = {}, model::VersionVector seen = {});
     // For a partition of an active keyspace. Call it before any key is opened.
     void set_active(const ActiveBranch& branch) { branch_ = branch; }
     // For a request that runs in steps, and so has higher limits.
     void set_large() { spent_by_scripts_.is_large = true; }
-    void set_now(time::Hlc now) { now_ = now; }
+    void set_now(Hlc now) { now_ = now; }
     // `now` may be this far behind the true time, so new lifetimes last that much longer. A key
     // that may have expired by then can only be replaced or deleted.
-    void set_lag(time::Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
+    void set_lag(Duration lag) { lag_ms_ = lag / std::chrono::milliseconds(1); }
 
     // The cluster's level. An owner must set it if other nodes will read what is written.
     void set_feature_level(std::uint64_t level) { feature_level_ = level; }
@@ -166,7 +160,7 @@ public:
     Result<bool> load_whole(ByteView name, std::uint64_t elements_max, std::uint64_t bytes_max);
 
     // Whether a field of the hash has expired after `then`, and by now.
-    Result<bool> has_lost_fields_since(OpenKey& key, time::Hlc then);
+    Result<bool> has_lost_fields_since(OpenKey& key, Hlc then);
 
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
     [[nodiscard]] std::size_t written_bytes() const { return bytes_; }
@@ -201,7 +195,7 @@ public:
     }
     [[nodiscard]] std::uint64_t feature_level() const { return feature_level_; }
     [[nodiscard]] ActiveBranch& branch() { return branch_.value(); }
-    [[nodiscard]] time::Hlc now() const { return now_; }
+    [[nodiscard]] Hlc now() const { return now_; }
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
     // Returns what to add to a new lifetime of that length. One that is over at once stays so.
     [[nodiscard]] std::int64_t lag_ms_for(std::int64_t length) const {
@@ -224,7 +218,7 @@ public:
     Result<void> count_walked(std::uint64_t elements);
     // The same for bytes of values that were read.
     Result<void> count_read(std::size_t bytes);
-    std::unexpected<base::Error> spoil(base::Error why);
+    std::unexpected<Error> spoil(Error why);
     [[nodiscard]] Result<void> check_unspoiled() const;
 
     // ---- For collections and their indexes
@@ -270,10 +264,10 @@ private:
     Source& source_;
     std::map<Bytes, OpenKey, std::less<>> keys_;
     OpenKey* last_opened_ = nullptr;  // A command asks for its key several times.
-    time::Hlc now_;
+    Hlc now_;
     std::int64_t lag_ms_ = 0;
     std::uint64_t feature_level_ = model::kFeatureLevelKnown;
-    time::Hlc first_;
+    Hlc first_;
     model::Dot dot_;
     model::VersionVector seen_;
     ByteView notified_;
@@ -289,7 +283,7 @@ private:
     storage::ChangeEncoder& change_ = buffers_->change;
     base::Encoder changes_;         // The changes that have ended,
     std::size_t change_count_ = 0;  // and their number.
-    std::optional<base::Error> spoiled_;
+    std::optional<Error> spoiled_;
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;
     std::optional<ActiveBranch> branch_;

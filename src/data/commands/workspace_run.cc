@@ -1,5 +1,4 @@
 // How a workspace runs operations and commands, and notes their messages.
-#include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/active/merge.h"
 #include "commands/active/renewals.h"
@@ -127,7 +126,7 @@ Result<OpReply> Workspace::reap(OpenKey& key, const model::Reap& what) {
         return OpReply{.answer = std::int64_t{0}};
     }
     Evaluated done = TRY(commands::evaluate(model::Reap{}, key.core, next_writer()));
-    const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
+    const Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
     TRY(merge(key, std::move(done.effects)));
     TRY(sweep(*this, key, {}, swept_bytes_));
     TRY(sweep_expired_fields(*this, key, swept_bytes_));
@@ -216,7 +215,7 @@ Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
 
 Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
     OpReply reply = TRY(evaluate(key, action));
-    if (auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
+    if (auto* const refusal = std::get_if<Error>(&reply.answer)) {
         return std::unexpected(std::move(*refusal));
     }
     TRY(count_read(model::bytes_max_of(reply)));

@@ -1,19 +1,17 @@
 #include "consistency/backlog.h"
 
-#include "base/mutant.h"
-
 namespace distkv::consistency {
 
 namespace {
 
-constexpr time::Duration kPromiseKeptFor = kPromiseLasts * 21 / 20;  // Clocks drift.
-constexpr time::Duration kRetiredFor = std::chrono::seconds(5);
+constexpr Duration kPromiseKeptFor = kPromiseLasts * 21 / 20;  // Clocks drift.
+constexpr Duration kRetiredFor = std::chrono::seconds(5);
 
 }  // namespace
 
-Backlog::Backlog(time::MonoTime now) : inherited_until_(now + kPromiseKeptFor) {}
+Backlog::Backlog(MonoTime now) : inherited_until_(now + kPromiseKeptFor) {}
 
-bool Backlog::promise(base::GroupId branch, time::Hlc newest, time::MonoTime heard_at) {
+bool Backlog::promise(GroupId branch, Hlc newest, MonoTime heard_at) {
     if (heard_at < retired_until_) {
         return false;
     }
@@ -23,14 +21,14 @@ bool Backlog::promise(base::GroupId branch, time::Hlc newest, time::MonoTime hea
     return true;
 }
 
-void Backlog::take_receipt(base::GroupId branch, time::Hlc newest) {
+void Backlog::take_receipt(GroupId branch, Hlc newest) {
     if (const auto found = promises_.find(branch); found != promises_.end()) {
         found->second.has = std::max(found->second.has, newest);
     }
 }
 
-std::optional<time::MonoTime> Backlog::acknowledge(const Write& write, std::uint64_t bound,
-                                                   time::MonoTime now) {
+std::optional<MonoTime> Backlog::acknowledge(const Write& write, std::uint64_t bound,
+                                             MonoTime now) {
     if (now < inherited_until_) {
         return inherited_until_;
     }
@@ -52,13 +50,13 @@ std::optional<time::MonoTime> Backlog::acknowledge(const Write& write, std::uint
     return std::nullopt;
 }
 
-bool Backlog::retire(time::MonoTime now) {
+bool Backlog::retire(MonoTime now) {
     retired_until_ = now + kRetiredFor;
     forget_ended(now);
     return promises_.empty() && now >= inherited_until_;
 }
 
-void Backlog::forget_ended(time::MonoTime now) {
+void Backlog::forget_ended(MonoTime now) {
     std::erase_if(promises_, [now](const auto& at) { return at.second.ends <= now; });
 }
 

@@ -2,11 +2,6 @@
 // second, you will lack at most N acknowledged writes". It holds answers back to keep that.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <set>
-
-#include "base/id.h"
 #include "consistency/need.h"
 
 namespace distkv::consistency {
@@ -15,37 +10,36 @@ class Backlog {
 public:
     Backlog() = default;
     // An earlier leader or home may have made promises until `now`.
-    explicit Backlog(time::MonoTime now);
+    explicit Backlog(MonoTime now);
 
     // The branch may rely on it once it has the writes up to `newest`. It counts the second from
     // its last reply, which arrived at `heard_at`. Returns false if no promise may be made.
-    bool promise(base::GroupId branch, time::Hlc newest, time::MonoTime heard_at);
-    void take_receipt(base::GroupId branch, time::Hlc newest);
+    bool promise(GroupId branch, Hlc newest, MonoTime heard_at);
+    void take_receipt(GroupId branch, Hlc newest);
 
     struct Write {
-        time::Hlc at;
+        Hlc at;
         std::uint64_t versions = 1;  // The most that it adds to one key.
     };
     // Counts the write as acknowledged, and returns nullopt. Or it must wait: for a receipt, or
     // until the time that is returned.
-    std::optional<time::MonoTime> acknowledge(const Write& write, std::uint64_t bound,
-                                              time::MonoTime now);
+    std::optional<MonoTime> acknowledge(const Write& write, std::uint64_t bound, MonoTime now);
 
     // Stops promises for a while. Returns whether all have ended, so that the bound may change.
-    bool retire(time::MonoTime now);
+    bool retire(MonoTime now);
 
 private:
     struct Promise {
-        time::MonoTime ends;
-        time::Hlc has;  // The branch answers nothing by this promise without the writes up to this.
+        MonoTime ends;
+        Hlc has;  // The branch answers nothing by this promise without the writes up to this.
     };
-    void forget_ended(time::MonoTime now);
+    void forget_ended(MonoTime now);
 
-    time::MonoTime inherited_until_{};
-    time::MonoTime retired_until_{};
-    std::map<base::GroupId, Promise> promises_;
+    MonoTime inherited_until_{};
+    MonoTime retired_until_{};
+    std::map<GroupId, Promise> promises_;
     // Invariant: has a stamp for each acknowledged version that is above some promise's `has`.
-    std::multiset<time::Hlc> lacking_;
+    std::multiset<Hlc> lacking_;
 };
 
 }  // namespace distkv::consistency

@@ -5,9 +5,7 @@
 namespace distkv::consistency {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr time::MonoTime kPromisedAt{100s};
+constexpr MonoTime kPromisedAt{100s};
 
 TEST(Backlog, HoldsBackWhatTheSlowestBranchMayNotLack) {
     Backlog backlog;

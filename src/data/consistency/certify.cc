@@ -44,7 +44,7 @@ Certificate certify(const model::Request& request, const model::Reply& reply, Wi
 }
 
 void add_part(Certificate& whole, const Certificate& part) {
-    if (whole.node == base::NodeId{}) {
+    if (whole.node == NodeId{}) {
         whole = part;
         return;
     }

@@ -7,9 +7,9 @@ namespace distkv::consistency {
 
 // Who has answered, as the client's node knows it.
 struct Witness {
-    base::NodeId node;
+    NodeId node;
     std::uint64_t replicas = 1;  // Of that node's branch.
-    std::optional<time::Duration> epsilon = {};
+    std::optional<Duration> epsilon = {};
     std::vector<std::string> regions = {};  // For a write: those that have it, sorted.
 };
 

@@ -1,20 +1,15 @@
 #include "consistency/freshness.h"
 
-#include "base/check.h"
-#include "base/format.h"
-
 namespace distkv::consistency {
-
-using namespace std::chrono_literals;
 
 namespace {
 
 // A write that the client has just made at the home is already on its way.
-constexpr time::Duration kAwaitWritesFor = 50ms;
+constexpr Duration kAwaitWritesFor = 50ms;
 // The safe time follows a round trip to the standby later.
-constexpr time::Duration kAwaitSafeTimeFor = 250ms;
+constexpr Duration kAwaitSafeTimeFor = 250ms;
 // A replica that has not heard from its home for this long will not catch up soon.
-constexpr time::Duration kHopelessAge = 1s;
+constexpr Duration kHopelessAge = 1s;
 
 constexpr std::size_t kPointsMax = 256;
 
@@ -32,21 +27,21 @@ void enqueue(std::deque<SafeTime::Point>& points, const SafeTime::Point& point) 
 
 }  // namespace
 
-Freshness Freshness::older_by(time::Duration time) const {
+Freshness Freshness::older_by(Duration time) const {
     Freshness older = *this;
     older.age += std::min(time, kAnyAge - age);
     older.safe_age += std::min(time, kAnyAge - safe_age);
     return older;
 }
 
-time::Duration patience_for(Verdict verdict, const Freshness& fresh) {
+Duration patience_for(Verdict verdict, const Freshness& fresh) {
     if (verdict == Verdict::kLacksSafeTime && fresh.age < kHopelessAge) {
         return kAwaitSafeTimeFor;
     }
     return verdict == Verdict::kLacksWrites ? kAwaitWritesFor : 0ms;
 }
 
-base::Error refusal_for(Verdict verdict, const Freshness& fresh) {
+Error refusal_for(Verdict verdict, const Freshness& fresh) {
     CHECK(verdict != Verdict::kAnswer);
     constexpr Errc kElsewhere = Errc::kRedirect;
     if (verdict == Verdict::kLacksWrites) {
@@ -70,7 +65,7 @@ void SafeTime::add(const Point& point) {
     enqueue(unacknowledged_, point);
 }
 
-void SafeTime::advance(time::Hlc acknowledged) {
+void SafeTime::advance(Hlc acknowledged) {
     for (; !unacknowledged_.empty() && unacknowledged_.front().newest <= acknowledged;
          unacknowledged_.pop_front()) {
         safe_ = std::max(safe_, unacknowledged_.front().settled);

@@ -5,8 +5,6 @@
 namespace distkv::consistency {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Freshness, MeetsEachLevelByItsOwnMeasure) {
     using enum model::Level;
     using enum Verdict;
@@ -33,7 +31,7 @@ TEST(Freshness, MeetsEachLevelByItsOwnMeasure) {
 }
 
 TEST(SafeTime, WaitsForTheEntriesThatHaveItsRows) {
-    const time::MonoTime now(10s);
+    const MonoTime now(10s);
     SafeTime time;
     time.add({.settled = {10}, .newest = {15}, .current_at = now - 3s});
     time.add({.settled = {20}, .newest = {25}, .current_at = now - 1s});

@@ -1,7 +1,5 @@
 #include "consistency/need.h"
 
-#include <utility>
-
 namespace distkv::consistency {
 
 using model::Level;
@@ -16,16 +14,16 @@ Next downgrade(model::Context& context) {
 
 }  // namespace
 
-std::unexpected<base::Error> needs_replicas(std::string_view what) {
-    return base::fail(Errc::kInvalid,
-                      "ERR " + std::string(what) +
-                          " needs a replicated log, and the level none has none; use eventual");
+std::unexpected<Error> needs_replicas(std::string_view what) {
+    return fail(Errc::kInvalid,
+                "ERR " + std::string(what) +
+                    " needs a replicated log, and the level none has none; use eventual");
 }
 
-std::unexpected<base::Error> needs_primary(std::string_view what) {
-    return base::fail(Errc::kInvalid,
-                      "ERR " + std::string(what) +
-                          " is not possible while every region writes; use a primary keyspace");
+std::unexpected<Error> needs_primary(std::string_view what) {
+    return fail(Errc::kInvalid,
+                "ERR " + std::string(what) +
+                    " is not possible while every region writes; use a primary keyspace");
 }
 
 Result<void> check_for_active(const model::Context& context) {
@@ -43,7 +41,7 @@ Result<void> check_for_active(const model::Context& context) {
     return need.counts_versions() ? needs_primary("a bound by versions") : Result<void>();
 }
 
-void catch_up(model::Context& context, time::Hlc until) {
+void catch_up(model::Context& context, Hlc until) {
     context.seen = std::max(context.seen, until);
     context.on_partition = model::OnPartition::kConsistent;
     context.level = level_with_token(context.level);

@@ -2,17 +2,14 @@
 // it, and a replica answers if its freshness meets it (freshness.h). See decision 38.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-
 #include "model/context.h"
 
 namespace distkv::consistency {
 
-inline constexpr time::Duration kAnyAge = time::Duration::max();
+inline constexpr Duration kAnyAge = Duration::max();
 inline constexpr std::uint64_t kAnyVersions = UINT64_MAX;
 inline constexpr std::uint64_t kVersionsMax = 100'000;  // The greatest bound that can be named.
-inline constexpr time::Duration kPromiseLasts = std::chrono::seconds(1);  // See backlog.h.
+inline constexpr Duration kPromiseLasts = std::chrono::seconds(1);  // See backlog.h.
 
 enum class Answerer : std::uint8_t {
     kHomeLeader,    // Only it knows all writes and all locks.
@@ -26,9 +23,9 @@ struct Need {
     bool keeps_session = false;  // The replica must know of each failover that the session knows.
     bool is_snapshot = false;    // All keys are read as of one moment.
     std::uint64_t versions_max = kAnyVersions;  // The acknowledged writes that it may miss.
-    time::Hlc closed_min = {};
-    time::Hlc safe_min = {};
-    time::Duration age_max = kAnyAge;
+    Hlc closed_min = {};
+    Hlc safe_min = {};
+    Duration age_max = kAnyAge;
 
     [[nodiscard]] bool needs_home() const { return who <= Answerer::kHomeMajority; }
     [[nodiscard]] bool takes_anything() const { return who == Answerer::kAnyReplica; }
@@ -38,7 +35,7 @@ struct Need {
 inline Need need_of(const model::Context& context) {
     using enum Answerer;
     constexpr std::uint64_t kAgeMsMax = std::uint64_t{1} << 40;  // More would overflow.
-    const time::Hlc read = std::max(context.snapshot, context.moment);
+    const Hlc read = std::max(context.snapshot, context.moment);
     switch (context.as_of ? model::Level::kStrong : context.level) {
         case model::Level::kStrong:
             break;
@@ -48,7 +45,7 @@ inline Need need_of(const model::Context& context) {
             return {.who = kFreshReplica,
                     .keeps_session = context.shows_seen,
                     .versions_max = context.versions_max > 0 ? context.versions_max : kAnyVersions,
-                    .closed_min = context.shows_seen ? context.seen : time::Hlc{},
+                    .closed_min = context.shows_seen ? context.seen : Hlc{},
                     .age_max = context.versions_max > 0 ? kPromiseLasts
                                                         : std::chrono::milliseconds(std::min(
                                                               context.age_max_ms, kAgeMsMax))};
@@ -82,10 +79,10 @@ inline bool is_scratch(model::Level level) {
     return level == model::Level::kNone;
 }
 // The error for something that cannot be done there, such as "PUBLISH".
-std::unexpected<base::Error> needs_replicas(std::string_view what);
+std::unexpected<Error> needs_replicas(std::string_view what);
 
 // The error for something that an active keyspace cannot do, such as "BEGIN".
-std::unexpected<base::Error> needs_primary(std::string_view what);
+std::unexpected<Error> needs_primary(std::string_view what);
 
 // Refuses what the client has asked for if it needs one order of all writes.
 Result<void> check_for_active(const model::Context& context);
@@ -105,7 +102,7 @@ inline void make_strong(model::Context& context) {
 }
 
 // Makes a read show the writes up to that stamp, and keep its own promise too.
-void catch_up(model::Context& context, time::Hlc until);
+void catch_up(model::Context& context, Hlc until);
 
 // Says where a read goes next. Both functions may downgrade it.
 enum class Next : std::uint8_t { kNearby, kHome, kFail };

@@ -1,7 +1,6 @@
 // Counts the work and the memory of a run, and ends it.
 #include <cstdlib>
 
-#include "base/check.h"
 #include "lua/state.h"
 
 namespace distkv::lua {
@@ -79,7 +78,7 @@ void count_instructions(lua_State* lua) {
     lua_sethook(lua, count, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsAtOnce);
 }
 
-void note_stop(Run& run, base::Error why) {
+void note_stop(Run& run, Error why) {
     if (!run.stopped) {
         run.stopped = std::move(why);
     }

@@ -1,9 +1,6 @@
 // Feeds arbitrary bytes to the parts that we wrote ourselves: cmsgpack, struct and patterns. The
 // first byte says where the format ends and the data begins.
-#include <algorithm>
-#include <cstdint>
 
-#include "base/check.h"
 #include "lua/interpreter.h"
 
 namespace {

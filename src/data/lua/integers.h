@@ -2,9 +2,8 @@
 #pragma once
 
 #include <bit>
-#include <cstdint>
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::lua {
 

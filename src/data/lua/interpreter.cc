@@ -1,6 +1,5 @@
 #include "lua/interpreter.h"
 
-#include "base/check.h"
 #include "lua/state.h"
 
 namespace distkv::lua {
@@ -138,7 +137,7 @@ Result<Run> perform(State& state, lua_CFunction what, Run run, Spent& spent) {
         state.lua = lua_newstate(allocate, &state);
         CHECK(lua_cpcall(state.lua, open_state, nullptr) == 0);
     }
-    const time::MonoTime began = state.clock ? state.clock() : time::MonoTime();
+    const MonoTime began = state.clock ? state.clock() : MonoTime();
     if (state.clock) {
         run.deadline = began + ((spent.is_large ? kLargeTimeMax : kTimeMax) - spent.time);
     }
@@ -153,7 +152,7 @@ Result<Run> perform(State& state, lua_CFunction what, Run run, Spent& spent) {
     lua_settop(state.lua, 0);
     run = std::exchange(state.run, {});
     spent.work = run.work;
-    spent.time += state.clock ? state.clock() - began : time::Duration();
+    spent.time += state.clock ? state.clock() - began : Duration();
     // Much work may have left a large buffer in cjson, which the heap does not show.
     if (state.heap_bytes > kKeptBytesMax || run.work > kWorkMax / 2) {
         close_state(state);
@@ -169,7 +168,7 @@ Result<Run> examine(State& state, lua_CFunction what, ByteView code) {
     Spent spent;
     Run run = TRY(perform(state, what, {.script = &script}, spent));
     if (!run.failure.empty()) {
-        return base::fail(Errc::kInvalid, std::move(run.failure));
+        return fail(Errc::kInvalid, std::move(run.failure));
     }
     return run;
 }

@@ -4,15 +4,6 @@
 // A run leaves nothing behind but its compiled code, so a script can be run again from the start.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "time/instant.h"
 #include "wire/resp/resp_request.h"
 #include "wire/resp/resp_writer.h"
@@ -69,7 +60,7 @@ public:
 // The work and time that the scripts of one request have used. They share one bound.
 struct Spent {
     std::uint64_t work = 0;
-    time::Duration time{};
+    Duration time{};
     bool is_large = false;  // The request runs in steps, and has higher bounds.
 };
 
@@ -79,7 +70,7 @@ struct Reduction;
 class Interpreter {
 public:
     // The clock only ends scripts whose single instructions are slow (state.h).
-    using Clock = std::function<time::MonoTime()>;
+    using Clock = std::function<MonoTime()>;
     explicit Interpreter(Clock clock = {});
     ~Interpreter();
     Interpreter(const Interpreter&) = delete;

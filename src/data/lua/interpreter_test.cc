@@ -1,16 +1,12 @@
 // The sandbox and the bounds. What scripts answer is compared with Redis in resp/redis_test.cc.
 #include "lua/interpreter.h"
 
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "wire/digest.h"
 
 namespace distkv::lua {
 namespace {
-
-using namespace std::chrono_literals;
 
 class Scripts : public testing::Test, Commands {
 protected:
@@ -33,17 +29,17 @@ protected:
     }
 
     int commands_ = 0;
-    time::Duration tick_{};
+    Duration tick_{};
 
 private:
     Result<void> run(wire::RespArguments words, wire::RespVersion, Bytes& reply) override {
         ++commands_;
         reply = words[0] == "say" ? words[1] : ":1\r\n";
-        return words[0] == "cold" ? base::fail(Errc::kRetry, "not in memory") : Result<void>();
+        return words[0] == "cold" ? fail(Errc::kRetry, "not in memory") : Result<void>();
     }
     [[nodiscard]] bool knows(wire::RespArguments) const override { return true; }
 
-    time::MonoTime now_;
+    MonoTime now_;
     Interpreter interpreter_{[this] { return now_ = now_ + tick_; }};
 };
 

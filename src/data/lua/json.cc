@@ -1,5 +1,4 @@
 // Lua CJSON. It allocates outside of Lua and counts no work, so a script pays before it begins.
-#include <algorithm>
 
 extern "C" {
 #include <lua5.1/lua-cjson.h>

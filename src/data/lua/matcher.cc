@@ -1,6 +1,5 @@
 #include "lua/matcher.h"
 
-#include <algorithm>
 #include <cctype>
 
 namespace distkv::lua {

@@ -2,8 +2,6 @@
 // stack, and cannot be interrupted. This one counts its steps as work. Private to the module.
 #pragma once
 
-#include <array>
-
 #include "lua/state.h"
 
 namespace distkv::lua {

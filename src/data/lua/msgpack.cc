@@ -1,5 +1,4 @@
 // cmsgpack: MessagePack without the types bin and ext, which Redis does not read either.
-#include <algorithm>
 
 #include "lua/integers.h"
 #include "lua/state.h"

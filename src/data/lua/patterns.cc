@@ -1,5 +1,4 @@
 // string.find, match, gmatch and gsub, on a matcher that counts its work.
-#include <algorithm>
 #include <cstring>
 
 #include "lua/matcher.h"

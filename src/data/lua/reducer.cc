@@ -1,12 +1,7 @@
 #include "lua/reducer.h"
 
-#include <algorithm>
 #include <cmath>
-#include <map>
-#include <set>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "lua/state.h"
 
 namespace distkv::lua {
@@ -18,8 +13,8 @@ constexpr std::size_t kTargetBytesMax = 1024;
 constexpr int kStateDepthMax = 32;
 constexpr std::size_t kFailureBytesMax = 512;
 
-std::unexpected<base::Error> unfit_state(ByteView what) {
-    return base::fail(Errc::kInvalid, fmt::format("its state {}", what));
+std::unexpected<Error> unfit_state(ByteView what) {
+    return fail(Errc::kInvalid, "its state {}", what);
 }
 
 // Writes a state as JSON, with the members of an object in the order of their names. It calls
@@ -222,17 +217,15 @@ Result<void> run_or_explain(Interpreter& interpreter, const Script& function, Re
     ByteView why = ran ? reduction.failure : ran.error().detail;
     why.remove_prefix(why.starts_with("ERR ") ? 4 : 0);
     const Event& last = reduction.events[std::max<std::size_t>(reduction.begun, 1) - 1];
-    return base::fail(Errc::kInvalid,
-                      fmt::format("REDUCER '{}' fails at version {}: {}", function.function,
-                                  last.version, why.substr(0, kFailureBytesMax)));
+    return fail(Errc::kInvalid, "REDUCER '{}' fails at version {}: {}", function.function,
+                last.version, why.substr(0, kFailureBytesMax));
 }
 
 }  // namespace
 
 Result<void> Reduction::run(wire::RespArguments /*words*/, wire::RespVersion /*version*/,
                             Bytes& /*reply*/) {
-    return base::fail(Errc::kInvalid,
-                      "it calls a command; put what it needs into the event instead");
+    return fail(Errc::kInvalid, "it calls a command; put what it needs into the event instead");
 }
 
 int run_reduction(lua_State* lua) {

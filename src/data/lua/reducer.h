@@ -6,8 +6,6 @@
 // is an error. An empty text is the state before the first event, which the reducer sees as nil.
 #pragma once
 
-#include <span>
-
 #include "lua/interpreter.h"
 
 namespace distkv::lua {

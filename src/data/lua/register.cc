@@ -1,5 +1,4 @@
 // redis.register_function, which the top level of a library calls.
-#include <algorithm>
 #include <cctype>
 
 #include "lua/state.h"
@@ -121,7 +120,7 @@ unsigned flag_named(ByteView name) {
 }
 
 Result<void> check_name(ByteView name) {
-    return is_name(name) ? Result<void>() : base::fail(Errc::kInvalid, std::string(kBadName));
+    return is_name(name) ? Result<void>() : fail(Errc::kInvalid, std::string(kBadName));
 }
 
 void add_register_function(lua_State* lua) {

@@ -1,8 +1,6 @@
 // Replies of commands become Lua values, and the value of a script becomes a reply.
-#include <algorithm>
 #include <charconv>
 
-#include "base/limits.h"
 #include "lua/state.h"
 
 namespace distkv::lua {

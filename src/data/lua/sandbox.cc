@@ -1,5 +1,4 @@
 // The globals that a script sees. It can change none of them, and reaches nothing outside.
-#include <algorithm>
 #include <cmath>
 #include <cstdlib>
 

@@ -4,10 +4,6 @@
 // local with a destructor. Whatever needs one lives in Run.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include <lua5.1/lua.hpp>
 
 #include "base/rng.h"
@@ -24,10 +20,10 @@ inline constexpr std::uint64_t kWorkMax = 20'000'000;
 // Some instructions take far longer than they count, and Lua does not tell: a comparison of two
 // long strings, a lookup among keys that collide. A simulated clock stands still during a script,
 // so this bound never changes what a seed does.
-inline constexpr time::Duration kTimeMax = std::chrono::seconds(1);
+inline constexpr Duration kTimeMax = std::chrono::seconds(1);
 // The same two for a large request. Its time includes what it waits for.
 inline constexpr std::uint64_t kLargeWorkMax = 100'000'000;
-inline constexpr time::Duration kLargeTimeMax = std::chrono::seconds(20);
+inline constexpr Duration kLargeTimeMax = std::chrono::seconds(20);
 
 // What a run may add to the heap, garbage included: a few of the largest values.
 inline constexpr std::size_t kRunBytesMax = std::size_t{128} << 20;
@@ -48,8 +44,8 @@ struct Run {
     std::uint64_t next_check = 0;    // The bounds are checked when `work` reaches it.
     std::uint64_t instructions = 0;  // The part of `work` that is the same in each run.
     std::size_t heap_bytes_max = SIZE_MAX;
-    std::optional<time::MonoTime> deadline;
-    std::optional<base::Error> stopped;
+    std::optional<MonoTime> deadline;
+    std::optional<Error> stopped;
 
     wire::RespVersion version = wire::RespVersion::k2;  // redis.setresp()
     std::optional<base::Rng> rng;
@@ -84,7 +80,7 @@ inline State& state_of(lua_State* lua) {
 void* allocate(void* state, void* block, std::size_t had, std::size_t wanted);
 void count_instructions(lua_State* lua);
 // Notes why the run must end. From now on every allocation and every call fails.
-void note_stop(Run& run, base::Error why);
+void note_stop(Run& run, Error why);
 // Ends the run if it must end.
 void check_bounds(lua_State* lua);
 // Ends the run unless it can afford to allocate so much in small blocks.

@@ -3,7 +3,6 @@
 //     > <   byte order          b h l i[n]     signed integers      f d    reals
 //     ![n]  alignment           B H L T I[n]   unsigned integers    x      a zero byte
 //     s     text up to a zero   c[n]           n bytes; c0: all, or as many as the value before
-#include <algorithm>
 #include <climits>
 
 #include "lua/integers.h"

@@ -14,15 +14,14 @@ std::string value_in(const Settings& settings, std::string_view name) {
 }
 
 Task<Result<HttpCallResult>> Calls::send(HttpQuestion question) {
-    using namespace std::chrono_literals;
     for (const auto due = world_.mono_now() + 1min;; co_await world_.sleep_for(500ms)) {
         Result<HttpCallResult> said = co_await send_(question);
         has_answered_ = has_answered_ || said.has_value();
         if (said && said->status != 200) {
-            said = base::fail(said->status == 404  ? Errc::kNotFound
-                              : said->status < 500 ? Errc::kInvalid
-                                                   : Errc::kRetry,
-                              said->problem());
+            said = fail(said->status == 404  ? Errc::kNotFound
+                        : said->status < 500 ? Errc::kInvalid
+                                             : Errc::kRetry,
+                        said->problem());
         }
         if (said || (said.error().code != Errc::kRetry && said.error().code != Errc::kUnknown) ||
             !has_answered_ || world_.mono_now() >= due) {

@@ -1,9 +1,6 @@
 // The calls that the program makes to a node while it moves keys in or out.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/backups.h"
 #include "admin/copies_client.h"
 
@@ -16,9 +13,9 @@ std::string value_in(const Settings& settings, std::string_view name);
 
 class Calls {
 public:
-    Calls(world::World& world, CopiesClient::Send send) : world_(world), send_(std::move(send)) {}
+    Calls(World& world, CopiesClient::Send send) : world_(world), send_(std::move(send)) {}
 
-    [[nodiscard]] world::World& world() const { return world_; }
+    [[nodiscard]] World& world() const { return world_; }
     [[nodiscard]] CopiesClient copies(std::string keyspace) const {
         return {world_, send_, std::move(keyspace)};
     }
@@ -41,7 +38,7 @@ public:
     Task<Result<void>> create(std::string keyspace, Settings settings);
 
 private:
-    world::World& world_;
+    World& world_;
     CopiesClient::Send send_;
     bool has_answered_ = false;
 };

@@ -1,9 +1,6 @@
 #include "admin/copies_client.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/format.h"
 #include "model/hidden.h"
 #include "wire/http/http_target.h"
 #include "wire/json.h"
@@ -12,10 +9,10 @@ namespace distkv::admin {
 
 namespace {
 
-constexpr time::Duration kCopiesPatience = std::chrono::minutes(1);
-constexpr time::Duration kCopiesPause = std::chrono::milliseconds(500);
+constexpr Duration kCopiesPatience = std::chrono::minutes(1);
+constexpr Duration kCopiesPause = std::chrono::milliseconds(500);
 
-base::Error error_of_copy(const HttpCallResult& said) {
+Error error_of_copy(const HttpCallResult& said) {
     const bool may_pass = said.status >= 502 && said.status <= 504;
     return {said.is_problem(http::Problem::kLostInFailover)   ? Errc::kSessionLost
             : said.is_problem(http::Problem::kNoSuchKeyspace) ? Errc::kNotFound
@@ -37,7 +34,7 @@ Task<Result<Bytes>> CopiesClient::call(HttpQuestion question) const {
         if (said && said->status == 200) {
             co_return std::move(said->body);
         }
-        base::Error error = said ? error_of_copy(*said) : std::move(said).error();
+        Error error = said ? error_of_copy(*said) : std::move(said).error();
         if ((error.code != Errc::kRetry && error.code != Errc::kUnknown) ||
             world_.mono_now() >= due) {
             co_return std::unexpected(std::move(error));
@@ -45,8 +42,7 @@ Task<Result<Bytes>> CopiesClient::call(HttpQuestion question) const {
     }
 }
 
-Task<Result<service::CopyPage>> CopiesClient::read(std::string from,
-                                                   time::Duration patience) const {
+Task<Result<service::CopyPage>> CopiesClient::read(std::string from, Duration patience) const {
     HttpQuestion question{.target =
                               fmt::format("?wait_ms={}", patience / std::chrono::milliseconds(1))};
     wire::append_query_parameter(question.target, "from", from);
@@ -80,7 +76,7 @@ Task<Result<commands::FillCursor>> CopiesClient::fill_cursor() const {
     const wire::Json* const run = json.find("run");
     const wire::Json* const position = json.find("position");
     if (run == nullptr || position == nullptr || !run->number() || !position->number()) {
-        co_return base::fail(Errc::kCorrupt, "the node's answer is no cursor");
+        co_return fail(Errc::kCorrupt, "the node's answer is no cursor");
     }
     co_return commands::FillCursor{*run->number(), *position->number()};
 }

@@ -2,9 +2,6 @@
 // node or a partition does not answer, for up to a minute.
 #pragma once
 
-#include <functional>
-#include <string>
-
 #include "admin/http_call.h"
 #include "service/copies.h"
 
@@ -15,12 +12,12 @@ public:
     // It adds the endpoint and the login. Its kInvalid is final.
     using Send = std::function<Task<Result<HttpCallResult>>(HttpQuestion)>;
 
-    CopiesClient(world::World& world, Send send, std::string keyspace)
+    CopiesClient(World& world, Send send, std::string keyspace)
         : world_(world), send_(std::move(send)), keyspace_(std::move(keyspace)) {}
 
     // kSessionLost: a failover has lost what the cursor has passed. kInvalid: the cursor is too old
     // or of another keyspace, or the node refuses for another reason. kNotFound: no such keyspace.
-    Task<Result<service::CopyPage>> read(std::string from, time::Duration patience = {}) const;
+    Task<Result<service::CopyPage>> read(std::string from, Duration patience = {}) const;
 
     Task<Result<service::CopyPage>> read(const service::NamedKeys& named) const;
 
@@ -39,7 +36,7 @@ private:
     Task<Result<Bytes>> call(HttpQuestion question) const;
     Task<Result<void>> change(HttpQuestion question) const;
 
-    world::World& world_;
+    World& world_;
     Send send_;
     std::string keyspace_;
 };

@@ -1,8 +1,5 @@
 #include "admin/http_call.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "service/copies.h"
 #include "wire/http/http_response.h"
 #include "wire/http/http_writer.h"
@@ -44,7 +41,7 @@ HttpCallResult said_in(const wire::HttpResponse& response) {
 }
 
 // Explains a wrong port. Users mix up ports, and the HTTP decoder can only say what it lacks.
-base::Error explain(const Bytes& begin, base::Error error) {
+Error explain(const Bytes& begin, Error error) {
     if (ByteView("HTTP/").starts_with(begin.substr(0, 5))) {
         return error;
     }
@@ -59,7 +56,7 @@ Task<void> pass_on_hang_up(const HangsUp& hangs_up, world::Stream& stream) {
     }
 }
 
-Task<Result<HttpCallResult>> exchange(world::World& world, std::unique_ptr<world::Stream> stream,
+Task<Result<HttpCallResult>> exchange(World& world, std::unique_ptr<world::Stream> stream,
                                       Bytes request, const HangsUp& hangs_up) {
     CO_TRY(co_await stream->write(std::move(request)));
     world::Scope watching(world.scheduler());
@@ -86,8 +83,7 @@ Task<Result<HttpCallResult>> exchange(world::World& world, std::unique_ptr<world
             if (*last) {
                 co_return said_in(**last);
             }
-            co_return base::fail(Errc::kUnknown,
-                                 "the server closed the connection without an answer");
+            co_return fail(Errc::kUnknown, "the server closed the connection without an answer");
         }
         begin = begin.empty() ? bytes.substr(0, 8) : begin;
         decoder.feed(bytes);
@@ -117,16 +113,16 @@ bool HttpCallResult::is_problem(http::Problem kind) const {
            type->text()->ends_with(http::problem_kinds()[std::to_underlying(kind)].name);
 }
 
-Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
-                                       time::Budget budget, HangsUp hangs_up) {
+Task<Result<HttpCallResult>> http_call(World& world, HttpQuestion question, time::Budget budget,
+                                       HangsUp hangs_up) {
     Bytes request = encode(question);
-    const time::MonoTime now = world.mono_now();
-    const time::MonoTime connected_by = now + std::min(question.connects_within, budget.left(now));
+    const MonoTime now = world.mono_now();
+    const MonoTime connected_by = now + std::min(question.connects_within, budget.left(now));
     auto stream = co_await world::with_deadline(world.scheduler(), connected_by,
                                                 world.streams().connect(question.endpoint));
     if (!stream) {
-        co_return base::fail(stream.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
-                             question.endpoint + ": " + stream.error().detail);
+        co_return fail(stream.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
+                       question.endpoint + ": " + stream.error().detail);
     }
     auto said = co_await world::with_deadline(
         world.scheduler(), budget.deadline(),

@@ -1,11 +1,6 @@
 // Makes one HTTP request. A node uses it to join a cluster, and the program to query one.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "http/problem.h"
 #include "time/budget.h"
 #include "world/world.h"
@@ -25,9 +20,9 @@ struct HttpQuestion {
     std::string target = "/";
     std::string body = {};
     bool is_json = false;
-    std::vector<HttpText> fields = {};  // Additional header fields.
-    std::string host = {};              // The server's name; if empty, the endpoint.
-    time::Duration connects_within = time::Duration::max();  // If less than the budget.
+    std::vector<HttpText> fields = {};           // Additional header fields.
+    std::string host = {};                       // The server's name; if empty, the endpoint.
+    Duration connects_within = Duration::max();  // If less than the budget.
 };
 
 struct HttpCallResult {
@@ -44,7 +39,7 @@ struct HttpCallResult {
 // A call on behalf of a client has `hangs_up`. If that returns true, the call closes its own
 // sending side too, and still waits for the answer.
 using HangsUp = std::function<Task<bool>()>;
-Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
-                                       time::Budget budget, HangsUp hangs_up = {});
+Task<Result<HttpCallResult>> http_call(World& world, HttpQuestion question, time::Budget budget,
+                                       HangsUp hangs_up = {});
 
 }  // namespace distkv::admin

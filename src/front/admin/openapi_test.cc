@@ -1,7 +1,5 @@
 // Checks that GET /openapi.json describes every route of a node, and that each route takes only the
 // parameters that it describes. tests/system/openapi.py checks the answers against the schemas.
-#include <map>
-#include <set>
 
 #include "admin/http_call.h"
 #include "commands/words.h"
@@ -12,7 +10,6 @@ namespace distkv::admin {
 namespace {
 
 using wire::Json;
-using world::World;
 
 Task<HttpCallResult> ask_node(World& world, std::string method, std::string target) {
     const auto said = co_await http_call(

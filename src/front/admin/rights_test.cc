@@ -1,5 +1,4 @@
 // Walks every route that a node declares, as several callers.
-#include <set>
 
 #include "access/users.h"
 #include "admin/http_call.h"
@@ -12,9 +11,7 @@ namespace distkv::admin {
 namespace {
 
 using wire::Json;
-using world::World;
 using Names = std::set<std::string>;
-using namespace std::chrono_literals;
 
 std::string basic(const std::string& pair) {
     return "Basic " + wire::to_base64(pair);

@@ -7,7 +7,7 @@
 
 namespace distkv::admin::test {
 
-inline constexpr directory::KeyspaceId kDefault{1};
+inline constexpr KeyspaceId kDefault{1};
 
 inline directory::MemberInfo info_of(std::uint64_t node) {
     return {.endpoints = {.peer = "n" + std::to_string(node) + ":1", .resp = {}, .http = {}},
@@ -56,14 +56,14 @@ inline directory::State planet() {
 inline raft::Membership first_voters(const directory::State& state, std::uint64_t count) {
     raft::Membership group;
     for (std::uint64_t node = 1; node <= count; ++node) {
-        group.voters.push_back({.id = state.find(base::NodeId{node})->directory_replica});
+        group.voters.push_back({.id = state.find(NodeId{node})->directory_replica});
     }
     return group;
 }
 
 // Makes the branch in eu-west the confirmed standby of a home.
-inline void protect(directory::State& state, base::GroupId home) {
-    const base::GroupId branch = *state.followers_of(home).begin();
+inline void protect(directory::State& state, GroupId home) {
+    const GroupId branch = *state.followers_of(home).begin();
     test::apply(state, directory::SetStandbys{home, 1, 0, {}, {branch}});
     test::apply(state, directory::SetStandbys{home, 1, 1, {branch}, {branch}});
 }

@@ -1,7 +1,6 @@
 #include "admin/tls_facts.h"
 
 #include "admin/http_call.h"
-#include "base/format.h"
 
 namespace distkv::admin {
 
@@ -9,11 +8,11 @@ std::string TlsFacts::endpoint(const std::string& address) const {
     return with_clients && !address.empty() ? std::string(kTlsScheme) + address : address;
 }
 
-std::optional<std::int64_t> TlsFacts::seconds_left(time::WallTime now) const {
+std::optional<std::int64_t> TlsFacts::seconds_left(WallTime now) const {
     return expires ? std::optional((expires() - now) / std::chrono::seconds(1)) : std::nullopt;
 }
 
-std::string TlsFacts::warning(time::WallTime now) const {
+std::string TlsFacts::warning(WallTime now) const {
     constexpr std::int64_t kDay = std::int64_t{24} * 3600;
     const std::optional<std::int64_t> left = seconds_left(now);
     if (!left || *left >= 30 * kDay) {

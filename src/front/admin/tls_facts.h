@@ -1,10 +1,6 @@
 // What a node knows about its own TLS. The world does the rest.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-
 #include "time/instant.h"
 
 namespace distkv::admin {
@@ -14,15 +10,15 @@ struct TlsFacts {
     bool with_clients = false;
     bool is_insecure = false;  // The setting `insecure` is on.
     // When the first of the node's certificates expires. Null if it has none.
-    std::function<time::WallTime()> expires = nullptr;
+    std::function<WallTime()> expires = nullptr;
 
     // Returns what world::Streams takes for a port for clients, of this node or of another.
     [[nodiscard]] std::string endpoint(const std::string& address) const;
 
     // Negative once a certificate has expired.
-    [[nodiscard]] std::optional<std::int64_t> seconds_left(time::WallTime now) const;
+    [[nodiscard]] std::optional<std::int64_t> seconds_left(WallTime now) const;
     // Empty until a month before a certificate expires.
-    [[nodiscard]] std::string warning(time::WallTime now) const;
+    [[nodiscard]] std::string warning(WallTime now) const;
 };
 
 }  // namespace distkv::admin

@@ -14,7 +14,7 @@ struct Anchor {
 };
 
 struct Client {
-    world::World& world;
+    World& world;
     admin::CopiesClient::Send send;
     std::string keyspace;
     std::function<void(std::uint64_t slots_done)> progress = [](std::uint64_t) {};
@@ -27,7 +27,7 @@ struct Client {
     }
 };
 
-std::string identity_of(base::ClusterId cluster, model::KeyspaceId keyspace);
+std::string identity_of(base::ClusterId cluster, KeyspaceId keyspace);
 
 // Joins all pages. With `insists`, it fails unless each partition is signed up to now.
 Task<Result<StatementPage>> all_statements(const Client& client, bool insists);

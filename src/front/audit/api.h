@@ -98,8 +98,8 @@ struct ListStatements {
 };
 
 struct Copy {
-    model::SlotId slot;
-    base::NodeId node;
+    SlotId slot;
+    NodeId node;
     Fields fields() { return {{"slot", slot, "The first of its partition."}, {"node", node}}; }
 };
 
@@ -109,7 +109,7 @@ struct StatementPage {
     bool is_current = true;
     std::vector<Statement> statements = {};
     std::vector<Copy> copies = {};
-    std::optional<model::SlotId> next = {};
+    std::optional<SlotId> next = {};
     Fields fields() {
         return {{"identity", identity, "The ids of the cluster and of the keyspace."},
                 {"audited", is_audited},

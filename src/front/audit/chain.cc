@@ -1,15 +1,10 @@
 #include "audit/chain.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/format.h"
 #include "wire/base64.h"
 #include "wire/signature.h"
 
 namespace distkv::audit {
-
-using time::Hlc;
 
 void fields(auto& f, base::Like<Chain> auto& chain) {
     f.version(1);
@@ -24,7 +19,7 @@ void fields(auto& f, base::Like<Chain> auto& chain) {
 
 namespace {
 
-constexpr time::Duration kSegmentLength = std::chrono::minutes(1);
+constexpr Duration kSegmentLength = std::chrono::minutes(1);
 constexpr std::uint64_t kSegmentWords = Hlc{}.ahead_by(kSegmentLength).word;
 
 Hlc minute_of(Hlc stamp) {
@@ -122,8 +117,7 @@ Result<Chain> Statement::open() const {
             return opened;
         }
     }
-    return base::fail(Errc::kCorrupt,
-                      fmt::format("a statement of node {} does not fit its signature", node));
+    return fail(Errc::kCorrupt, "a statement of node {} does not fit its signature", node);
 }
 
 }  // namespace distkv::audit

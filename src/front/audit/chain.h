@@ -6,9 +6,6 @@
 // alone. A segment has no changes, or those of one minute, until old ones are joined.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/fields.h"
 #include "model/journal.h"
 #include "wire/digest.h"
@@ -18,7 +15,7 @@ namespace distkv::audit {
 inline constexpr std::size_t kLinksMax = 128;
 
 struct Link {
-    time::Hlc at;  // The other two are of all changes up to this stamp.
+    Hlc at;  // The other two are of all changes up to this stamp.
     std::uint64_t changes = 0;
     wire::Digest hash = {};
 
@@ -28,9 +25,9 @@ struct Link {
 
 struct Chain {
     base::ClusterId cluster;
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     model::SlotRange slots;
-    base::NodeId node;
+    NodeId node;
     std::uint64_t journal_ms = 0;
     std::uint64_t checked = 0;  // The directory's revision. It has nothing that was lost by then.
     std::vector<Link> links = {{}, {}};  // At least two. Only the last one moves.
@@ -38,14 +35,14 @@ struct Chain {
     [[nodiscard]] Bytes encode() const;
     static Result<Chain> decode(ByteView bytes);
 
-    [[nodiscard]] time::Hlc until() const { return links.back().at; }
+    [[nodiscard]] Hlc until() const { return links.back().at; }
     // What lies before this stamp may be trimmed from the journal.
-    [[nodiscard]] time::Hlc horizon(time::Hlc now) const;
+    [[nodiscard]] Hlc horizon(Hlc now) const;
 
     void add(const model::Change& change);
-    void pass(time::Hlc stamp);  // There are no more changes up to it.
-    void take_back(time::Hlc kept_until);
-    void forget_old(time::Hlc now);
+    void pass(Hlc stamp);  // There are no more changes up to it.
+    void take_back(Hlc kept_until);
+    void forget_old(Hlc now);
 
     bool operator==(const Chain&) const = default;
 };
@@ -59,7 +56,7 @@ struct FormerKey {
 
 // A chain, signed by its node.
 struct Statement {
-    base::NodeId node;
+    NodeId node;
     std::string key;
     std::string chain;
     std::string signature;

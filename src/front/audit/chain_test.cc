@@ -10,15 +10,13 @@
 namespace distkv::audit {
 namespace {
 
-using namespace std::chrono_literals;
-
-time::Hlc stamp(time::Duration since) {
-    return time::Hlc{}.ahead_by(1000h + since);
+Hlc stamp(Duration since) {
+    return Hlc{}.ahead_by(1000h + since);
 }
 
-Chain chain_with(std::initializer_list<time::Duration> writes) {
+Chain chain_with(std::initializer_list<Duration> writes) {
     Chain chain{{1}, {2}, {{0}, {model::kSlots}}, {3}, 3'600'000, 4};
-    for (const time::Duration at : writes) {
+    for (const Duration at : writes) {
         chain.add({.at = stamp(at), .key = "k"});
     }
     return chain;
@@ -28,7 +26,7 @@ Chain chain_with(std::initializer_list<time::Duration> writes) {
 std::string links_of(const Chain& chain) {
     std::string text;
     for (const Link& link : chain.links) {
-        if (link.at != time::Hlc{}) {
+        if (link.at != Hlc{}) {
             text += std::to_string((link.at.physical() - stamp(0s).physical()) / 1s) +
                     "s:" + std::to_string(link.changes) + " ";
         }

@@ -1,19 +1,11 @@
 #include "audit/notary.h"
 
-#include <algorithm>
-#include <set>
-
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::audit {
 
-using base::GroupId;
 using partition::OwnPage;
-using time::Hlc;
-using namespace std::chrono_literals;
 
 struct Notary::Question {
     GroupId group;
@@ -24,11 +16,11 @@ struct Notary::Question {
 
 namespace {
 
-constexpr time::Duration kFollowEvery = 5s;
-constexpr time::Duration kSaveEvery = 1min;
-constexpr time::Duration kAlarmAfter = 2min;
-constexpr time::Duration kAnswerWithin = 2s;
-constexpr time::Duration kLookAgainAfter = 50ms;
+constexpr Duration kFollowEvery = 5s;
+constexpr Duration kSaveEvery = 1min;
+constexpr Duration kAlarmAfter = 2min;
+constexpr Duration kAnswerWithin = 2s;
+constexpr Duration kLookAgainAfter = 50ms;
 constexpr std::size_t kStatementBytesMax = std::size_t{16} << 10;
 
 constexpr auto kQuestionFields = [](auto& f, auto& question) {
@@ -37,7 +29,7 @@ constexpr auto kQuestionFields = [](auto& f, auto& question) {
     f.maybe(question.key, "has a key", base::BytesUpTo{base::limits::kKeyBytesMax});
 };
 
-std::string file_of(const world::World& world, const Chain& chain) {
+std::string file_of(const World& world, const Chain& chain) {
     return fmt::format("{}chains/{}-{}", world::folder_of(world.reactor()), chain.keyspace,
                        chain.slots.from);
 }
@@ -125,7 +117,7 @@ void Notary::follow_directory() {
 
 // A node that starts goes through old states of the directory.
 Task<void> Notary::remove_old_files() {
-    if (!parts_.copy.was_current_since(time::MonoTime::min())) {
+    if (!parts_.copy.was_current_since(MonoTime::min())) {
         co_return;
     }
     std::set<std::string> needed;
@@ -141,10 +133,10 @@ Task<void> Notary::remove_old_files() {
     }
 }
 
-std::map<model::KeyspaceId, time::Duration> Notary::lags() const {
-    std::map<model::KeyspaceId, time::Duration> lags;
+std::map<KeyspaceId, Duration> Notary::lags() const {
+    std::map<KeyspaceId, Duration> lags;
     for (const auto& [group, one] : followed_) {
-        time::Duration& lag = lags[one.chain.keyspace];
+        Duration& lag = lags[one.chain.keyspace];
         lag = std::max(lag, world_.mono_now() - one.current_at);
     }
     return lags;
@@ -153,8 +145,8 @@ std::map<model::KeyspaceId, time::Duration> Notary::lags() const {
 // ---- One replica
 
 Task<void> Notary::follow(GroupId group, Followed& one) {
-    for (time::MonoTime warn_from = world_.mono_now() + kSaveEvery;;) {
-        const time::MonoTime began = world_.mono_now();
+    for (MonoTime warn_from = world_.mono_now() + kSaveEvery;;) {
+        const MonoTime began = world_.mono_now();
         const Result<void> done = co_await catch_up(group, one);
         if (done || is_excused(group)) {
             one.current_at = began;
@@ -277,16 +269,16 @@ Task<Result<OwnPage>> Notary::page_of(Replica replica, Hlc after, std::optional<
     co_return decode_own_page(CO_TRY(co_await ask(replica.node, std::move(question))));
 }
 
-Task<Result<Bytes>> Notary::ask(base::NodeId node, Question question) {
+Task<Result<Bytes>> Notary::ask(NodeId node, Question question) {
     if (node != world_.node() && !parts_.probes.is_up(node)) {
-        co_return base::fail(Errc::kRetry, fmt::format("node {} is silent", node));
+        co_return fail(Errc::kRetry, "node {} is silent", node);
     }
     Result<Bytes> answer = co_await parts_.calls.ask(
         world::replica_address(parts_.copy.state(), question.group, node), peer::Service::kChains,
         base::to_bytes(question, kQuestionFields), 2 * kAnswerWithin,
         {&question.group, question.wants_statement ? 0U : 1U});
     const bool is_final = answer || answer.error().detail.starts_with("PINNED ");
-    co_return is_final ? std::move(answer) : base::fail(Errc::kRetry, answer.error().detail);
+    co_return is_final ? std::move(answer) : fail(Errc::kRetry, answer.error().detail);
 }
 
 Task<Result<Bytes>> Notary::serve(peer::Call& call, Bytes bytes) {
@@ -308,7 +300,7 @@ Task<Result<Statement>> Notary::sign_now(GroupId group) {
         const auto found = followed_.find(group);
         const bool is_due = world_.mono_now() >= due;
         if (found == followed_.end() || (is_due && !found->second.saved)) {
-            co_return base::fail(Errc::kRetry, "the node does not sign this replica");
+            co_return fail(Errc::kRetry, "the node does not sign this replica");
         }
         Followed& one = found->second;
         if (is_due || one.chain.until() >= wanted) {
@@ -325,7 +317,7 @@ Task<Result<OwnPage>> Notary::read(Question question) {
     for (const auto due = world_.mono_now() + kAnswerWithin;;) {
         const directory::Branch* const branch = parts_.copy.state().find(question.group);
         if (branch == nullptr) {
-            co_return base::fail(Errc::kRetry, "the node does not know the partition");
+            co_return fail(Errc::kRetry, "the node does not know the partition");
         }
         model::JournalQuery query{
             .context = {.keyspace = branch->keyspace, .level = model::Level::kPrefix, .seen = {1}},
@@ -340,7 +332,7 @@ Task<Result<OwnPage>> Notary::read(Question question) {
             partition::read_own_journal(parts_.partitions, question.group, std::move(query)));
         const bool is_due = world_.mono_now() >= due;
         if (page && page->until <= question.after) {
-            page = base::fail(Errc::kRetry, "the replica lags, or waits for a transaction to end");
+            page = fail(Errc::kRetry, "the replica lags, or waits for a transaction to end");
         }
         if (page && page->has_more && !page->is_gap && page->changes.empty() && question.key &&
             !is_due) {

@@ -7,9 +7,6 @@
 // A crash loses no more than work: the chain goes on from the file.
 #pragma once
 
-#include <map>
-#include <optional>
-
 #include "audit/signing_key.h"
 #include "control/probes/probes.h"
 #include "partition/read/own_journal.h"
@@ -23,7 +20,7 @@ Result<partition::OwnPage> decode_own_page(ByteView bytes);
 class Notary {
 public:
     struct Parts {
-        world::World& world;
+        World& world;
         peer::Calls& calls;
         partition::Partitions& partitions;
         control::DirectoryCopy& copy;
@@ -35,22 +32,21 @@ public:
     Task<void> run();
 
     struct Replica {
-        base::NodeId node;
-        base::GroupId group;
+        NodeId node;
+        GroupId group;
     };
     // Its node signs up to now. If that takes seconds, it signs what it has.
     Task<Result<Statement>> statement_of(Replica replica);
     // The keyspace need not be audited. With a key, the page has only its changes, and flushes.
-    Task<Result<partition::OwnPage>> page_of(Replica replica, time::Hlc after,
-                                             std::optional<Bytes> key);
+    Task<Result<partition::OwnPage>> page_of(Replica replica, Hlc after, std::optional<Bytes> key);
 
     // For each audited keyspace with replicas here: the chains have all writes older than this.
-    [[nodiscard]] std::map<model::KeyspaceId, time::Duration> lags() const;
+    [[nodiscard]] std::map<KeyspaceId, Duration> lags() const;
 
 private:
     struct Question;
     struct Followed {
-        Followed(world::World& world, Chain blank)
+        Followed(World& world, Chain blank)
             : chain(std::move(blank)),
               current_at(world.mono_now()),
               asked(world.scheduler()),
@@ -58,35 +54,35 @@ private:
 
         Chain chain;
         std::optional<Chain> saved;
-        time::MonoTime save_from = time::MonoTime::min();
-        time::Hlc wanted;  // By an anchor.
-        time::MonoTime current_at;
+        MonoTime save_from = MonoTime::min();
+        Hlc wanted;  // By an anchor.
+        MonoTime current_at;
         world::Signal asked;
         world::Scope task;
     };
 
     void follow_directory();
     Task<void> remove_old_files();
-    Task<void> follow(base::GroupId group, Followed& one);
+    Task<void> follow(GroupId group, Followed& one);
     Task<Result<void>> load(Followed& one);
-    Task<Result<void>> catch_up(base::GroupId group, Followed& one);
+    Task<Result<void>> catch_up(GroupId group, Followed& one);
     bool take_losses(Chain& chain);
     Task<Result<void>> save(Followed& one);
-    [[nodiscard]] time::Hlc newest_of(base::GroupId group) const;
-    [[nodiscard]] bool is_excused(base::GroupId group) const;
+    [[nodiscard]] Hlc newest_of(GroupId group) const;
+    [[nodiscard]] bool is_excused(GroupId group) const;
 
-    Task<Result<Bytes>> ask(base::NodeId node, Question question);
+    Task<Result<Bytes>> ask(NodeId node, Question question);
     Task<Result<Bytes>> serve(peer::Call& call, Bytes bytes);
-    Task<Result<Statement>> sign_now(base::GroupId group);
+    Task<Result<Statement>> sign_now(GroupId group);
     Task<Result<partition::OwnPage>> read(Question question);
 
     Parts parts_;
-    world::World& world_ = parts_.world;
+    World& world_ = parts_.world;
     std::optional<SigningKey> key_;
-    std::map<base::GroupId, Followed> followed_;
+    std::map<GroupId, Followed> followed_;
 };
 
 // Returns the voters of a partition in all regions.
-std::vector<Notary::Replica> voters_of(const directory::State& state, base::GroupId home);
+std::vector<Notary::Replica> voters_of(const directory::State& state, GroupId home);
 
 }  // namespace distkv::audit

@@ -1,7 +1,5 @@
 #include "audit/routes.h"
 
-#include <algorithm>
-
 #include "admin/routes/handlers.h"
 #include "audit/anchor.h"
 #include "audit/trace.h"
@@ -17,7 +15,7 @@ using admin::Call;
 namespace {
 
 constexpr std::size_t kPartitionsOfAPage = 32;
-constexpr time::Duration kClocksMayDiffer = std::chrono::seconds(1);
+constexpr Duration kClocksMayDiffer = std::chrono::seconds(1);
 
 struct RouteParts : admin::Parts {
     Notary& notary;
@@ -44,10 +42,10 @@ Task<Result<Trace>> answer_trace(const RouteParts& parts, const TraceKeys& reque
 }
 
 // A journal has all keys, and a hash lets one test a guess of their values.
-Result<model::KeyspaceId> keyspace_to_audit(const admin::Parts& parts, auto request, Call& call) {
+Result<KeyspaceId> keyspace_to_audit(const admin::Parts& parts, auto request, Call& call) {
     TRY(call.authorize(request.fields(), access::KeyUse::kRead));
     TRY(admin::check_ready(parts, call));
-    const model::KeyspaceId id = TRY(admin::find_keyspace(parts.state(), request.keyspace));
+    const KeyspaceId id = TRY(admin::find_keyspace(parts.state(), request.keyspace));
     if (!parts.state().find(id)->rules().has_past) {
         TRY(Result<void>(consistency::needs_primary("the audit")));
     }
@@ -56,11 +54,11 @@ Result<model::KeyspaceId> keyspace_to_audit(const admin::Parts& parts, auto requ
 
 Task<Result<StatementPage>> list_statements(const RouteParts& parts, ListStatements request,
                                             Call& call) {
-    const model::KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
+    const KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
     const directory::State& state = parts.state();
-    const time::Hlc now = parts.service.cluster().now();
+    const Hlc now = parts.service.cluster().now();
     StatementPage page{identity_of(state.cluster().id, id), state.find(id)->is_audited};
-    std::set<model::SlotId> behind;
+    std::set<SlotId> behind;
     const auto add = [&](Notary::Replica replica) -> Task<void> {
         const Result<Statement> statement = co_await parts.notary.statement_of(replica);
         if (const Result<Chain> chain = statement.value_or(Statement()).open()) {
@@ -71,8 +69,8 @@ Task<Result<StatementPage>> list_statements(const RouteParts& parts, ListStateme
         }
     };
     world::Scope asking(parts.world.scheduler());
-    for (const base::GroupId home : state.branches_in(id)) {
-        const model::SlotId slot = state.find(home)->slots.from;
+    for (const GroupId home : state.branches_in(id)) {
+        const SlotId slot = state.find(home)->slots.from;
         if (behind.size() == kPartitionsOfAPage) {
             page.next = slot;
             break;
@@ -91,7 +89,7 @@ Task<Result<StatementPage>> list_statements(const RouteParts& parts, ListStateme
 }
 
 Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy request, Call& call) {
-    const model::KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
+    const KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
     CO_TRY(CO_TRY(parts.service.cluster().journal_of(id)).is_kept);
     const auto home = request.copy.slot.value < model::kSlots
                           ? parts.state().branch_of(id, request.copy.slot)
@@ -99,7 +97,7 @@ Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy re
     const auto voters = home ? voters_of(parts.state(), *home) : std::vector<Notary::Replica>();
     const auto replica = std::ranges::find(voters, request.copy.node, &Notary::Replica::node);
     if (replica == voters.end()) {
-        co_return base::fail(Errc::kInvalid, "that node has no replica of that slot");
+        co_return fail(Errc::kInvalid, "that node has no replica of that slot");
     }
     JournalCopy copy{wire::to_base64(
         encode(CO_TRY(co_await parts.notary.page_of(*replica, {request.after}, std::nullopt))))};

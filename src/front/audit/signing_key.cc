@@ -1,7 +1,5 @@
 #include "audit/signing_key.h"
 
-#include <utility>
-
 #include "wire/base64.h"
 #include "wire/signature.h"
 
@@ -23,7 +21,7 @@ std::string public_text_of(const std::string& secret) {
 
 }  // namespace
 
-Task<Result<SigningKey>> SigningKey::read(world::World& world) {
+Task<Result<SigningKey>> SigningKey::read(World& world) {
     const Bytes text = CO_TRY(co_await world.disk().read_all(kKeyFile, kKeyFileBytesMax));
     co_return admin::from_json<SigningKey>(text).value_or(SigningKey{text});
 }

@@ -20,7 +20,7 @@ struct SigningKey {
     }
 
     // The file is this struct as JSON. Until the first replacement it is just the secret.
-    static Task<Result<SigningKey>> read(world::World& world);
+    static Task<Result<SigningKey>> read(World& world);
 
     [[nodiscard]] SigningKey replaced_by(std::string next, std::uint64_t its_generation) const;
     [[nodiscard]] Statement sign(const Chain& chain) const;

@@ -1,9 +1,7 @@
 #include "audit/trace.h"
 
-#include <algorithm>
 #include <ranges>
 
-#include "base/format.h"
 #include "base/log.h"
 #include "commands/active/cells.h"
 #include "commands/copies/shown.h"
@@ -19,11 +17,10 @@
 namespace distkv::audit {
 
 using model::RegionId;
-using time::Hlc;
 
 namespace {
 
-constexpr time::Duration kTraceReadsFor = std::chrono::seconds(3);
+constexpr Duration kTraceReadsFor = std::chrono::seconds(3);
 constexpr std::size_t kTracedValueBytes = 64;
 
 std::string for_people(ByteView bytes) {
@@ -50,24 +47,23 @@ std::string value_text(const model::Change& change) {
 Result<void> check_bounds(const TraceKeys& request) {
     if (request.keys.empty() || request.keys.size() > kTracedKeysMax || request.limit == 0 ||
         request.limit > kTracedWritesMax || (!request.cone.empty() && request.cone.size() != 2)) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("a trace has 1 to {} keys, a limit of 1 to {}, and two writes for a cone",
-                        kTracedKeysMax, kTracedWritesMax));
+        return fail(Errc::kInvalid,
+                    "a trace has 1 to {} keys, a limit of 1 to {}, and two writes for a cone",
+                    kTracedKeysMax, kTracedWritesMax);
     }
     return {};
 }
 
 class Tracer {
 public:
-    Tracer(const admin::Parts& parts, Notary& notary, model::KeyspaceId id, TraceKeys request)
+    Tracer(const admin::Parts& parts, Notary& notary, KeyspaceId id, TraceKeys request)
         : parts_(parts), notary_(notary), id_(id), request_(std::move(request)) {}
 
     Task<Result<Trace>> run() {
         const service::Journal journal = CO_TRY(cluster_.journal_of(id_));
         const directory::Keyspace keyspace = *parts_.state().find(id_);
         if (keyspace.access == model::Access::kClosed) {
-            co_return base::fail(Errc::kInvalid, "the keyspace has access=closed");
+            co_return fail(Errc::kInvalid, "the keyspace has access=closed");
         }
         since_ = CO_TRY(time::parse_past(request_.since, parts_.world.wall_now()));
         has_one_order_ = rules_of(journal.mode).has_one_order;
@@ -92,7 +88,7 @@ public:
         const std::size_t begun = reading.size();
         co_await reading.join();
         if (failures_.size() >= (has_one_order_ ? 1 : begun)) {
-            co_return base::fail(Errc::kRetry, failures_.front());
+            co_return fail(Errc::kRetry, failures_.front());
         }
         notes_.insert(failures_.begin(), failures_.end());
         co_return finish();
@@ -146,9 +142,9 @@ private:
     Task<Result<void>> read_key(std::string key) {
         for (Hlc after = since_;;) {
             const auto home = parts_.state().branch_of(id_, model::slot_of(key));
-            const base::NodeId leader = home ? parts_.probes.leader_of(*home) : base::NodeId{};
-            if (leader == base::NodeId{}) {
-                co_return base::fail(Errc::kRetry, "its partition has no leader; try again");
+            const NodeId leader = home ? parts_.probes.leader_of(*home) : NodeId{};
+            if (leader == NodeId{}) {
+                co_return fail(Errc::kRetry, "its partition has no leader; try again");
             }
             const directory::Branch branch = *parts_.state().find(*home);
             const auto page = CO_TRY(co_await notary_.page_of({leader, *home}, after, key));
@@ -190,9 +186,9 @@ private:
 
     // The coordinator would go around a silent region.
     Task<Result<void>> read_region(RegionId region) {
-        for (const base::GroupId group : parts_.state().branches_in(id_, region)) {
-            if (parts_.probes.leader_of(group) == base::NodeId{}) {
-                co_return base::fail(Errc::kRetry, "the region is silent");
+        for (const GroupId group : parts_.state().branches_in(id_, region)) {
+            if (parts_.probes.leader_of(group) == NodeId{}) {
+                co_return fail(Errc::kRetry, "the region is silent");
             }
         }
         const model::Context context{.keyspace = id_, .client = {.region = region}, .budget = due_};
@@ -267,7 +263,7 @@ private:
         const std::vector<Write> all(writes_.begin(), writes_.end());
         std::vector<time::TracedEvent> events;
         for (std::size_t i = 0; i < all.size(); ++i) {
-            events.push_back({{i}, {all[i].first.at, base::NodeId{i}}, causes_of(all, i)});
+            events.push_back({{i}, {all[i].first.at, NodeId{i}}, causes_of(all, i)});
         }
         auto sorted = time::sort_by_causality(events);
         if (!sorted) {  // An effect before its cause has closed a circle.
@@ -298,8 +294,7 @@ private:
         if (!request_.cone.empty()) {
             const auto [first, second] = std::minmax(request_.cone[0], request_.cone[1]);
             if (first == 0 || first == second || second > all.size()) {
-                return base::fail(Errc::kInvalid,
-                                  fmt::format("a cone needs two of the {} writes", all.size()));
+                return fail(Errc::kInvalid, "a cone needs two of the {} writes", all.size());
             }
             trace.cone =
                 TRY(cone_of(all[order[first - 1].index].first, all[order[second - 1].index].first));
@@ -317,7 +312,7 @@ private:
     [[nodiscard]] Result<geo::Coordinates> place_of(RegionId id) const {
         const auto& regions = parts_.state().cluster().regions;
         if (!regions.contains(id)) {
-            return base::fail(Errc::kInvalid, "a cone needs to know the regions of both writes");
+            return fail(Errc::kInvalid, "a cone needs to know the regions of both writes");
         }
         return geo::locate(regions.at(id).at.empty() ? regions.at(id).name : regions.at(id).at);
     }
@@ -325,16 +320,16 @@ private:
     // To cause the second write, the first must reach its client, whose request must then reach
     // its home. So the second counts from when it left the client at the latest.
     [[nodiscard]] Result<Cone> cone_of(const Origin& first, const Origin& second) const {
-        const std::optional<time::Duration> epsilon = parts_.clock.epsilon();
+        const std::optional<Duration> epsilon = parts_.clock.epsilon();
         if (!epsilon) {
             return Cone{"unknown", "this node's clock has no error bound; see `distkv clock`"};
         }
         const RegionId client =
             second.client_region == RegionId{} ? second.home : second.client_region;
         const geo::Coordinates there = TRY(place_of(client));
-        const time::Duration light = geo::light_floor(TRY(place_of(first.home)), there) +
-                                     geo::light_floor(there, TRY(place_of(second.home)));
-        const time::Duration apart = second.at.physical() - first.at.physical();
+        const Duration light = geo::light_floor(TRY(place_of(first.home)), there) +
+                               geo::light_floor(there, TRY(place_of(second.home)));
+        const Duration apart = second.at.physical() - first.at.physical();
         const geo::Cone cone = apart + (2 * *epsilon) < light    ? geo::Cone::kSpacelike
                                : apart - (2 * *epsilon) >= light ? geo::Cone::kTimelike
                                                                  : geo::Cone::kUnknown;
@@ -349,7 +344,7 @@ private:
     const admin::Parts& parts_;
     service::Cluster& cluster_ = parts_.service.cluster();
     Notary& notary_;
-    const model::KeyspaceId id_;
+    const KeyspaceId id_;
     const TraceKeys request_;
     const time::Budget due_ = time::Budget::starting(parts_.world.mono_now(), kTraceReadsFor);
     Hlc since_;
@@ -361,17 +356,17 @@ private:
 
 }  // namespace
 
-Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, model::KeyspaceId keyspace,
+Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, KeyspaceId keyspace,
                           TraceKeys request) {
     CO_TRY(check_bounds(request));
     // The id of a selected database only stands in for its keyspace, so the directory lacks it.
     keyspace = CO_TRY(parts.service.cluster().journal_of(keyspace)).keyspace;
-    const model::KeyspaceId holder = parts.state().holder_of(keyspace, request.keys.front());
+    const KeyspaceId holder = parts.state().holder_of(keyspace, request.keys.front());
     for (const std::string& key : request.keys) {
         if (parts.state().holder_of(keyspace, key) != holder) {
-            co_return base::fail(Errc::kInvalid,
-                                 "these keys lie under prefixes that have journals of their own; "
-                                 "trace those of one prefix at a time");
+            co_return fail(Errc::kInvalid,
+                           "these keys lie under prefixes that have journals of their own; "
+                           "trace those of one prefix at a time");
         }
     }
     Tracer tracer(parts, notary, holder, std::move(request));

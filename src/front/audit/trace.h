@@ -8,7 +8,7 @@
 namespace distkv::audit {
 
 // The caller has checked the rights.
-Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, model::KeyspaceId keyspace,
+Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, KeyspaceId keyspace,
                           TraceKeys request);
 
 }  // namespace distkv::audit

@@ -1,12 +1,8 @@
 #include "audit/verify.h"
 
-#include <algorithm>
-#include <map>
-
 #include "audit/notary.h"
 #include "audit/signing_key.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "base/glob.h"
 #include "base/log.h"
 #include "commands/copies/shown.h"
@@ -14,8 +10,6 @@
 #include "wire/base64.h"
 
 namespace distkv::audit {
-
-using time::Hlc;
 
 namespace {
 
@@ -87,7 +81,7 @@ public:
             const JournalCopy answer = CO_TRY(co_await client_.ask(kReadJournalCopy, request));
             const auto page = CO_TRY(decode_own_page(wire::from_base64(answer.page).value_or("")));
             if (page.until <= after_) {
-                co_return base::fail(Errc::kCorrupt, "its pages do not go on");
+                co_return fail(Errc::kCorrupt, "its pages do not go on");
             }
             losses_ = answer.losses;
             if (page.is_gap) {
@@ -197,12 +191,12 @@ private:
     std::vector<std::pair<Hlc, Hlc>> reported_;
 };
 
-using Chains = std::map<model::SlotId, std::vector<Chain>>;
+using Chains = std::map<SlotId, std::vector<Chain>>;
 
 Result<Chains> chains_in(const Anchor& anchor, const std::string& identity, Hlc now,
                          Verified& verified) {
     const auto refuse = [](const std::string& why) {
-        return base::fail(Errc::kInvalid, "the anchor " + why);
+        return fail(Errc::kInvalid, "the anchor " + why);
     };
     Chains chains;
     for (const Statement& statement : anchor.statements) {
@@ -215,7 +209,7 @@ Result<Chains> chains_in(const Anchor& anchor, const std::string& identity, Hlc 
         }
         chains[chain->slots.from].push_back(*chain);
     }
-    model::SlotId covered;
+    SlotId covered;
     Hlc until = time::kHlcMax;
     for (const auto& [slot, its] : chains) {
         const Chain& longest = *std::ranges::max_element(its, {}, &Chain::until);

@@ -1,8 +1,5 @@
 #include "backup/archive.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "commands/streams/archive.h"
 #include "service/feed.h"
 
@@ -19,8 +16,8 @@ std::string path_of_pack(const std::string& name) {
 }
 
 // The scan reads each key at another moment, and all of them count.
-time::Hlc counts_from(const model::Change& change) {
-    return change.event == service::kSnapshotEvent ? time::Hlc{} : change.at;
+Hlc counts_from(const model::Change& change) {
+    return change.event == service::kSnapshotEvent ? Hlc{} : change.at;
 }
 
 std::string moments_in_name(const Manifest& manifest) {
@@ -32,7 +29,7 @@ std::string moments_in_name(const Manifest& manifest) {
 Result<Bytes> sealed_to_fit(ByteView plain, const std::optional<Key>& key) {
     Bytes sealed = seal(plain, key);
     if (std::max(plain.size(), sealed.size()) > kFileBytesMax) {
-        return base::fail(Errc::kFull, "the keyspace is too large for a backup; see the limits");
+        return fail(Errc::kFull, "the keyspace is too large for a backup; see the limits");
     }
     return sealed;
 }
@@ -56,10 +53,10 @@ Result<void> Archive::check_pin(const std::string& allow) const {
         (!region.contains(',') && ("," + allow + ",").contains("," + region + ","))) {
         return {};
     }
-    return base::fail(Errc::kInvalid,
-                      "it is pinned to " + allow +
-                          (region.empty() ? "; say with --region in which of these the place is"
-                                          : ", and the place is in " + region));
+    return fail(Errc::kInvalid,
+                "it is pinned to " + allow +
+                    (region.empty() ? "; say with --region in which of these the place is"
+                                    : ", and the place is in " + region));
 }
 
 Result<std::vector<std::string>> Archive::keyspaces() const {
@@ -84,11 +81,11 @@ Result<std::vector<std::string>> Archive::packs() const {
 
 Result<Bytes> Archive::read_pack(const std::string& name) const {
     if (!is_plain_name(name)) {
-        return base::fail(Errc::kCorrupt, "the name of a pack is damaged");
+        return fail(Errc::kCorrupt, "the name of a pack is damaged");
     }
     Result<Bytes> pack = unseal(TRY(place->get(path_of_pack(name))), key);
     if (pack && commands::name_of_pack(*pack) != name) {
-        pack = base::fail(Errc::kCorrupt, "was written under another name");
+        pack = fail(Errc::kCorrupt, "was written under another name");
     }
     if (!pack) {
         pack.error().detail.insert(0, path_of_pack(name) + " ");
@@ -112,7 +109,7 @@ Folder::Folder(const Archive& archive, std::string keyspace)
 
 Result<Folder> Folder::open(const Archive& archive, std::string keyspace) {
     if (!keyspace.empty() && !is_plain_name(keyspace)) {
-        return base::fail(Errc::kCorrupt, "a manifest has a damaged name of a keyspace");
+        return fail(Errc::kCorrupt, "a manifest has a damaged name of a keyspace");
     }
     Folder folder(archive, std::move(keyspace));
     folder.names_ = TRY(archive.place->list(folder.path_));
@@ -141,7 +138,7 @@ Result<Bytes> Folder::unsealed(const std::string& name, ByteView digest) const {
     const Bytes sealed = TRY(archive_->place->get(path_ + name));
     Result<Bytes> plain = unseal(sealed, archive_->key);
     if (plain && !sealed.ends_with(digest)) {
-        plain = base::fail(Errc::kCorrupt, "is not the file that its manifest names");
+        plain = fail(Errc::kCorrupt, "is not the file that its manifest names");
     }
     if (!plain) {
         plain.error().detail.insert(0, path_ + name + " ");
@@ -152,11 +149,10 @@ Result<Bytes> Folder::unsealed(const std::string& name, ByteView digest) const {
 Result<Manifest> Folder::read(const std::string& name) const {
     Result<Manifest> manifest = decode_manifest(TRY(unsealed(name, {})));
     if (!manifest) {
-        return base::fail(Errc::kCorrupt,
-                          fmt::format("{}{} is damaged: {}", path_, name, manifest.error().detail));
+        return fail(Errc::kCorrupt, "{}{} is damaged: {}", path_, name, manifest.error().detail);
     }
     if (manifest->keyspace != keyspace_ || !name.starts_with(moments_in_name(*manifest))) {
-        return base::fail(Errc::kCorrupt, path_ + name + " was written under another name");
+        return fail(Errc::kCorrupt, path_ + name + " was written under another name");
     }
     return manifest;
 }
@@ -165,7 +161,7 @@ Result<Bytes> Folder::read(const Manifest::File& file) const {
     return unsealed(file.name, file.digest);
 }
 
-Result<void> Folder::check_has_newest(time::Hlc moment) const {
+Result<void> Folder::check_has_newest(Hlc moment) const {
     ByteView reached;
     for (const std::string& name : names_) {
         reached = name.ends_with(kManifestEnd) ? std::max(reached, until_in(name)) : reached;
@@ -173,10 +169,10 @@ Result<void> Folder::check_has_newest(time::Hlc moment) const {
     for (const std::string& name : names_) {
         if (name.ends_with(kReceiptEnd) && until_in(name) > reached &&
             from_in(name) <= time_in_name(moment.physical())) {
-            return base::fail(Errc::kCorrupt,
-                              fmt::format("the newest manifest is gone; put it back, or accept the "
-                                          "older backup by deleting its receipt {}{}",
-                                          path_, name));
+            return fail(Errc::kCorrupt,
+                        "the newest manifest is gone; put it back, or accept the "
+                        "older backup by deleting its receipt {}{}",
+                        path_, name);
         }
     }
     return {};
@@ -185,7 +181,7 @@ Result<void> Folder::check_has_newest(time::Hlc moment) const {
 Result<void> Folder::check_has_files(const Manifest& manifest) const {
     for (const Manifest::File& file : manifest.files) {
         if (!std::ranges::binary_search(names_, file.name)) {
-            return base::fail(Errc::kCorrupt, path_ + file.name + " is missing");
+            return fail(Errc::kCorrupt, path_ + file.name + " is missing");
         }
     }
     return {};
@@ -197,7 +193,7 @@ Result<void> Folder::remove(const std::string& name) const {
 
 // ---- Writer
 
-Writer::Writer(const Archive& archive, Manifest manifest, time::WallTime now, std::uint64_t run)
+Writer::Writer(const Archive& archive, Manifest manifest, WallTime now, std::uint64_t run)
     : folder_(archive, manifest.keyspace),
       manifest_(std::move(manifest)),
       began_(time_in_name(now)),
@@ -207,7 +203,7 @@ Result<void> Writer::add(const model::Change& change) {
     const std::size_t before = changes_.view().size();
     first_ = before == 0 ? counts_from(change) : first_;
     change.encode(changes_);
-    (counts_from(change) == time::Hlc{} ? manifest_.base_bytes : manifest_.journal_bytes) +=
+    (counts_from(change) == Hlc{} ? manifest_.base_bytes : manifest_.journal_bytes) +=
         changes_.view().size() - before;
     return changes_.view().size() < kUsualFileBytes ? Result<void>() : end_file();
 }
@@ -260,9 +256,8 @@ Result<std::optional<model::Change>> Reader::next() {
     base::Decoder in(ByteView(file_).substr(offset_));
     Result<model::Change> change = model::Change::decode(in);
     if (!change) {
-        return base::fail(Errc::kCorrupt,
-                          fmt::format("{} is damaged: {}", manifest_.files[files_begun_ - 1].name,
-                                      change.error().detail));
+        return fail(Errc::kCorrupt, "{} is damaged: {}", manifest_.files[files_begun_ - 1].name,
+                    change.error().detail);
     }
     if (counts_from(*change) > moment_) {
         return std::nullopt;

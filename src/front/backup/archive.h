@@ -7,11 +7,6 @@
 //     events/NAME.pack                         see commands/streams/archive.h; none is removed
 #pragma once
 
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "backup/manifest.h"
 #include "backup/place.h"
 #include "backup/seal.h"
@@ -57,7 +52,7 @@ public:
     [[nodiscard]] Result<Bytes> read(const Manifest::File& file) const;
     // kCorrupt: a receipt shows that a manifest is gone which reached further than all others, and
     // began no later than that moment.
-    [[nodiscard]] Result<void> check_has_newest(time::Hlc moment = time::kHlcMax) const;
+    [[nodiscard]] Result<void> check_has_newest(Hlc moment = time::kHlcMax) const;
     // kCorrupt names the first file that is missing.
     [[nodiscard]] Result<void> check_has_files(const Manifest& manifest) const;
 
@@ -79,7 +74,7 @@ private:
 class Writer {
 public:
     // `run` must be random.
-    Writer(const Archive& archive, Manifest manifest, time::WallTime now, std::uint64_t run);
+    Writer(const Archive& archive, Manifest manifest, WallTime now, std::uint64_t run);
 
     [[nodiscard]] Manifest& manifest() { return manifest_; }
     Result<void> add(const model::Change& change);
@@ -94,14 +89,14 @@ private:
     std::string began_;
     std::string run_;
     base::Encoder changes_;
-    time::Hlc first_;
+    Hlc first_;
 };
 
 // Gives the changes that make a moment, in order. It holds one file at a time.
 class Reader {
 public:
     // The folder and the manifest must outlive it.
-    Reader(const Folder& folder, const Manifest& manifest, time::Hlc moment)
+    Reader(const Folder& folder, const Manifest& manifest, Hlc moment)
         : folder_(folder), manifest_(manifest), moment_(moment) {}
 
     // Returns nullopt at the end.
@@ -111,7 +106,7 @@ public:
 private:
     const Folder& folder_;
     const Manifest& manifest_;
-    time::Hlc moment_;
+    Hlc moment_;
     std::size_t files_begun_ = 0;
     Bytes file_;
     std::size_t offset_ = 0;

@@ -1,9 +1,6 @@
 // Backups in a place in memory. tests/system/backup.py makes them of real nodes.
 #include "backup/archive.h"
 
-#include <map>
-#include <set>
-
 #include <gtest/gtest.h>
 
 #include "backup/plan.h"
@@ -25,7 +22,7 @@ struct MemoryPlace final : Place {
         return {};
     }
     Result<Bytes> get(const std::string& path) override {
-        return files.contains(path) ? Result<Bytes>(files[path]) : base::fail(Errc::kUnknown, path);
+        return files.contains(path) ? Result<Bytes>(files[path]) : fail(Errc::kUnknown, path);
     }
     Result<void> remove(const std::string& path) override {
         files.erase(path);
@@ -46,8 +43,8 @@ struct MemoryPlace final : Place {
     std::function<void(const std::string& path)> after_put = [](const std::string&) {};
 };
 
-time::Hlc second(int number) {
-    return time::Hlc::at(time::WallTime(std::chrono::seconds(number)));
+Hlc second(int number) {
+    return Hlc::at(WallTime(std::chrono::seconds(number)));
 }
 
 Change written(std::string key, int at, std::uint64_t slot = 0) {
@@ -60,7 +57,7 @@ Change scanned(std::string key, std::uint64_t slot = 0) {
     return change;
 }
 
-Change flushed(int at, model::SlotId until) {
+Change flushed(int at, SlotId until) {
     return {.at = second(at), .slot = {0}, .event = "flushdb", .flushed_until = until};
 }
 

@@ -1,12 +1,9 @@
 #include "backup/creation.h"
 
-#include <algorithm>
-
 #include "admin/api/cluster.h"
 #include "admin/api/regions.h"
 #include "admin/api/views.h"
 #include "backup/settings.h"
-#include "base/format.h"
 #include "model/feature_level.h"
 
 namespace distkv::backup {
@@ -16,7 +13,7 @@ namespace {
 // A node of release 1.0 fills an active keyspace in its own region, or in another one while its own
 // has no copy yet. If it changed between them, it would find less filled than it has been told.
 Task<void> await_regions_for_release_1_0(admin::Calls& calls, std::string name) {
-    constexpr time::Duration kPatience = std::chrono::seconds(10);  // A region may be dead.
+    constexpr Duration kPatience = std::chrono::seconds(10);  // A region may be dead.
     const auto status = co_await calls.ask(admin::kClusterStatus, {});
     if (!status || status->cluster.feature_level >= model::kFeatureLevel2) {
         co_return;
@@ -26,7 +23,7 @@ Task<void> await_regions_for_release_1_0(admin::Calls& calls, std::string name) 
                std::ranges::count(one.regions, admin::LagState::kFollowing,
                                   &admin::RegionLag::state) == std::ssize(one.regions);
     };
-    world::World& world = calls.world();
+    World& world = calls.world();
     for (const auto due = world.mono_now() + kPatience; world.mono_now() < due;
          co_await world.sleep_for(std::chrono::milliseconds(100))) {
         const auto lag = co_await calls.ask(admin::kReplicationLag, {});
@@ -56,12 +53,12 @@ Task<Result<void>> Creation::create_with(admin::Settings settings) const {
 // Bit i of a choice gives up spare[i]. The choice that differs only by keeping it came earlier, and
 // its refusal is the reason.
 Task<Result<std::vector<LeftOut>>> Creation::create_with_less(admin::Settings wanted,
-                                                              base::Error refusal) const {
+                                                              Error refusal) const {
     std::vector<Names> spare{{"partitions"}, {"regions", "home"}};
     if (mode_ == "global") {  // Only such a keyspace has the same keys in another mode.
         spare.push_back({"mode"});
     }
-    std::vector<base::Error> refusals{std::move(refusal)};
+    std::vector<Error> refusals{std::move(refusal)};
     for (std::size_t choice = 1; choice < 1UZ << spare.size(); ++choice) {
         admin::Settings settings = wanted;
         for (std::size_t i = 0; i < spare.size(); ++i) {
@@ -95,13 +92,12 @@ Task<Result<void>> check_lone_child(admin::Calls& calls, std::string name,
     if (prefix.empty() || co_await calls.settings_of(name)) {
         co_return Result<void>();
     }
-    co_return base::fail(
-        Errc::kInvalid,
-        fmt::format("keyspace {0} was a child of {1}. If that is still its parent's name, first "
-                    "run: distkv keyspace create {0} parent={1} prefix={2} allow={3}. With --as "
-                    "it is restored as a keyspace of its own",
-                    name, admin::value_in(settings, "parent"), prefix,
-                    admin::value_in(settings, "allow")));
+    co_return fail(Errc::kInvalid,
+                   "keyspace {0} was a child of {1}. If that is still its parent's name, first "
+                   "run: distkv keyspace create {0} parent={1} prefix={2} allow={3}. With --as "
+                   "it is restored as a keyspace of its own",
+                   name, admin::value_in(settings, "parent"), prefix,
+                   admin::value_in(settings, "allow"));
 }
 
 // A cluster that has no region of the backup's pin has other names for them. There, any pin that
@@ -121,15 +117,15 @@ Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin:
         is_wider = is_wider || (lists(allow, region.name) && !lists(pin, region.name));
     }
     if (allow == "any" || (knows_the_pin && is_wider)) {
-        co_return base::fail(Errc::kInvalid,
-                             fmt::format("keyspace {} has allow={}, and the backup is pinned to "
-                                         "{}; first pin it within those regions",
-                                         name, allow, pin));
+        co_return fail(Errc::kInvalid,
+                       "keyspace {} has allow={}, and the backup is pinned to "
+                       "{}; first pin it within those regions",
+                       name, allow, pin);
     }
     co_return Result<void>();
 }
 
-std::unexpected<base::Error> as_refusal(base::Error error) {
+std::unexpected<Error> as_refusal(Error error) {
     error.code = error.code == Errc::kNotFound ? Errc::kInvalid : error.code;
     return std::unexpected(std::move(error));
 }

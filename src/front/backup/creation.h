@@ -2,10 +2,6 @@
 // was backed up. The keys matter more than their placement, so it then does without some settings.
 #pragma once
 
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "admin/calls.h"
 #include "backup/teller.h"
 
@@ -27,7 +23,7 @@ public:
     // Call it after `wanted` has met this refusal. It tries each choice of what could be given up,
     // the least important first, so nothing is given up without need.
     Task<Result<std::vector<LeftOut>>> create_with_less(admin::Settings wanted,
-                                                        base::Error refusal) const;
+                                                        Error refusal) const;
 
 private:
     admin::Calls& calls_;
@@ -48,7 +44,7 @@ Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin:
 Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Teller& teller);
 
 // A region that does not exist is "not found", which is a refusal like any other.
-std::unexpected<base::Error> as_refusal(base::Error error);
+std::unexpected<Error> as_refusal(Error error);
 
 // Adds the users, libraries and settings of a backup that this cluster lacks.
 Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Teller& teller);

@@ -1,23 +1,20 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
 #include "backup/place.h"
-#include "base/format.h"
 #include "os/fd.h"
 
 namespace distkv::backup {
 
 namespace {
 
-std::unexpected<base::Error> cannot(std::string_view what, const std::string& path,
-                                    int error = errno) {
-    return base::fail(Errc::kUnknown, fmt::format("cannot {} {}: {}", what, path,
-                                                  std::generic_category().message(error)));
+std::unexpected<Error> cannot(std::string_view what, const std::string& path, int error = errno) {
+    return fail(Errc::kUnknown, "cannot {} {}: {}", what, path,
+                std::generic_category().message(error));
 }
 
 Result<void> sync_folder(const std::string& path) {

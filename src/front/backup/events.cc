@@ -4,7 +4,6 @@
 
 #include "backup/upkeep.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/streams/archive.h"
 #include "wire/base64.h"
 #include "wire/http/http_target.h"
@@ -64,7 +63,7 @@ Task<Result<Offer>> ask_for_pack(Calls& calls, const EventOptions& options, std:
     Offer offer{
         {number("archived"), member("name")}, number("until"), member("reason"), member("pack")};
     co_return is_whole ? Result<Offer>(std::move(offer))
-                       : base::fail(Errc::kCorrupt, "the node's answer to EPACK is no pack");
+                       : fail(Errc::kCorrupt, "the node's answer to EPACK is no pack");
 }
 
 // Returns false if the stream has moved on since the offer. The last request of a killed run may
@@ -150,8 +149,7 @@ Result<void> PackKeeper::need(std::string name) {
     // A pack may have been archived here since the listing.
     while (!name.empty() && !present_->contains(name) && !archive_.read_pack(name)) {
         if (other_ == nullptr) {
-            return base::fail(Errc::kNotFound,
-                              "they are in another place; name it by --events-from");
+            return fail(Errc::kNotFound, "they are in another place; name it by --events-from");
         }
         const commands::EventPack pack = TRY(commands::decode_pack(TRY(other_->read_pack(name))));
         missing.push_back(std::exchange(name, pack.before.version > 0 ? pack.before.pack : ""));

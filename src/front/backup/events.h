@@ -3,10 +3,6 @@
 // at any point, and run again.
 #pragma once
 
-#include <optional>
-#include <set>
-#include <string>
-
 #include "admin/calls.h"
 #include "backup/archive.h"
 #include "backup/teller.h"

@@ -5,10 +5,7 @@
 // *identity*, which is the id of its cluster and its own id there.
 #pragma once
 
-#include <algorithm>
 #include <ranges>
-#include <string>
-#include <vector>
 
 #include "admin/calls.h"
 #include "backup/archive.h"
@@ -90,7 +87,7 @@ struct Facts {
         return {};
     }
     // A dropped child stays in the list, because earlier moments need it.
-    void note_children(const std::vector<Reference>& present, time::Hlc until_before) {
+    void note_children(const std::vector<Reference>& present, Hlc until_before) {
         for (const Reference& child : present) {
             const auto known = std::ranges::find(children, child.identity, &Reference::identity);
             if (known != children.end()) {
@@ -98,7 +95,7 @@ struct Facts {
             } else {
                 children.push_back(
                     {child.name, child.identity, child.settings, until_before.micros()});
-                is_outdated = is_outdated || until_before != time::Hlc{};
+                is_outdated = is_outdated || until_before != Hlc{};
             }
         }
         is_outdated = is_outdated || children.size() > present.size();

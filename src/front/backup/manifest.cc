@@ -1,6 +1,5 @@
 #include "backup/manifest.h"
 
-#include <algorithm>
 #include <cctype>
 
 #include "backup/place.h"
@@ -48,7 +47,7 @@ bool is_plain_name(ByteView name) {
     });
 }
 
-std::string time_in_name(time::WallTime time) {
+std::string time_in_name(WallTime time) {
     std::string text = time::to_string(time);
     std::erase_if(text, [](char each) { return each == '-' || each == ':'; });
     return text;

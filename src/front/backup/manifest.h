@@ -2,12 +2,6 @@
 // it last and under a new name, so a run that is killed leaves every backup as it was.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "time/hlc.h"
 
 namespace distkv::backup {
@@ -16,16 +10,16 @@ struct Manifest {
     // It holds encoded model::Changes, in the order of service/copies.h.
     struct File {
         std::string name;
-        Bytes digest;          // The end of its seal.
-        time::Hlc first = {};  // The stamp of its first change; 0 if that is of the scan.
+        Bytes digest;    // The end of its seal.
+        Hlc first = {};  // The stamp of its first change; 0 if that is of the scan.
 
         bool operator==(const File&) const = default;
     };
 
     std::string keyspace;  // Empty: it has the cluster's own part, and no files.
     // Each moment between these can be restored, and both of them.
-    time::Hlc from = {};
-    time::Hlc until = {};
+    Hlc from = {};
+    Hlc until = {};
     // The keys were read at different moments, the last of them at `from`, which is also `until`.
     bool is_blurred = false;
     std::string cursor = {};                 // Where the next run goes on. Empty: it cannot.
@@ -48,6 +42,6 @@ Result<Manifest> decode_manifest(ByteView bytes);
 bool is_plain_name(ByteView name);
 
 // "20261120T101500.123456Z". These sort as the times do.
-std::string time_in_name(time::WallTime time);
+std::string time_in_name(WallTime time);
 
 }  // namespace distkv::backup

@@ -1,12 +1,9 @@
 #include "backup/plan.h"
 
-#include <algorithm>
 #include <ranges>
-#include <span>
 
 #include "backup/settings.h"
 #include "backup/upkeep.h"
-#include "base/format.h"
 #include "model/hidden.h"
 
 namespace distkv::backup {
@@ -14,7 +11,7 @@ namespace distkv::backup {
 namespace {
 
 // Returns the cluster as the last run before the moment saw it, or else the first.
-Result<Manifest> cluster_at(const Folder& folder, std::optional<time::Hlc> moment) {
+Result<Manifest> cluster_at(const Folder& folder, std::optional<Hlc> moment) {
     const std::string wanted = time_in_name(moment.value_or(time::kHlcMax).physical());
     std::vector<std::string> backups = folder.backups();
     while (backups.size() > 1 && from_in(backups.back()) > wanted) {
@@ -41,14 +38,14 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
             return Manifest{.keyspaces = {folder.keyspace()}};  // All others are its children.
         }
     }
-    return base::fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
+    return fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
 Result<void> Plan::examine(const Teller& teller) {
     flushed.assign(model::kSlots, 0);
     counters.clear();
-    time::Hlc busy_from;  // Backlogs follow each other without a gap between these two.
-    time::Hlc busy_until;
+    Hlc busy_from;  // Backlogs follow each other without a gap between these two.
+    Hlc busy_until;
     const std::string what = manifest.keyspace + ": files checked";
     Reader reader(folder, manifest, moment);
     for (std::uint64_t number = 1; const auto change = TRY(reader.next()); ++number) {
@@ -130,8 +127,8 @@ Result<std::optional<Manifest>> Catalog::read_if_of(
 }
 
 Result<Plan> Catalog::choose(const std::string& name, const std::optional<std::string>& identity,
-                             std::optional<time::Hlc> moment) {
-    const time::Hlc wanted = moment.value_or(time::kHlcMax);
+                             std::optional<Hlc> moment) {
+    const Hlc wanted = moment.value_or(time::kHlcMax);
     const std::string begun = time_in_name(wanted.physical());
     std::vector<Entry*> backups;
     for (Entry& entry : entries_) {
@@ -155,16 +152,15 @@ Result<Plan> Catalog::choose(const std::string& name, const std::optional<std::s
                     TRY(folders_.at(keyspace).check_has_newest(wanted));
                 }
             }
-            const time::Hlc found = std::min(wanted, manifest->until);
+            const Hlc found = std::min(wanted, manifest->until);
             return Plan{folders_.at(entry->keyspace), *std::move(manifest), found};
         }
     }
-    return base::fail(Errc::kNotFound,
-                      moment
-                          ? fmt::format("no backup of keyspace {} has the moment {}; `distkv "
-                                        "backup list` shows those that are kept",
-                                        name, wanted)
-                          : "no backup is known to be of the keyspace that had the name " + name);
+    return fail(Errc::kNotFound,
+                moment ? fmt::format("no backup of keyspace {} has the moment {}; `distkv "
+                                     "backup list` shows those that are kept",
+                                     name, wanted)
+                       : "no backup is known to be of the keyspace that had the name " + name);
 }
 
 // Release 1.0 lists only names. But it has written the list only after it had saved each of them.

@@ -1,13 +1,6 @@
 // Chooses the backup that has a moment, and finds which of its changes make that moment.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "backup/archive.h"
 #include "backup/facts.h"
 #include "backup/restore.h"
@@ -21,7 +14,7 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
 struct Plan {
     Folder folder;
     Manifest manifest;
-    time::Hlc moment;
+    Hlc moment;
     // For each slot, the number of its last flush. Changes are numbered from 1.
     std::vector<std::uint64_t> flushed = {};
     // For each escrow counter, the number of its last change. Units can be granted only once.
@@ -54,7 +47,7 @@ struct Plan {
 };
 
 // Whether a file is damaged or has another key, so that another try would not read it either.
-inline bool is_unreadable(const base::Error& error) {
+inline bool is_unreadable(const Error& error) {
     return error.code == Errc::kCorrupt || error.code == Errc::kInvalid;
 }
 
@@ -68,7 +61,7 @@ public:
     // journal also stands for the time until the next backup, so the plan may have an earlier
     // moment.
     Result<Plan> choose(const std::string& name, const std::optional<std::string>& identity,
-                        std::optional<time::Hlc> moment);
+                        std::optional<Hlc> moment);
 
     // Returns the keyspaces that the manifest of a cluster refers to.
     [[nodiscard]] Result<std::vector<Reference>> keyspaces_of(const Manifest& cluster) const;

@@ -1,16 +1,12 @@
 #include "backup/restore.h"
 
-#include <algorithm>
-#include <deque>
 #include <ranges>
-#include <set>
 
 #include "admin/api/regions.h"
 #include "backup/creation.h"
 #include "backup/facts.h"
 #include "backup/plan.h"
 #include "backup/settings.h"
-#include "base/format.h"
 #include "commands/copies/pieces.h"
 #include "world/scope.h"
 
@@ -19,7 +15,6 @@ namespace distkv::backup {
 using admin::Calls;
 using admin::Settings;
 using admin::value_in;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -105,7 +100,7 @@ public:
 
     // These come last: a limit would evict during the fill, and a journal would double it.
     Task<Result<void>> give_settings() {
-        world::World& world = calls_.world();
+        World& world = calls_.world();
         for (const auto due = world.mono_now() + 1min; !was_done_ && plan_.begins_as_primary();) {
             const Result<void> set = co_await calls_.set(name_, "mode=active");
             if (set || world.mono_now() > due) {
@@ -130,7 +125,7 @@ public:
             co_return Result<void>();
         }
         CO_TRY(co_await calls_.set(name_, "access=readwrite"));
-        world::World& world = calls_.world();
+        World& world = calls_.world();
         for (const auto due = world.mono_now() + 1min;
              plan_.mode() == "active" && world.mono_now() < due; co_await world.sleep_for(100ms)) {
             if (CO_TRY(co_await copies_.fill_cursor()).position == kFilled) {
@@ -146,8 +141,8 @@ private:
     void note(const std::string& predicate) const {
         teller_.note(fmt::format("Keyspace {} {}", name_, predicate));
     }
-    [[nodiscard]] std::unexpected<base::Error> refuse(const std::string& predicate) const {
-        return base::fail(Errc::kInvalid, fmt::format("keyspace {} {}", name_, predicate));
+    [[nodiscard]] std::unexpected<Error> refuse(const std::string& predicate) const {
+        return fail(Errc::kInvalid, "keyspace {} {}", name_, predicate);
     }
     [[nodiscard]] bool is_the_child(const Settings& present) const {
         return std::ranges::is_permutation(with(present, {"parent", "prefix"}),
@@ -419,7 +414,7 @@ struct WholeRestore {
 
     Task<Result<void>> add_child(const KeyspaceRestore& parent, const Reference& child) {
         Result<Plan> found = options.takes_children ? plan_for(child.name, child.identity)
-                                                    : base::fail(Errc::kNotFound, "");
+                                                    : fail(Errc::kNotFound, "");
         if (!found && found.error().code != Errc::kNotFound) {
             co_return std::unexpected(found.error());
         }

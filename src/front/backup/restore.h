@@ -2,10 +2,6 @@
 // before all files that it needs have proved sound. If it is killed, it may be run again.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "admin/calls.h"
 #include "backup/archive.h"
 #include "backup/teller.h"
@@ -15,14 +11,14 @@ namespace distkv::backup {
 struct RestoreOptions {
     // Empty: the whole cluster if the place has that, or else its only keyspace.
     std::string keyspace = {};
-    std::string as = {};                   // Empty: under its own name.
-    std::optional<time::Hlc> moment = {};  // Else the newest.
+    std::string as = {};             // Empty: under its own name.
+    std::optional<Hlc> moment = {};  // Else the newest.
     bool takes_children = true;
 };
 
 struct Restored {
     std::string keyspace;
-    time::Hlc moment;
+    Hlc moment;
 };
 
 struct RestoreOutcome {

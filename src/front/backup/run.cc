@@ -1,17 +1,12 @@
 #include "backup/run.h"
 
-#include <algorithm>
-#include <set>
-
 #include "admin/api/cluster.h"
 #include "admin/api/views.h"
 #include "audit/anchor.h"
 #include "backup/events.h"
 #include "backup/facts.h"
 #include "backup/settings.h"
-#include "base/format.h"
 #include "base/log.h"
-#include "base/mutant.h"
 #include "commands/copies/pieces.h"
 #include "commands/streams/archive.h"
 #include "model/hidden.h"
@@ -22,7 +17,6 @@ namespace distkv::backup {
 using admin::Calls;
 using admin::Settings;
 using admin::value_in;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -31,9 +25,9 @@ constexpr std::string_view kNoJournal = "journal=0s";
 // later run knows that it must take the journal back.
 constexpr std::string_view kLentJournal = "journal=1441m";
 
-constexpr time::Duration kPageWait = 100ms;
-constexpr time::Duration kStalledAfter = 1min;
-constexpr time::Duration kAheadFrom = 5s;  // Sound clocks differ by less.
+constexpr Duration kPageWait = 100ms;
+constexpr Duration kStalledAfter = 1min;
+constexpr Duration kAheadFrom = 5s;  // Sound clocks differ by less.
 constexpr int kBaseAttemptsMax = 3;
 constexpr std::size_t kOmittedMax = 20;  // In a manifest. The run itself names all.
 // A journal below this never outgrows its base, however small that is.
@@ -48,7 +42,7 @@ public:
 
     Task<Result<void>> add_to(Outcome& outcome) {
         const Result<void> whole = co_await run();
-        if (saved_.until != time::Hlc{}) {
+        if (saved_.until != Hlc{}) {
             outcome.saved.push_back(saved_);
         }
         co_return whole;
@@ -63,34 +57,31 @@ private:
         settings_ = words.settings;
         has_old_node_ = !words.children;
         if (value_in(settings_, "access") == "closed") {
-            co_return base::fail(Errc::kInvalid,
-                                 "it has access=closed, so it may be half filled; let its restore "
-                                 "or import end, or set access=readonly");
+            co_return fail(Errc::kInvalid,
+                           "it has access=closed, so it may be half filled; let its restore "
+                           "or import end, or set access=readonly");
         }
         CO_TRY(archive_.check_pin(value_in(settings_, "allow")));
         std::optional<Manifest> last = CO_TRY(last_backup());
         std::ranges::replace(settings_, kLentJournal, kNoJournal);
         is_active_ = value_in(settings_, "mode") == "active";
         has_journal_ = std::ranges::count(settings_, kNoJournal) == 0;
-        const time::Hlc until_before = last ? last->until : time::Hlc{};
+        const Hlc until_before = last ? last->until : Hlc{};
         const Result<void> made = co_await save(std::move(last));
         if (is_ahead_) {
             static_cast<void>(CO_TRY(co_await make_base()));
         }
         CO_TRY(made);
         if (until_before > saved_.until.ahead_by(kAheadFrom)) {
-            co_return base::fail(
-                Errc::kInvalid,
-                fmt::format("a restore would prefer an earlier backup, to which a wrong clock has "
-                            "given the timestamp {}; use another place until then",
-                            until_before));
+            co_return fail(Errc::kInvalid,
+                           "a restore would prefer an earlier backup, to which a wrong clock has "
+                           "given the timestamp {}; use another place until then",
+                           until_before);
         }
         CO_TRY(co_await keep_anchor());
         if (!facts_.omitted.empty()) {
-            co_return base::fail(
-                Errc::kInvalid,
-                fmt::format("its backup lacks {}{}", facts_.omitted.front(),
-                            facts_.omitted.size() > 1 ? ", and more that is named above" : ""));
+            co_return fail(Errc::kInvalid, "its backup lacks {}{}", facts_.omitted.front(),
+                           facts_.omitted.size() > 1 ? ", and more that is named above" : "");
         }
         const std::uint64_t seconds = has_all_until_.micros() / 1'000'000;
         CO_TRY(co_await calls_.ask(admin::kNoteBackup, {name, seconds, options_.every_s}));
@@ -233,9 +224,9 @@ private:
     // Returns a stamp that no earlier write is above. After a wrong clock, one partition's stamps
     // may be far ahead of the others'. No mark passes them then, and only a scan finds those
     // writes.
-    Task<Result<time::Hlc>> newest_stamp(const admin::CopiesClient& copies) {
+    Task<Result<Hlc>> newest_stamp(const admin::CopiesClient& copies) {
         const service::NamedKeys none;
-        const time::Hlc newest = CO_TRY(co_await copies.read(none)).now;
+        const Hlc newest = CO_TRY(co_await copies.read(none)).now;
         if (newest.physical() <= calls_.world().wall_now() + kAheadFrom) {
             co_return newest;
         }
@@ -244,10 +235,10 @@ private:
             co_return newest;
         }
         is_ahead_ = true;
-        co_return base::fail(Errc::kRetry,
-                             fmt::format("its timestamps are ahead until {}, so only a copy of no "
-                                         "single moment is saved; see `distkv cluster status`",
-                                         newest));
+        co_return fail(Errc::kRetry,
+                       "its timestamps are ahead until {}, so only a copy of no "
+                       "single moment is saved; see `distkv cluster status`",
+                       newest);
     }
 
     // A change to primary waits for a dead region, and there is no journal until it has ended.
@@ -262,28 +253,28 @@ private:
 
     // Adds all that was written before now. A manifest without a cursor gets its base first.
     Task<Result<Manifest>> copy(Manifest before) {
-        world::World& world = calls_.world();
+        World& world = calls_.world();
         const admin::CopiesClient copies = calls_.copies(options_.keyspace);
         const std::uint64_t stored_before = before.stored_bytes;
-        const time::Hlc until_before = before.until;
+        const Hlc until_before = before.until;
         facts_ = Facts::of(before);
         facts_.is_from_old_node |= has_old_node_ && before.cursor.empty();
         lacking_packs_.clear();
         Writer writer(archive_, std::move(before), world.wall_now(), world.rng().next());
         Manifest& manifest = writer.manifest();
-        std::optional<time::Hlc> began;
+        std::optional<Hlc> began;
         if (!manifest.is_blurred) {
             began = CO_TRY(co_await newest_stamp(copies));
         }
         const char* const start = is_ahead_ ? "scan" : "snapshot";
-        for (time::MonoTime due = world.mono_now() + kStalledAfter;;) {
+        for (MonoTime due = world.mono_now() + kStalledAfter;;) {
             const auto from = manifest.cursor.empty() ? start : manifest.cursor;
             const service::CopyPage page = CO_TRY(co_await copies.read(from, kPageWait));
             if (!page.has_journal && !manifest.is_blurred && manifest.cursor.empty()) {
                 manifest.is_blurred = CO_TRY(co_await is_still_active());
             }
             if (page.has_journal == manifest.is_blurred) {
-                co_return base::fail(Errc::kRetry, "its mode or journal is changing; try again");
+                co_return fail(Errc::kRetry, "its mode or journal is changing; try again");
             }
             began = began.value_or(page.now);
             due = page.cursor == manifest.cursor ? due : world.mono_now() + kStalledAfter;
@@ -292,9 +283,9 @@ private:
                 break;
             }
             if (world.mono_now() > due) {
-                co_return base::fail(Errc::kRetry,
-                                     "a partition has stood still for a minute; see `distkv "
-                                     "cluster status` and `distkv txn list`");
+                co_return fail(Errc::kRetry,
+                               "a partition has stood still for a minute; see `distkv "
+                               "cluster status` and `distkv txn list`");
             }
         }
         facts_.note_children(CO_TRY(co_await children()), until_before);
@@ -329,7 +320,7 @@ private:
             return {};
         }
         if (change.event.contains(commands::kRestoreStateEvent)) {
-            return base::fail(Errc::kInvalid, "a restore has written siblings or escrow counters");
+            return fail(Errc::kInvalid, "a restore has written siblings or escrow counters");
         }
         if (commands::lacks_siblings(change)) {
             omit("the siblings of key", change.key,
@@ -345,16 +336,16 @@ private:
         return writer.add(change);
     }
 
-    Result<void> take(const service::CopyPage& page, time::Hlc began, Writer& writer) {
+    Result<void> take(const service::CopyPage& page, Hlc began, Writer& writer) {
         facts_.cluster = cluster_in(page.cursor);
         is_in_anothers_place_ = !owner_.empty() && owner_ != facts_.cluster;
         if (is_in_anothers_place_) {
-            return base::fail(
+            return fail(
                 Errc::kInvalid,
-                fmt::format(
-                    "the place has backups of keyspace {} from another cluster; give each cluster "
-                    "a place of its own, or add --take-over once if this one replaces the other",
-                    options_.keyspace));
+
+                "the place has backups of keyspace {} from another cluster; give each cluster "
+                "a place of its own, or add --take-over once if this one replaces the other",
+                options_.keyspace);
         }
         for (const model::Change& change : page.changes) {
             TRY(take(change, writer));
@@ -364,13 +355,13 @@ private:
         if (manifest.is_blurred) {
             manifest.from = manifest.until = page.now;
         } else if (page.mark) {
-            manifest.from = manifest.from == time::Hlc{} ? *page.mark : manifest.from;
+            manifest.from = manifest.from == Hlc{} ? *page.mark : manifest.from;
             manifest.until = *page.mark;
         }
         if (!page.mark) {
             teller_.progress(manifest.keyspace + ": slots read", page.scanned_slots, model::kSlots);
         } else if (page.mark < began) {
-            const auto since_base = [&](time::Hlc stamp) {
+            const auto since_base = [&](Hlc stamp) {
                 return (stamp.micros() - manifest.from.micros()) / 1'000'000;
             };
             teller_.progress(manifest.keyspace + ": seconds of the journal", since_base(*page.mark),
@@ -394,7 +385,7 @@ private:
     bool is_ahead_ = false;     // See newest_stamp().
     bool has_journal_ = false;  // One of its own.
     Saved saved_{.keyspace = options_.keyspace};
-    time::Hlc has_all_until_;
+    Hlc has_all_until_;
 };
 
 Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions options,
@@ -489,7 +480,7 @@ Task<Result<Outcome>> run(Calls& calls, const Archive& archive, RunOptions optio
     const auto save = options.keyspace.empty() ? run_for_cluster : run_for_family;
     CO_TRY(co_await save(calls, archive, std::move(options), teller, outcome));
     if (outcome.saved.empty()) {
-        co_return base::fail(Errc::kInvalid, outcome.lacks);
+        co_return fail(Errc::kInvalid, outcome.lacks);
     }
     co_return outcome;
 }

@@ -1,10 +1,6 @@
 // Makes backups (docs/decisions/0045-backups.md). A run may be killed at any point.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "admin/calls.h"
 #include "backup/archive.h"
 #include "backup/teller.h"
@@ -15,7 +11,7 @@ struct RunOptions {
     std::string keyspace = {};  // Empty: all, and the users and functions of the cluster.
     bool is_full = false;
     // A base from before this gets a successor, so that it can be pruned one day.
-    time::WallTime oldest = {};
+    WallTime oldest = {};
     bool takes_children = true;
     bool skips_pinned = false;  // A run for all leaves out those that are pinned elsewhere.
     bool takes_over = false;    // The last backups in the place may be of another cluster.
@@ -26,7 +22,7 @@ struct RunOptions {
 struct Saved {
     std::string keyspace;
     bool is_full = false;
-    time::Hlc until;
+    Hlc until;
     std::uint64_t stored_bytes = 0;  // By this run.
 };
 

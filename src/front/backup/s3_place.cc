@@ -1,8 +1,6 @@
-#include <algorithm>
 
 #include "backup/place.h"
 #include "backup/s3_signature.h"
-#include "base/format.h"
 #include "os/node.h"
 #include "time/duration_text.h"
 #include "world/endpoint.h"
@@ -15,8 +13,8 @@ using admin::HttpQuestion;
 
 namespace {
 
-constexpr time::Duration kS3CallTimeout = std::chrono::minutes(2);  // For all attempts.
-constexpr time::Duration kS3NoteEvery = std::chrono::seconds(10);
+constexpr Duration kS3CallTimeout = std::chrono::minutes(2);  // For all attempts.
+constexpr Duration kS3NoteEvery = std::chrono::seconds(10);
 constexpr int kS3AttemptsMax = 6;  // With pauses of 0.5, 1, 2, 4 and 8 seconds.
 constexpr std::size_t kS3PagesMax = 10'000;
 
@@ -52,8 +50,8 @@ ByteView element_in(ByteView xml, ByteView name) {
     return texts.empty() ? ByteView() : texts.front();
 }
 
-Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
-    for (time::Duration waited = kS3NoteEvery;; waited += kS3NoteEvery) {
+Task<void> note_silence(World& world, const S3Bucket& bucket) {
+    for (Duration waited = kS3NoteEvery;; waited += kS3NoteEvery) {
         co_await world.sleep_for(kS3NoteEvery);
         bucket.note(fmt::format("S3 at {} has not answered for {} s. The call fails after {}.",
                                 bucket.host, waited / std::chrono::seconds(1),
@@ -62,12 +60,11 @@ Task<void> note_silence(world::World& world, const S3Bucket& bucket) {
 }
 
 // Every request may be repeated.
-Task<Result<HttpCallResult>> ask_s3(world::World& world, const S3Bucket& bucket,
-                                    HttpQuestion& question) {
+Task<Result<HttpCallResult>> ask_s3(World& world, const S3Bucket& bucket, HttpQuestion& question) {
     const time::Budget budget = time::Budget::starting(world.mono_now(), kS3CallTimeout);
     world::Scope notes(world.scheduler());
     notes.spawn("note_silence", note_silence(world, bucket));
-    time::Duration pause = std::chrono::milliseconds(500);
+    Duration pause = std::chrono::milliseconds(500);
     for (int attempt = 1;; ++attempt, pause *= 2) {
         sign_for_s3(question, bucket.login, world.wall_now());
         Result<HttpCallResult> said = co_await admin::http_call(world, question, budget);
@@ -124,8 +121,8 @@ public:
             }
             token = s3_escaped(element_in(xml, "NextContinuationToken"));
         }
-        return base::fail(Errc::kUnknown,
-                          bucket_.host + " does not list its files as S3 does; check the endpoint");
+        return fail(Errc::kUnknown,
+                    bucket_.host + " does not list its files as S3 does; check the endpoint");
     }
 
 private:
@@ -144,21 +141,19 @@ private:
         }
         const std::unique_ptr<os::Node> node = TRY(os::Node::make(std::move(options)));
         Result<HttpCallResult> said;
-        node->start([&](world::World& world) -> Task<void> {
-            said = co_await ask_s3(world, bucket_, question);
-        });
+        node->start(
+            [&](World& world) -> Task<void> { said = co_await ask_s3(world, bucket_, question); });
         node->join();
         if (!said) {
-            return base::fail(Errc::kUnknown, "S3 cannot be reached: " + said.error().detail);
+            return fail(Errc::kUnknown, "S3 cannot be reached: " + said.error().detail);
         }
         if (said->status / 100 != 2) {
-            return base::fail(
-                Errc::kUnknown,
-                fmt::format(
-                    "S3 refuses {} {}: {} {:.64} {:.200}{}", question.method,
-                    question.target.substr(0, question.target.find('?')), said->status,
-                    element_in(said->body, "Code"), element_in(said->body, "Message"),
-                    said->status < 500 ? "; check the bucket and the AWS_* variables" : ""));
+            return fail(Errc::kUnknown,
+
+                        "S3 refuses {} {}: {} {:.64} {:.200}{}", question.method,
+                        question.target.substr(0, question.target.find('?')), said->status,
+                        element_in(said->body, "Code"), element_in(said->body, "Message"),
+                        said->status < 500 ? "; check the bucket and the AWS_* variables" : "");
         }
         return std::move(said->body);
     }
@@ -176,7 +171,7 @@ Result<void> take_endpoint(ByteView url, S3Bucket& bucket) {
         bucket.endpoint = has_port ? bucket.host : bucket.host + (has_tls ? ":443" : ":80");
     }
     if (!has_only(bucket.host, "-._:[]") || !world::parse_endpoint(bucket.endpoint)) {
-        return base::fail(Errc::kInvalid, "AWS_ENDPOINT_URL must be like https://HOST[:PORT]");
+        return fail(Errc::kInvalid, "AWS_ENDPOINT_URL must be like https://HOST[:PORT]");
     }
     bucket.endpoint.insert(0, has_tls ? admin::kTlsScheme : "");
     return {};
@@ -195,8 +190,8 @@ Result<std::unique_ptr<Place>> s3_place(std::string_view url,
     const std::string path =
         std::string(url.substr(kS3Scheme.size())) + (url.ends_with('/') ? "" : "/");
     if (path.size() < 2 || path.front() == '/' || path.contains("//") || !has_only(path, "-._/")) {
-        return base::fail(Errc::kInvalid,
-                          "write the place as s3://BUCKET/PREFIX, in letters, digits and '-._/'");
+        return fail(Errc::kInvalid,
+                    "write the place as s3://BUCKET/PREFIX, in letters, digits and '-._/'");
     }
     S3Bucket bucket{
         .ca_file = variable("AWS_CA_BUNDLE"),
@@ -209,12 +204,12 @@ Result<std::unique_ptr<Place>> s3_place(std::string_view url,
         .note = std::move(note)};
     const S3Login& login = bucket.login;
     if (login.key_id.empty() || login.secret.empty()) {
-        return base::fail(Errc::kInvalid, "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        return fail(Errc::kInvalid, "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
     if (!has_only(login.key_id + login.token + login.region, "-._+/=:@")) {
-        return base::fail(Errc::kInvalid,
-                          "AWS_ACCESS_KEY_ID, AWS_SESSION_TOKEN or AWS_REGION has a blank or "
-                          "another stray character");
+        return fail(Errc::kInvalid,
+                    "AWS_ACCESS_KEY_ID, AWS_SESSION_TOKEN or AWS_REGION has a blank or "
+                    "another stray character");
     }
     TRY(take_endpoint(first_of({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"},
                                fmt::format("https://s3.{}.amazonaws.com", login.region)),

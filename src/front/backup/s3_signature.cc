@@ -7,7 +7,6 @@
 #include "backup/manifest.h"
 #include "backup/seal.h"
 #include "base/digits.h"
-#include "base/format.h"
 
 namespace distkv::backup {
 
@@ -37,7 +36,7 @@ std::string s3_escaped(std::string_view text) {
     return escaped;
 }
 
-void sign_for_s3(admin::HttpQuestion& question, const S3Login& login, time::WallTime now) {
+void sign_for_s3(admin::HttpQuestion& question, const S3Login& login, WallTime now) {
     const std::string moment =
         time_in_name(now).substr(0, ByteView("20261120T101500").size()) + "Z";
     const std::string day = moment.substr(0, moment.find('T'));

@@ -4,7 +4,6 @@
 #include <zstd.h>
 
 #include "backup/place.h"
-#include "base/check.h"
 #include "wire/digest.h"
 
 namespace distkv::backup {
@@ -46,7 +45,7 @@ Result<Bytes> decrypted(ByteView secret, const Key& key) {
         crypto_secretstream_xchacha20poly1305_pull(
             &state, room_of(plain), nullptr, nullptr, source_of(secret) + kStreamHeadBytes,
             secret.size() - kStreamHeadBytes, nullptr, 0) != 0) {
-        return base::fail(Errc::kInvalid, "is encrypted with another key; check --key-file");
+        return fail(Errc::kInvalid, "is encrypted with another key; check --key-file");
     }
     return plain;
 }
@@ -65,7 +64,7 @@ Result<Bytes> unpacked(ByteView frame) {
     Bytes plain(size <= kFileBytesMax ? size : 0, '\0');
     if (size > kFileBytesMax ||
         ZSTD_decompress(plain.data(), plain.size(), frame.data(), frame.size()) != size) {
-        return base::fail(Errc::kCorrupt, "is damaged: it cannot be unpacked");
+        return fail(Errc::kCorrupt, "is damaged: it cannot be unpacked");
     }
     return plain;
 }
@@ -78,8 +77,8 @@ Result<Key> parse_key(ByteView text) {
     if (text.size() != 2 * key.size() ||
         sodium_hex2bin(key.data(), key.size(), text.data(), text.size(), nullptr, nullptr,
                        nullptr) != 0) {
-        return base::fail(Errc::kInvalid,
-                          "a key is 64 hexadecimal digits; `openssl rand -hex 32` makes one");
+        return fail(Errc::kInvalid,
+                    "a key is 64 hexadecimal digits; `openssl rand -hex 32` makes one");
     }
     return key;
 }
@@ -100,17 +99,17 @@ Bytes seal(ByteView plain, const std::optional<Key>& key) {
 
 Result<Bytes> unseal(ByteView sealed, const std::optional<Key>& key) {
     if (sealed.size() <= kSealFormat.size() + kDigestBytes || !sealed.starts_with(kSealFormat)) {
-        return base::fail(Errc::kCorrupt, "is damaged, or of no backup that this program knows");
+        return fail(Errc::kCorrupt, "is damaged, or of no backup that this program knows");
     }
     ByteView body = sealed.substr(0, sealed.size() - kDigestBytes);
     if (!sealed.ends_with(sha256_of(body))) {
-        return base::fail(Errc::kCorrupt, "is damaged: its SHA-256 is wrong");
+        return fail(Errc::kCorrupt, "is damaged: its SHA-256 is wrong");
     }
     // A reader with a key refuses a plain file, because an attacker could have written it.
     if ((body[kSealFormat.size()] != '\0') != key.has_value()) {
-        return base::fail(Errc::kInvalid,
-                          key ? "is not encrypted; leave --key-file out, or use another place"
-                              : "is encrypted; give its key by --key-file");
+        return fail(Errc::kInvalid,
+                    key ? "is not encrypted; leave --key-file out, or use another place"
+                        : "is encrypted; give its key by --key-file");
     }
     body.remove_prefix(kSealFormat.size() + 1);
     return key ? unpacked(TRY(decrypted(body, *key))) : unpacked(body);

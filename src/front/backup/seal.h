@@ -8,12 +8,7 @@
 // The digest finds damage, also without the key. Only the key finds a forgery.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <optional>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::backup {
 

@@ -1,15 +1,10 @@
 // Reads, picks and replaces words like "history=24h" by their names.
 #pragma once
 
-#include <algorithm>
-#include <string>
-#include <vector>
-
 #include "admin/api/backups.h"
 #include "admin/api/regions.h"
 #include "admin/calls.h"
 #include "backup/facts.h"
-#include "base/format.h"
 
 namespace distkv::backup {
 

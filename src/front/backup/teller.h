@@ -1,9 +1,7 @@
 // Long work reports its progress to the operator through this.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <string>
+#include "base/prelude.h"
 
 namespace distkv::backup {
 

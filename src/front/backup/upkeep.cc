@@ -1,12 +1,8 @@
 #include "backup/upkeep.h"
 
-#include <algorithm>
-#include <set>
-
 #include "admin/calls.h"
 #include "backup/facts.h"
 #include "backup/plan.h"
-#include "base/format.h"
 #include "base/log.h"
 #include "commands/copies/pieces.h"
 #include "commands/streams/archive.h"
@@ -55,8 +51,8 @@ struct Verifier {
             }
             if (is_deep && !change->is_flush() && !change->begins_backlog()) {
                 if (const Result<void> ran = commands::rehearse(*change, mode); !ran) {
-                    return base::fail(Errc::kCorrupt, fmt::format("{} cannot be restored: {}",
-                                                                  whose(), ran.error().detail));
+                    return fail(Errc::kCorrupt, "{} cannot be restored: {}", whose(),
+                                ran.error().detail);
                 }
             }
             teller.progress(what, reader.files_begun() - 1, manifest.files.size());
@@ -187,9 +183,8 @@ Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string
         }
     }
     if (folders.empty()) {
-        return base::fail(Errc::kNotFound,
-                          fmt::format("the place has no finished backup{}; check its name",
-                                      keyspace.empty() ? "" : " of keyspace '" + keyspace + "'"));
+        return fail(Errc::kNotFound, "the place has no finished backup{}; check its name",
+                    keyspace.empty() ? "" : " of keyspace '" + keyspace + "'");
     }
     if (!keyspace.empty()) {
         // The caller finds out by itself if this manifest is damaged.
@@ -232,21 +227,21 @@ Result<Verified> verify(const Archive& archive, const std::string& keyspace, con
         }
     }
     if (all.bad_backups > 0) {
-        return base::fail(Errc::kCorrupt,
-                          fmt::format("{} of the backups cannot be restored; `distkv backup run "
-                                      "--full` makes a new one",
-                                      all.bad_backups));
+        return fail(Errc::kCorrupt,
+                    "{} of the backups cannot be restored; `distkv backup run "
+                    "--full` makes a new one",
+                    all.bad_backups);
     }
     if (!all.bad_packs.empty()) {
-        return base::fail(Errc::kCorrupt,
-                          "archived events cannot be recalled from this place; copy the files "
-                          "named above from one that has them");
+        return fail(Errc::kCorrupt,
+                    "archived events cannot be recalled from this place; copy the files "
+                    "named above from one that has them");
     }
     return all.verified;
 }
 
-Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,
-                            time::WallTime oldest, const Teller& teller) {
+Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace, WallTime oldest,
+                            const Teller& teller) {
     std::uint64_t removed = 0;
     const std::vector<Folder> folders = TRY(folders_of(archive, keyspace));
     const std::set<std::string> in_use = TRY(bases_in_use(archive));

@@ -1,10 +1,6 @@
 // Lists, checks and prunes the backups of a place. None of this needs a cluster.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "backup/archive.h"
 #include "backup/teller.h"
 
@@ -28,7 +24,7 @@ Result<Verified> verify(const Archive& archive, const std::string& keyspace, con
 
 // Removes what no restore to `oldest` or a later moment needs, and what killed runs have left
 // before then. The newest backup always stays. Returns how many files it has removed.
-Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace,
-                            time::WallTime oldest, const Teller& teller);
+Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace, WallTime oldest,
+                            const Teller& teller);
 
 }  // namespace distkv::backup

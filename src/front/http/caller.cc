@@ -1,10 +1,5 @@
 #include "http/caller.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
 #include "commands/words.h"
 #include "http/problem.h"
 #include "service/database.h"
@@ -20,7 +15,7 @@ using service::AuditEntry;
 namespace {
 
 // A refusal costs about as much as a read, so a client that ignores it must be slowed down too.
-constexpr time::Duration kTooManyAnsweredAfter = std::chrono::milliseconds(100);
+constexpr Duration kTooManyAnsweredAfter = std::chrono::milliseconds(100);
 
 // Returns what stands for the permission in a user's rules; empty if any user will do.
 ByteView command_for(Permission permission) {
@@ -94,9 +89,9 @@ Task<Result<void>> HttpCaller::identify(ByteView authorization) {
         const std::string pair = wire::from_base64(rest).value_or("");
         const std::size_t colon = pair.find(':');
         if (!wire::same_name(scheme, "Basic") || colon == std::string::npos) {
-            co_return base::fail(Errc::kNotFound,
-                                 "Authorization must be Basic, with the base64 of user:password, "
-                                 "or Bearer, with a token from POST /v1/login");
+            co_return fail(Errc::kNotFound,
+                           "Authorization must be Basic, with the base64 of user:password, "
+                           "or Bearer, with a token from POST /v1/login");
         }
         service::Logins::Credentials given{
             colon == 0 ? std::string(access::kDefaultUser) : pair.substr(0, colon),
@@ -142,8 +137,7 @@ Task<std::optional<HttpReply>> HttpCaller::admit(const wire::HttpRequest& head,
     co_return std::nullopt;
 }
 
-Task<std::optional<HttpReply>> HttpCaller::check_rate(std::uint64_t requests,
-                                                      time::Duration early_max) {
+Task<std::optional<HttpReply>> HttpCaller::check_rate(std::uint64_t requests, Duration early_max) {
     const auto taken = login_.take_requests(requests, early_max);
     if (taken) {
         co_return std::nullopt;
@@ -194,7 +188,7 @@ Result<void> HttpCaller::check_keyspace(std::optional<ByteView> keyspace,
             denial = {Denial::Reason::kKey, "*"};
         }
     }
-    return base::fail(Errc::kInvalid, note_denial(denial));
+    return fail(Errc::kInvalid, note_denial(denial));
 }
 
 bool HttpCaller::may_see(ByteView command, ByteView keyspace, ByteView key) const {
@@ -236,8 +230,7 @@ HttpRoute logout_route(service::Service& service) {
     const auto answer = [&service](const HttpTurn& turn) -> Task<HttpReply> {
         if (!turn.caller->has_token()) {
             co_return http_problem(
-                base::Error{Errc::kInvalid,
-                            "send the token to end, as Authorization: Bearer TOKEN"},
+                Error{Errc::kInvalid, "send the token to end, as Authorization: Bearer TOKEN"},
                 false);
         }
         const ByteView said = wire::find_field(turn.request.fields, "Authorization").value_or("");

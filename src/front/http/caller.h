@@ -3,10 +3,6 @@
 // Each refusal is an answer, and is noted in the audit log.
 #pragma once
 
-#include <optional>
-#include <span>
-#include <string>
-
 #include "commands/permit.h"
 #include "http/route.h"
 #include "service/service.h"
@@ -32,7 +28,7 @@ public:
 
     // Counts requests against the user's maxrequests. Returns the refusal if they come more than
     // `early_max` before their time.
-    Task<std::optional<HttpReply>> check_rate(std::uint64_t requests, time::Duration early_max);
+    Task<std::optional<HttpReply>> check_rate(std::uint64_t requests, Duration early_max);
 
     // Judges the request as that Redis command, one of commands::table() or of a node.
     // Without words it asks only whether the user has anything to do with the keyspace.

@@ -1,8 +1,5 @@
 #include "http/context.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "consistency/need.h"
 #include "http/caller.h"
 #include "http/problem.h"
@@ -27,7 +24,7 @@ Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
     }
     auto found = cluster.find_region(*said);
     if (!found) {
-        return base::fail(found.error().code, "X-Region: " + found.error().detail);
+        return fail(found.error().code, "X-Region: " + found.error().detail);
     }
     return found->id;
 }
@@ -65,7 +62,7 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
                         .session = kept},
                        std::move(at_stake),
                        std::string(keyspace_name),
-                       session.seen != time::Hlc{}};
+                       session.seen != Hlc{}};
 }
 
 bool has_certificate_field(const HttpTurn& turn) {
@@ -112,8 +109,7 @@ std::optional<HttpReply> http_loss(Service& service, HttpContext& context) {
     return reply;
 }
 
-HttpReply http_failure(Service& service, HttpContext& context, const base::Error& error,
-                       bool writes) {
+HttpReply http_failure(Service& service, HttpContext& context, const Error& error, bool writes) {
     auto lost = model::is_lost_in_failover(error) ? http_loss(service, context) : std::nullopt;
     return lost ? *std::move(lost) : http_problem(error, writes);
 }
@@ -122,9 +118,9 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
                                     model::Context& context) {
     if (const auto field = wire::find_field(turn.request.fields, "Consistency")) {
         if (said != Consistency{}) {
-            return base::fail(Errc::kInvalid,
-                              "the consistency level is given twice; use either the query or the "
-                              "Consistency header");
+            return fail(Errc::kInvalid,
+                        "the consistency level is given twice; use either the query or the "
+                        "Consistency header");
         }
         said = TRY(service::parse_consistency(*field));
     }
@@ -137,8 +133,7 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
     return said;
 }
 
-Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
-                                   model::Context& context) {
+Result<HttpView> http_read_options(const HttpTurn& turn, WallTime now, model::Context& context) {
     HttpView view = TRY(http_view(turn.target, now));
     view.consistency = TRY(http_read_level(turn, view.consistency, context));
     view.certificate = view.certificate || has_certificate_field(turn);
@@ -151,14 +146,14 @@ Result<bool> http_write_options(const HttpTurn& turn, model::Context& context) {
         wire::find_field(turn.request.fields, "Consistency").value_or("")));
     const auto in_query = turn.target.find("write_level");
     if (in_query && !TRY(service::take_parameter("write_level", *in_query, said))) {
-        return base::fail(Errc::kInvalid, "the write level is given twice; give it once");
+        return fail(Errc::kInvalid, "the write level is given twice; give it once");
     }
     const auto level = turn.target.find("level");
     if (level && !TRY(service::take_parameter("level", *level, said))) {
-        return base::fail(Errc::kInvalid, "the level is given twice; give it once");
+        return fail(Errc::kInvalid, "the level is given twice; give it once");
     }
     if (level && !consistency::is_scratch(*said.level) && !consistency::is_scratch(context.level)) {
-        return base::fail(Errc::kInvalid, "only the level none changes a write; use write_level");
+        return fail(Errc::kInvalid, "only the level none changes a write; use write_level");
     }
     TRY(service::check_for_write(said));
     // As over RESP, the user's level decides whether a keyspace at the level none stores the write.
@@ -171,7 +166,7 @@ Result<bool> http_write_options(const HttpTurn& turn, model::Context& context) {
     return TRY(http_flag(turn.target, "certificate")) || has_certificate_field(turn);
 }
 
-void note_seen(HttpContext& context, time::Hlc at) {
+void note_seen(HttpContext& context, Hlc at) {
     context.seen = std::max(context.seen, at);
     context.session->seen = std::max(context.session->seen, at);
 }
@@ -179,7 +174,7 @@ void note_seen(HttpContext& context, time::Hlc at) {
 void add_session(HttpReply& reply, Service& service, const HttpContext& context) {
     const bool has_it =
         std::ranges::any_of(reply.fields, [](const auto& field) { return field.name == kSession; });
-    if (!has_it && (context.seen != time::Hlc{} || context.has_token)) {
+    if (!has_it && (context.seen != Hlc{} || context.has_token)) {
         reply.fields.push_back({Bytes(kSession), token_of(service.cluster(), context)});
     }
 }

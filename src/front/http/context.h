@@ -6,9 +6,6 @@
 //     X-DistKV-Certificate   1: the answer says what it is worth, as ?certificate=true
 #pragma once
 
-#include <memory>
-#include <optional>
-
 #include "http/problem.h"
 #include "http/query.h"
 #include "http/route.h"
@@ -36,13 +33,12 @@ OrProblem<HttpContext> http_context(service::Service& service, const HttpTurn& t
 std::optional<HttpReply> http_loss(service::Service& service, HttpContext& context);
 
 // Returns the answer to a request that the cluster has failed.
-HttpReply http_failure(service::Service& service, HttpContext& context, const base::Error& error,
+HttpReply http_failure(service::Service& service, HttpContext& context, const Error& error,
                        bool writes);
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
 // its user's, else the one that `context` had, which a token raises to at least session.
-Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
-                                   model::Context& context);
+Result<HttpView> http_read_options(const HttpTurn& turn, WallTime now, model::Context& context);
 
 // Only sets the level, in the same way. `said` is what the query names.
 Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Consistency said,
@@ -53,7 +49,7 @@ Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Cons
 Result<bool> http_write_options(const HttpTurn& turn, model::Context& context);
 
 // Records that the client has seen what happened up to `at`.
-void note_seen(HttpContext& context, time::Hlc at);
+void note_seen(HttpContext& context, Hlc at);
 
 // Adds the session token for the client's next request, unless the reply has it.
 void add_session(HttpReply& reply, service::Service& service, const HttpContext& context);

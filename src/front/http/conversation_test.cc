@@ -89,7 +89,7 @@ Task<HttpClient> HttpStage::connect() {
 
 void play_http(const HttpStory& story, service::Server::Options options) {
     options.endpoint = "node-1:8009";
-    const auto program = [&](world::World& world) -> Task<void> {
+    const auto program = [&](World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
         memory_cluster::MemoryRegions regions;
         service::Service service(world, cluster);

@@ -1,10 +1,6 @@
 // An HTTP server on the simulated planet, and clients that talk to it.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <string>
-
 #include "http/server.h"
 #include "memory_cluster/memory_cluster.h"
 #include "memory_cluster/memory_regions.h"
@@ -36,7 +32,7 @@ private:
 };
 
 struct HttpStage {
-    world::World& world;
+    World& world;
     memory_cluster::MemoryCluster& cluster;
     memory_cluster::MemoryRegions& regions;
     service::Service& service;

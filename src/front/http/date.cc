@@ -1,11 +1,7 @@
 #include "http/date.h"
 
-#include <string_view>
-
-#include "base/format.h"
-
 namespace distkv::http {
-Bytes http_date(time::WallTime wall) {
+Bytes http_date(WallTime wall) {
     using std::chrono::days;
     const auto day = std::chrono::floor<days>(wall.time_since_epoch());
     const std::chrono::sys_days date(day);

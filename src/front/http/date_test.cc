@@ -15,9 +15,8 @@ TEST(HttpDate, IsWrittenAsTheStandardHasIt) {
         {4'102'444'799, "Thu, 31 Dec 2099 23:59:59 GMT"},
     };
     for (const auto& [since_1970, text] : table) {
-        EXPECT_EQ(http_date(time::WallTime(seconds(since_1970))), text);
-        EXPECT_EQ(http_date(time::WallTime(seconds(since_1970)) + time::Duration(999'999'999)),
-                  text);
+        EXPECT_EQ(http_date(WallTime(seconds(since_1970))), text);
+        EXPECT_EQ(http_date(WallTime(seconds(since_1970)) + Duration(999'999'999)), text);
     }
 }
 

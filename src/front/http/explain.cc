@@ -1,8 +1,5 @@
 #include "http/explain.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "http/problem.h"
 #include "http/query.h"
 

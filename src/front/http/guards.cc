@@ -1,9 +1,5 @@
 #include "http/guards.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "http/caller.h"
 #include "http/problem.h"
 
@@ -55,8 +51,8 @@ Result<std::vector<ByteView>> guard_words(wire::HttpFields fields) {
         } else if (wire::same_name(field.name, kFenceHeader)) {
             const std::size_t blank = value.rfind(' ');
             if (blank == ByteView::npos) {
-                return base::fail(Errc::kInvalid,
-                                  "X-DistKV-Fence needs the name of a lock, a blank and a token");
+                return fail(Errc::kInvalid,
+                            "X-DistKV-Fence needs the name of a lock, a blank and a token");
             }
             words.insert(words.end(), {"fence", value.substr(0, blank), value.substr(blank + 1)});
         }

@@ -6,8 +6,6 @@
 #pragma once
 
 #include <expected>
-#include <optional>
-#include <vector>
 
 #include "commands/coordination/guard.h"
 #include "http/context.h"

@@ -1,8 +1,5 @@
 #include "http/names.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "base/suggestion.h"
 
 namespace distkv::http {
@@ -15,8 +12,8 @@ std::string alternatives(const std::vector<std::string>& names) {
     return all;
 }
 
-base::Error unknown_name(std::string_view kind, std::string_view name,
-                         const std::vector<std::string>& known) {
+Error unknown_name(std::string_view kind, std::string_view name,
+                   const std::vector<std::string>& known) {
     const std::string near = base::suggestion(name, known);
     const std::string advice = !near.empty()   ? near
                                : known.empty() ? "there are none"
@@ -24,13 +21,13 @@ base::Error unknown_name(std::string_view kind, std::string_view name,
     return {Errc::kInvalid, fmt::format("unknown {} '{}'; {}", kind, name.substr(0, 64), advice)};
 }
 
-base::Error repeated_name(std::string_view kind, std::string_view name) {
+Error repeated_name(std::string_view kind, std::string_view name) {
     return {Errc::kInvalid, fmt::format("{} '{}' is given twice; give it once", kind, name)};
 }
 
 Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known) {
     if (body.members() == nullptr) {
-        return base::fail(Errc::kInvalid, "the body must be a JSON object");
+        return fail(Errc::kInvalid, "the body must be a JSON object");
     }
     for (const auto& [name, value] : *body.members()) {
         if (std::ranges::count(known, name) == 0) {

@@ -1,11 +1,6 @@
 // Errors about the names that a request uses: of parameters, members and settings.
 #pragma once
 
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "wire/json.h"
 
 namespace distkv::http {
@@ -14,9 +9,9 @@ namespace distkv::http {
 std::string alternatives(const std::vector<std::string>& names);
 
 // "unknown setting 'histroy'; did you mean 'history'?"
-base::Error unknown_name(std::string_view kind, std::string_view name,
-                         const std::vector<std::string>& known);
-base::Error repeated_name(std::string_view kind, std::string_view name);
+Error unknown_name(std::string_view kind, std::string_view name,
+                   const std::vector<std::string>& known);
+Error repeated_name(std::string_view kind, std::string_view name);
 
 // Refuses a body that is no object, or has an unknown or repeated member.
 Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known);

@@ -1,9 +1,5 @@
 #include "http/openapi.h"
 
-#include <algorithm>
-#include <map>
-#include <utility>
-
 #include "base/version.h"
 #include "commands/words.h"
 #include "http/caller.h"

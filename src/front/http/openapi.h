@@ -1,8 +1,6 @@
 // The table of routes for programs, as OpenAPI 3.1 has it: https://spec.openapis.org/oas/v3.1.0
 #pragma once
 
-#include <vector>
-
 #include "http/route.h"
 
 namespace distkv::http {

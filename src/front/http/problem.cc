@@ -1,9 +1,5 @@
 #include "http/problem.h"
 
-#include <algorithm>
-#include <array>
-
-#include "base/check.h"
 #include "wire/json.h"
 
 namespace distkv::http {
@@ -128,7 +124,7 @@ HttpReply http_problem(Problem kind, ByteView detail) {
     return reply;
 }
 
-HttpReply http_problem(const base::Error& error, bool writes) {
+HttpReply http_problem(const Error& error, bool writes) {
     switch (error.code) {
         case Errc::kInvalid:
         case Errc::kOrphaned:

@@ -6,10 +6,6 @@
 // One table (problem.cc) says what the kinds are, for programs, people and the reference.
 #pragma once
 
-#include <cstdint>
-#include <span>
-
-#include "base/result.h"
 #include "http/route.h"
 #include "wire/http.h"
 
@@ -72,7 +68,7 @@ inline constexpr ByteView kProblemPath = "/v1/problems/";
 HttpReply http_problem(Problem kind, ByteView detail);
 
 // For an error of the cluster (cluster.h says what its errors mean).
-HttpReply http_problem(const base::Error& error, bool writes);
+HttpReply http_problem(const Error& error, bool writes);
 
 // For a request that the decoder refuses.
 HttpReply http_problem(const wire::HttpError& error);
@@ -82,7 +78,7 @@ HttpReply http_problem(const wire::HttpError& error);
 struct HttpRefusal : HttpReply {
     // NOLINTBEGIN(google-explicit-constructor)
     HttpRefusal(HttpReply reply) : HttpReply(std::move(reply)) {}
-    HttpRefusal(const base::Error& error) : HttpReply(http_problem(error, false)) {}
+    HttpRefusal(const Error& error) : HttpReply(http_problem(error, false)) {}
     // NOLINTEND(google-explicit-constructor)
 };
 template <class T>

@@ -1,12 +1,9 @@
 #include "http/query.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <string>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "model/past.h"
 #include "time/moment_text.h"
 
@@ -16,8 +13,8 @@ namespace {
 
 constexpr double kMillisMax = 1000.0 * 366 * 86'400 * 1000;  // A thousand years.
 
-std::unexpected<base::Error> wrong(const std::string& what) {
-    return base::fail(Errc::kInvalid, what);
+std::unexpected<Error> wrong(const std::string& what) {
+    return fail(Errc::kInvalid, what);
 }
 
 // Rounds up to whole milliseconds, so that no key expires early.
@@ -46,7 +43,7 @@ Result<model::Lifetime> http_ttl(const wire::HttpTarget& target) {
                     : model::Lifetime();
 }
 
-Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now) {
+Result<HttpView> http_view(const wire::HttpTarget& target, WallTime now) {
     constexpr std::uint64_t kVersions = 100;
     HttpView view;
     view.consistency = TRY(http_consistency(target));

@@ -1,10 +1,6 @@
 // Parses the query of a key's URL. The table of routes has refused unknown and repeated parameters.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/result.h"
 #include "model/op.h"
 #include "service/consistency.h"
 #include "wire/http/http_target.h"
@@ -18,11 +14,11 @@ Result<model::Lifetime> http_ttl(const wire::HttpTarget& target);
 // ?history=true asks for the versions of the key, up to `as_of`, at most `limit`.
 struct HttpView {
     service::Consistency consistency;
-    std::optional<time::Hlc> as_of;
+    std::optional<Hlc> as_of;
     std::uint64_t versions_max = 0;  // 0: the value alone.
     bool certificate = false;        // ?certificate=true: the answer says how recent it is.
 };
-Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now);
+Result<HttpView> http_view(const wire::HttpTarget& target, WallTime now);
 
 // Returns what ?level=, ?max_staleness=, ?on_lag= and ?write_level= say.
 Result<service::Consistency> http_consistency(const wire::HttpTarget& target);

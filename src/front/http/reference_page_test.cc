@@ -3,7 +3,6 @@
 //
 // Times differ from run to run. So each time on the page is mapped to the one of this run, wherever
 // it appears again, even in later commands.
-#include <map>
 #include <regex>
 #include <sstream>
 
@@ -22,8 +21,6 @@
 
 namespace distkv::http {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr const char* kPage = "docs/reference/http.md";
 constexpr std::string_view kAddress = "localhost:8009";
@@ -57,7 +54,7 @@ struct Parts {
 
 class Examples {
 public:
-    Examples(world::World& world, std::uint16_t port)
+    Examples(World& world, std::uint16_t port)
         : world_(world), address_("127.0.0.1:" + std::to_string(port)) {}
 
     // Runs the command. Returns its output, with the page's times put back in.
@@ -93,7 +90,7 @@ private:
         return !is_exact || moments_.emplace(on_page, now).first->second == now ? on_page : now;
     }
 
-    world::World& world_;
+    World& world_;
     std::string address_;
     std::map<std::string, std::string> moments_;  // From the page's to this run's.
 };
@@ -138,7 +135,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
     std::string fresh;
     auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
     ASSERT_TRUE(node.has_value());
-    (*node)->start([&](world::World& world) -> Task<void> {
+    (*node)->start([&](World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
         resp::RespService service(world, cluster);
         // Act as the home region of `distkv dev`, which answers clients that name no region.

@@ -16,11 +16,6 @@
 // A route for GET answers HEAD, too. An error is a problem: problem.h.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
 #include "model/explanation.h"
 #include "service/counters.h"
 #include "time/budget.h"

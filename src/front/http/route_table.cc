@@ -1,9 +1,5 @@
 #include "http/route_table.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "base/suggestion.h"
 #include "http/names.h"
 #include "http/openapi.h"

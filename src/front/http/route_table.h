@@ -2,7 +2,6 @@
 #pragma once
 
 #include <expected>
-#include <vector>
 
 #include "http/route.h"
 

@@ -1,7 +1,6 @@
 // tests/clients/openapi/conformance.js checks these against the answers of real nodes.
 #include "http/schemas.h"
 
-#include "base/check.h"
 #include "http/problem.h"
 
 namespace distkv::http {

@@ -1,7 +1,5 @@
 #include "http/server.h"
 
-#include <utility>
-
 #include "http/caller.h"
 #include "http/date.h"
 #include "http/problem.h"
@@ -29,7 +27,7 @@ std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
 
 }  // namespace
 
-Bytes too_many_clients(world::World& world) {
+Bytes too_many_clients(World& world) {
     Bytes out;
     append_http_reply(out, http_problem(Problem::kTooManyClients, {}), {.keep_alive = false},
                       world.wall_now());
@@ -50,7 +48,7 @@ HttpServer::HttpServer(service::Service& service, service::Server::Options optio
                    }}) {}
 
 void append_http_reply(Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
-                       time::WallTime now, wire::HttpStreamWriter* stream) {
+                       WallTime now, wire::HttpStreamWriter* stream) {
     const Bytes date = http_date(now);
     // A cache may keep an answer, but has to ask whether it still holds.
     std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};

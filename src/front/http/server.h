@@ -7,8 +7,6 @@
 //                     cluster_routes());
 #pragma once
 
-#include <vector>
-
 #include "http/route_table.h"
 #include "http/routes/node.h"
 #include "service/server.h"
@@ -37,9 +35,9 @@ private:
 // Appends an answer of this server, dated `now`.
 // With a stream, it writes only the head.
 void append_http_reply(Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
-                       time::WallTime now, wire::HttpStreamWriter* stream = nullptr);
+                       WallTime now, wire::HttpStreamWriter* stream = nullptr);
 
 // The answer to a connection for which there is no room.
-Bytes too_many_clients(world::World& world);
+Bytes too_many_clients(World& world);
 
 }  // namespace distkv::http

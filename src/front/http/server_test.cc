@@ -9,8 +9,6 @@
 namespace distkv::http {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(HttpServer, ListsWhatCanBeAsked) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
@@ -70,7 +68,7 @@ TEST(HttpServer, CountsWhatItDoes) {
 
 // Adds routes and metrics from outside the module, as a node's assembly does.
 TEST(HttpServer, AnswersWhatOthersAdd) {
-    const auto program = [](world::World& world) -> Task<void> {
+    const auto program = [](World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
         service::Service service(world, cluster);
         HttpServer server(service, {.endpoint = "node-1:8009"},

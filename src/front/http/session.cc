@@ -1,9 +1,5 @@
 #include "http/session.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/mutant.h"
 #include "http/explain.h"
 #include "http/guards.h"
 #include "http/problem.h"
@@ -41,23 +37,23 @@ bool is_foreign(const HttpRequest& request) {
 }
 
 // "X-DistKV-Timeout: 250ms": how long the client waits.
-Result<time::Duration> timeout_in(const HttpRequest& request) {
+Result<Duration> timeout_in(const HttpRequest& request) {
     const auto said = wire::find_field(request.fields, "X-DistKV-Timeout");
     if (!said) {
         return time::kDefaultTimeout;
     }
     const auto timeout = time::parse_duration(*said);
-    if (!timeout || *timeout <= time::Duration::zero() || *timeout > time::kDefaultTimeout) {
-        return base::fail(Errc::kInvalid, "X-DistKV-Timeout must be a duration above 0, at most " +
-                                              time::to_text(time::kDefaultTimeout) +
-                                              ", like 250ms or 1.5s");
+    if (!timeout || *timeout <= Duration::zero() || *timeout > time::kDefaultTimeout) {
+        return fail(Errc::kInvalid, "X-DistKV-Timeout must be a duration above 0, at most " +
+                                        time::to_text(time::kDefaultTimeout) +
+                                        ", like 250ms or 1.5s");
     }
     return *timeout;
 }
 
 time::Budget budget_of(const HttpRequest& request, service::Service& service) {
-    const time::MonoTime now = service.world().mono_now();
-    const time::Duration left = service.budget().left(now);
+    const MonoTime now = service.world().mono_now();
+    const Duration left = service.budget().left(now);
     return time::Budget::starting(now, std::min(left, timeout_in(request).value_or(left)));
 }
 
@@ -180,7 +176,7 @@ namespace {
 // is made only when the settings have changed, and else every few seconds.
 auto while_token_holds(service::Service& service, Bytes token, Bytes peer,
                        decltype(HttpReply::more) more) {
-    constexpr time::Duration kCheckTokenEvery = std::chrono::seconds(10);
+    constexpr Duration kCheckTokenEvery = std::chrono::seconds(10);
     using Moment = std::pair<std::uint64_t, std::int64_t>;
     return [=, &service, checked = Moment()]() mutable -> Task<std::optional<Bytes>> {
         std::optional<Bytes> piece = co_await more();
@@ -213,7 +209,7 @@ Task<bool> HttpSession::answer(const HttpRequest& request) {
     // Only now, with the body read, can the connection outlive a refusal.
     if (!reply && login && login.user().limits.requests_per_s != 0 &&
         route_->permission != Permission::kAnyone && route_->permission != Permission::kNode) {
-        reply = co_await caller_.check_rate(1, time::Duration::zero());
+        reply = co_await caller_.check_rate(1, Duration::zero());
     }
     if (!reply) {
         stopwatch_.count(route_->measured);

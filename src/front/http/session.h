@@ -9,8 +9,6 @@
 // kRepliesBytesMax of earlier answers. Nothing is read while answers wait to be sent.
 #pragma once
 
-#include <optional>
-
 #include "http/caller.h"
 #include "http/route_table.h"
 #include "service/service.h"

@@ -2,12 +2,8 @@
 // split, every request gets one valid HTTP answer, and the unsent output stays bounded.
 #include "http/session.h"
 
-#include <cstddef>
-#include <cstdint>
 #include <numeric>
-#include <utility>
 
-#include "base/check.h"
 #include "http/routes/node.h"
 #include "http/routes/routes.h"
 #include "memory_cluster/any_cluster_test.h"

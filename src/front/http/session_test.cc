@@ -2,14 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "http/conversation_test.h"
 
 namespace distkv::http {
 namespace {
-
-using namespace std::chrono_literals;
 
 std::string host_line() {
     return " HTTP/1.1\r\nHost: node-1:8009\r\n";

@@ -13,7 +13,6 @@
 // Moments are named t1, t2, ... in the order in which they are first seen, tokens of sessions s1,
 // s2, ..., also in requests.
 #include <filesystem>
-#include <map>
 #include <regex>
 #include <sstream>
 
@@ -116,7 +115,7 @@ private:
         } else if (how == "no") {
             stage_.cluster.fails.reset();
         } else {
-            stage_.cluster.fails = base::Error{.code = errors.at(how), .detail = "the reason"};
+            stage_.cluster.fails = Error{.code = errors.at(how), .detail = "the reason"};
         }
     }
 

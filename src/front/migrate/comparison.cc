@@ -1,9 +1,5 @@
 #include "migrate/comparison.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "commands/words.h"
 #include "migrate/digest.h"
 #include "model/hidden.h"
@@ -18,7 +14,7 @@ constexpr std::size_t kBesideOpenKeyBytes = 96;
 constexpr std::size_t kComparedAtOnce = 512;
 constexpr std::size_t kLargeKeyBytes = std::size_t{4} << 20;
 constexpr std::size_t kLargeKeysMax = 256;
-constexpr time::Duration kRestAfterRound = std::chrono::milliseconds(500);
+constexpr Duration kRestAfterRound = std::chrono::milliseconds(500);
 
 // Each side hides a key by its own clock.
 Digest as_of(std::uint64_t now_ms, const Digest& digest) {
@@ -68,7 +64,7 @@ Task<Result<void>> Comparison::sweep_on(Shards& source) {
 }
 
 Task<Result<void>> Comparison::compare_some(Shards& source, std::span<const Place> applied) {
-    world::World& world = keyspace_->world();
+    World& world = keyspace_->world();
     if (world.mono_now() < rests_until_) {
         co_return Result<void>();
     }
@@ -136,7 +132,7 @@ Task<Result<void>> Comparison::compare(Shards& source, Words keys) {
             now_ms = std::max(now_ms, CO_TRY(co_await source.sources[i].now_ms()));
         }
     }
-    const time::Hlc read_at = CO_TRY(co_await keyspace_->read(keys, here));
+    const Hlc read_at = CO_TRY(co_await keyspace_->read(keys, here));
     now_ms = std::max(now_ms, read_at.micros() / 1000);
     for (const auto& [key, sides] : all) {
         if (sides.bytes > kLargeKeyBytes && large_.size() < kLargeKeysMax) {

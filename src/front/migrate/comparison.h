@@ -7,9 +7,6 @@
 // No command may be applied while a step runs.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "migrate/note.h"
 #include "migrate/shards.h"
 
@@ -47,7 +44,7 @@ private:
     std::size_t open_bytes_ = 0;
     std::set<Bytes> large_;  // DUMP of these stalls the source. They wait for compare_rest().
     Bytes round_at_;         // The first key that this round has not taken.
-    time::MonoTime rests_until_;
+    MonoTime rests_until_;
     std::size_t owed_ = 0;  // Keys that were opened since the last step.
     std::uint64_t swept_ = 0;
     std::uint64_t compared_ = 0;

@@ -1,9 +1,5 @@
 #include "migrate/digest.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "base/overloaded.h"
 #include "crdt/field.h"
 #include "crdt/types/sketch.h"

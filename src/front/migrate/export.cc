@@ -2,13 +2,6 @@
 // others the key is read again.
 #include "migrate/export.h"
 
-#include <algorithm>
-#include <deque>
-#include <map>
-#include <set>
-#include <utility>
-
-#include "base/format.h"
 #include "base/log.h"
 #include "commands/streams/archive.h"
 #include "migrate/redis_writer.h"
@@ -23,7 +16,7 @@ using service::CopyPage;
 
 namespace {
 
-constexpr time::Duration kExportPatience = std::chrono::milliseconds(200);
+constexpr Duration kExportPatience = std::chrono::milliseconds(200);
 
 // Exports one keyspace, page by page.
 class Exporter {
@@ -32,7 +25,7 @@ public:
         : job_(job), from_(std::move(from)), counts_(counts) {}
 
     // kSessionLost: what was written no longer holds, so the whole export must begin again.
-    Task<Result<void>> step(time::Duration patience);
+    Task<Result<void>> step(Duration patience);
     void give_up(const std::string& why);
 
     [[nodiscard]] const std::string& name() const { return from_.name(); }
@@ -43,7 +36,7 @@ private:
     // A key that was read again may have another type than the changes before that stamp.
     struct Ahead {
         std::uint8_t type = 0;
-        time::Hlc until;
+        Hlc until;
     };
 
     [[nodiscard]] bool needs_reading(const model::Change& change) const;
@@ -59,26 +52,24 @@ private:
     RedisWriter writer_;
     bool is_done_ = false;
     std::string cursor_ = "snapshot";
-    std::optional<time::Hlc> mark_;  // Until there is one, any key may be ahead.
+    std::optional<Hlc> mark_;  // Until there is one, any key may be ahead.
     std::map<Bytes, Ahead> ahead_;
-    std::optional<time::Hlc> end_;  // No write is above it.
-    time::MonoTime looks_at_;
+    std::optional<Hlc> end_;  // No write is above it.
+    MonoTime looks_at_;
 };
 
-Task<Result<void>> Exporter::step(time::Duration patience) {
+Task<Result<void>> Exporter::step(Duration patience) {
     if (cursor_ == "snapshot") {
         const std::optional<Keyspace::Settings> settings = CO_TRY(co_await from_.settings());
         if (!settings || settings->access == "closed") {
-            co_return base::fail(Errc::kInvalid,
-                                 fmt::format("keyspace '{}' {}", name(),
-                                             settings ? "has access=closed" : "does not exist"));
+            co_return fail(Errc::kInvalid, "keyspace '{}' {}", name(),
+                           settings ? "has access=closed" : "does not exist");
         }
         if (job_.follows && !rules_of(settings->mode).has_one_order) {
-            co_return base::fail(
-                Errc::kInvalid,
-                fmt::format("--follow cannot tell when it has the last write of every region; run "
-                            "`distkv keyspace set {} mode=primary --wait` first",
-                            name()));
+            co_return fail(Errc::kInvalid,
+                           "--follow cannot tell when it has the last write of every region; run "
+                           "`distkv keyspace set {} mode=primary --wait` first",
+                           name());
         }
     }
     Result<CopyPage> read = co_await from_.copies().read(cursor_, patience);
@@ -87,10 +78,8 @@ Task<Result<void>> Exporter::step(time::Duration patience) {
     }
     const CopyPage page = CO_TRY(std::move(read));
     if (job_.follows && !page.has_journal) {
-        co_return base::fail(
-            Errc::kInvalid,
-            fmt::format("--follow needs a journal; run `distkv keyspace set {} journal=1h`",
-                        name()));
+        co_return fail(Errc::kInvalid,
+                       "--follow needs a journal; run `distkv keyspace set {} journal=1h`", name());
     }
     CO_TRY(co_await take(page));
     is_done_ = job_.follows ? end_ && mark_ >= end_
@@ -156,7 +145,7 @@ Task<Result<void>> Exporter::take(const CopyPage& page) {
         const bool is_scanned =
             change.event == service::kSnapshotEvent || change.event == service::kOmittedEvent;
         if (change.is_flush()) {  // It comes by partition, and Redis cannot flush a part.
-            co_return base::fail(Errc::kSessionLost, "The keyspace was flushed");
+            co_return fail(Errc::kSessionLost, "The keyspace was flushed");
         }
         if (model::is_hidden(change.key)) {
             counts_.hidden += is_scanned && change.is_whole ? 1 : 0;
@@ -204,7 +193,7 @@ Task<Result<void>> Exporter::read_again(Words keys) {
         add(piece);
         return job_.write(writer_.take());
     };
-    const time::Hlc until = CO_TRY(co_await from_.read(keys, write));
+    const Hlc until = CO_TRY(co_await from_.read(keys, write));
     for (const Bytes& key : keys) {
         ahead_[key].until = until;
     }
@@ -213,7 +202,7 @@ Task<Result<void>> Exporter::read_again(Words keys) {
 
 // A partition answers for its cursor only once it knows the new setting.
 Task<Result<void>> Exporter::look_for_end() {
-    const time::MonoTime now = from_.world().mono_now();
+    const MonoTime now = from_.world().mono_now();
     if (end_ || now < looks_at_) {
         co_return Result<void>();
     }
@@ -268,8 +257,7 @@ Task<Result<Exported>> export_family(const Export& job) {
                 continue;
             }
             const bool waits = follows || !one.has_all_keys();
-            const time::Duration patience =
-                waits ? kExportPatience / std::ssize(all) : time::Duration();
+            const Duration patience = waits ? kExportPatience / std::ssize(all) : Duration();
             const Result<void> made = co_await one.step(patience);
             if (!made && (&one == &all.front() || made.error().code == Errc::kSessionLost)) {
                 co_return std::unexpected(made.error());
@@ -299,8 +287,8 @@ Task<Result<Exported>> export_keyspace(const Export& job) {
         }
         const std::string& why = done.error().detail;
         if (!job.follows) {
-            co_return base::fail(Errc::kInvalid,
-                                 why + " during the export; empty Redis and run it again");
+            co_return fail(Errc::kInvalid,
+                           why + " during the export; empty Redis and run it again");
         }
         job.report.say(why + ". It empties the database, and writes all keys again.");
         RedisWriter writer;

@@ -2,8 +2,6 @@
 // (docs/decisions/0046-moving.md).
 #pragma once
 
-#include <functional>
-
 #include "migrate/keyspace.h"
 #include "migrate/report.h"
 

@@ -1,24 +1,20 @@
 // `distkv import finish` only asks. The process that follows knows what is left to compare, and
 // opens the keyspace. `distkv import status` only reads its note.
 
-#include "base/format.h"
 #include "migrate/import.h"
 #include "migrate/note.h"
 
 namespace distkv::migrate {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLooksEvery = 20ms;
+constexpr Duration kLooksEvery = 20ms;
 
-std::unexpected<base::Error> none_follows(const Keyspace& into) {
-    return fail(Errc::kInvalid, fmt::format("no import with --follow runs into '{}'", into.name()));
+std::unexpected<Error> none_follows(const Keyspace& into) {
+    return fail(Errc::kInvalid, "no import with --follow runs into '{}'", into.name());
 }
 
-std::unexpected<base::Error> no_sign_of_life() {
+std::unexpected<Error> no_sign_of_life() {
     return fail(Errc::kInvalid,
                 "the import gives no sign of life; run `distkv import SOURCE --follow` again");
 }
@@ -64,7 +60,7 @@ Task<Result<ImportStatus>> import_status(const Keyspace& into) {
 }
 
 Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report) {
-    world::World& world = into.world();
+    World& world = into.world();
     Note note = CO_TRY(co_await first_note(into));
     LagTeller lag;
     const std::string request = std::to_string(world.rng().next());

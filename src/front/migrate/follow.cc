@@ -1,32 +1,27 @@
 // The import that follows its source. One task applies commands and compares in turn. Another one
 // writes the note, and listens for `finish`. A further one for each shard acknowledges.
-#include <deque>
-#include <utility>
 
-#include "base/format.h"
 #include "migrate/comparison.h"
 #include "migrate/replica.h"
 #include "migrate/translate.h"
 
 namespace distkv::migrate {
 
-using base::fail;
 using Stage = Note::Stage;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kBeatEvery = 200ms;
-constexpr time::Duration kCommandsPatience = 50ms;
-constexpr time::Duration kConnectsAgainAfter = 1s;
-constexpr time::Duration kChecksSlotsEvery = 5s;
+constexpr Duration kBeatEvery = 200ms;
+constexpr Duration kCommandsPatience = 50ms;
+constexpr Duration kConnectsAgainAfter = 1s;
+constexpr Duration kChecksSlotsEvery = 5s;
 constexpr std::size_t kIsBehindAtBytes = std::size_t{512} << 10;  // It then compares nothing.
 // `finish` needs a source without writes for so long, and waits so long for that.
-constexpr time::Duration kQuietFor = 500ms;
-constexpr time::Duration kQuietWithin = 3s;
-constexpr time::Duration kFinishIsGoneAfter = 3s;
+constexpr Duration kQuietFor = 500ms;
+constexpr Duration kQuietWithin = 3s;
+constexpr Duration kFinishIsGoneAfter = 3s;
 
-constexpr time::Duration kAcknowledgesEvery = 100ms;
+constexpr Duration kAcknowledgesEvery = 100ms;
 constexpr std::size_t kProbesMax = 3000;  // One for each beat, so ten minutes of lag.
 
 // The commands of one shard.
@@ -39,7 +34,7 @@ struct Replication {
 
 // How far the shards had come at a moment.
 struct Probe {
-    time::MonoTime at;
+    MonoTime at;
     std::vector<std::uint64_t> offsets;
 };
 
@@ -53,7 +48,7 @@ struct Connections {
 
 // A master sends no commands before the first ACK. It also hangs up on a silent replica, and the
 // copy of another shard may take long.
-Task<void> acknowledge(world::World& world, Replication& replica) {
+Task<void> acknowledge(World& world, Replication& replica) {
     for (;; co_await world.sleep_for(kAcknowledgesEvery)) {
         const Words ack{"REPLCONF", "ACK", std::to_string(replica.applied)};
         if (!co_await replica.link.send(std::vector(1, ack))) {
@@ -70,9 +65,9 @@ Task<Result<void>> check_children_are_empty(const Keyspace& into) {
         const Keyspace child = into.other(each.name);
         if (!CO_TRY(co_await child.copies().is_empty())) {
             co_return fail(Errc::kInvalid,
-                           fmt::format("the child '{}' has keys, so '{}' would not equal its "
-                                       "source; drop that child, and create it after the import",
-                                       each.name, into.name()));
+                           "the child '{}' has keys, so '{}' would not equal its "
+                           "source; drop that child, and create it after the import",
+                           each.name, into.name());
         }
     }
     co_return Result<void>();
@@ -95,9 +90,9 @@ private:
     void take_request(const Bytes& note);
     Task<Result<void>> connect_and_follow();
     Task<Result<void>> synchronize(Connections& to);
-    std::unexpected<base::Error> start_over(const Master& shard, ByteView why);
-    Task<Result<std::size_t>> receive_some(Connections& to, time::Duration patience);
-    Task<Result<std::size_t>> apply_some(Connections& to, time::Duration patience);
+    std::unexpected<Error> start_over(const Master& shard, ByteView why);
+    Task<Result<std::size_t>> receive_some(Connections& to, Duration patience);
+    Task<Result<std::size_t>> apply_some(Connections& to, Duration patience);
     Task<Result<void>> apply(wire::RespArguments words, const Master& from, Place& place);
     Task<Result<void>> measure_lag(Connections& to);
     [[nodiscard]] bool has_applied(const std::vector<std::uint64_t>& offsets) const;
@@ -107,7 +102,7 @@ private:
     void tell_stage(const Connections& to);
 
     const Import& import_;
-    world::World& world_;
+    World& world_;
     Server server_;
     Masters masters_;  // As of the last connection.
     std::size_t attempts_ = 0;
@@ -118,11 +113,11 @@ private:
     bool has_ended_ = false;
     std::optional<Bytes> request_;  // Of `finish`; unset until its note has been read.
     Bytes request_note_;
-    time::MonoTime requested_at_;  // When that note has last changed.
-    std::optional<base::Error> fenced_;
-    time::MonoTime written_at_;  // When the source's last write has arrived.
-    time::MonoTime probed_at_;
-    time::MonoTime current_at_ = world_.mono_now();  // The keyspace has all writes up to then.
+    MonoTime requested_at_;  // When that note has last changed.
+    std::optional<Error> fenced_;
+    MonoTime written_at_;  // When the source's last write has arrived.
+    MonoTime probed_at_;
+    MonoTime current_at_ = world_.mono_now();  // The keyspace has all writes up to then.
     LagTeller lag_;
 };
 
@@ -208,7 +203,7 @@ Task<Result<void>> Follower::connect_and_follow() {
     Connections to{.source = std::move(source),
                    .acknowledgements = world::Scope(world_.scheduler())};
     CO_TRY(co_await synchronize(to));
-    for (time::MonoTime checked_at = world_.mono_now(); !fenced_;) {
+    for (MonoTime checked_at = world_.mono_now(); !fenced_;) {
         // No command tells of an empty slot that moves to a master which is not followed.
         if (world_.mono_now() > checked_at + kChecksSlotsEvery) {
             CO_TRY(co_await to.source.check_unchanged(world_));
@@ -277,17 +272,17 @@ Task<Result<void>> Follower::synchronize(Connections& to) {
 }
 
 // A keyspace can only be emptied as a whole. The error makes run() connect again.
-std::unexpected<base::Error> Follower::start_over(const Master& shard, ByteView why) {
+std::unexpected<Error> Follower::start_over(const Master& shard, ByteView why) {
     note_.places = {};
     note_.stage = Stage::kLoads;
     has_connected_ = true;
-    return fail(Errc::kRetry, fmt::format("the shard at {} {}, so all shards must be copied again",
-                                          shard.server.endpoint, why));
+    return fail(Errc::kRetry, "the shard at {} {}, so all shards must be copied again",
+                shard.server.endpoint, why);
 }
 
 // Takes a turn's bytes from each shard, and returns their number. With several shards, the note
 // says where the turn ends before any of its steps is written.
-Task<Result<std::size_t>> Follower::receive_some(Connections& to, time::Duration patience) {
+Task<Result<std::size_t>> Follower::receive_some(Connections& to, Duration patience) {
     const bool repeats =
         std::ranges::any_of(note_.places, [](const Place& each) { return each.turn_end > 0; });
     std::size_t count = 0;
@@ -311,7 +306,7 @@ Task<Result<std::size_t>> Follower::receive_some(Connections& to, time::Duration
 }
 
 // Returns how many bytes have come.
-Task<Result<std::size_t>> Follower::apply_some(Connections& to, time::Duration patience) {
+Task<Result<std::size_t>> Follower::apply_some(Connections& to, Duration patience) {
     const std::size_t bytes = CO_TRY(co_await receive_some(to, patience));
     std::vector<Place> places = note_.places;
     using Found = wire::RespRequestDecoder::Found;
@@ -404,7 +399,7 @@ Task<Result<void>> Follower::catch_up(Connections& to) {
 // Returns false if the source does not come to rest. Keys may go on expiring there.
 Task<Result<bool>> Follower::become_equal(Connections& to) {
     CO_TRY(co_await catch_up(to));
-    time::MonoTime due = world_.mono_now() + kQuietWithin;
+    MonoTime due = world_.mono_now() + kQuietWithin;
     for (bool is_first = true; world_.mono_now() < due; is_first = false) {
         const bool is_quiet = world_.mono_now() >= written_at_ + kQuietFor;
         CO_TRY(co_await catch_up(to));
@@ -412,7 +407,7 @@ Task<Result<bool>> Follower::become_equal(Connections& to) {
             comparison_.open() == 0) {
             co_return true;
         }
-        const time::MonoTime began = world_.mono_now();
+        const MonoTime began = world_.mono_now();
         const bool sweeps = !comparison_.has_swept();
         CO_TRY(co_await comparison_.sweep_on(to.source));
         CO_TRY(co_await comparison_.compare_rest(to.source, note_.places));

@@ -1,10 +1,6 @@
 // The imports that copy once.
 #include "migrate/import.h"
 
-#include <set>
-#include <utility>
-
-#include "base/format.h"
 #include "migrate/load.h"
 #include "migrate/replica.h"
 
@@ -90,7 +86,7 @@ Task<Result<Words>> load_shard(const Import& import, Shards& shards, std::size_t
 }
 
 Task<Result<Words>> load_server(const Import& import, const Server& server, Load& load) {
-    world::World& world = import.into.world();
+    World& world = import.into.world();
     Shards shards = CO_TRY(co_await Shards::open(world, server, load.note().database));
     CO_TRY(check_source(import, shards));
     std::set<Bytes> libraries;

@@ -2,9 +2,6 @@
 // (docs/decisions/0046-moving.md). The keyspace is closed to clients until all is there.
 #pragma once
 
-#include <functional>
-#include <optional>
-
 #include "migrate/keyspace.h"
 #include "migrate/report.h"
 

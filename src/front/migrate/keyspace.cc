@@ -1,8 +1,5 @@
 #include "migrate/keyspace.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
 
@@ -35,15 +32,14 @@ Task<Result<std::vector<Keyspace::Child>>> Keyspace::children() const {
     co_return found;
 }
 
-Task<Result<time::Hlc>> Keyspace::read(const Words& keys, const Sink& sink) const {
+Task<Result<Hlc>> Keyspace::read(const Words& keys, const Sink& sink) const {
     service::CopyPage page;
     for (std::span<const Bytes> left = keys; !left.empty();) {
         const auto asked = left.first(std::min(left.size(), service::kNamedKeysMax));
         const service::NamedKeys named{{asked.begin(), asked.end()}, page.cursor};
         page = CO_TRY(co_await copies_.read(named));
         if (page.changes.empty() || page.changes.size() > asked.size()) {
-            co_return base::fail(Errc::kCorrupt,
-                                 "the node answers with other keys than were named");
+            co_return fail(Errc::kCorrupt, "the node answers with other keys than were named");
         }
         for (const model::Change& change : page.changes) {
             CO_TRY(sink(change));
@@ -73,7 +69,7 @@ Task<Result<void>> Keyspace::add_libraries(const Words& codes) const {
     const auto found = std::ranges::find_if(
         cluster.nodes, [](const admin::NodeInfo& node) { return node.up && !node.resp.empty(); });
     if (found == cluster.nodes.end()) {
-        co_return base::fail(Errc::kInvalid, "functions need a node with a port for RESP");
+        co_return fail(Errc::kInvalid, "functions need a node with a port for RESP");
     }
     Server server = node_;
     const bool has_tls = node_.endpoint.starts_with(admin::kTlsScheme);
@@ -85,8 +81,8 @@ Task<Result<void>> Keyspace::add_libraries(const Words& codes) const {
             continue;
         }
         if (const Result<Words> said = co_await link.ask({"FUNCTION", "LOAD", code}); !said) {
-            co_return base::fail(said.error().code,
-                                 "a library of functions cannot be loaded: " + said.error().detail);
+            co_return fail(said.error().code,
+                           "a library of functions cannot be loaded: " + said.error().detail);
         }
     }
     co_return Result<void>();

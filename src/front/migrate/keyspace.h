@@ -1,10 +1,6 @@
 // A keyspace of DistKV that keys move into or out of, as its nodes show it over HTTP.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-
 #include "admin/calls.h"
 #include "migrate/link.h"
 #include "model/mode.h"
@@ -20,7 +16,7 @@ public:
           name_(name),
           copies_(calls_.copies(std::move(name))) {}
 
-    [[nodiscard]] world::World& world() const { return calls_.world(); }
+    [[nodiscard]] World& world() const { return calls_.world(); }
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const admin::CopiesClient& copies() const { return copies_; }
 
@@ -47,7 +43,7 @@ public:
     // Gives the pieces of each key in order; a missing key is one change without a type. Returns a
     // stamp after the reads.
     using Sink = std::function<Result<void>(const model::Change&)>;
-    Task<Result<time::Hlc>> read(const Words& keys, const Sink& sink) const;
+    Task<Result<Hlc>> read(const Words& keys, const Sink& sink) const;
     Task<Result<std::optional<Bytes>>> note(std::string name) const;
 
     // Libraries belong to the cluster. So this refuses to replace one that has other code.

@@ -1,23 +1,15 @@
 #include "migrate/link.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/digits.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "wire/resp.h"
 #include "world/deadline.h"
 
 namespace distkv::migrate {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kConnectsWithin = 10s;
-constexpr time::Duration kSilenceMax = 60s;  // Redis gives a replica a sign of life every 10 s.
+constexpr Duration kConnectsWithin = 10s;
+constexpr Duration kSilenceMax = 60s;  // Redis gives a replica a sign of life every 10 s.
 constexpr std::size_t kReceivedBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kWholeReplyBytesMax = std::size_t{32} << 20;
 
@@ -30,7 +22,7 @@ bool says_not_now(ByteView error) {
 
 }  // namespace
 
-Task<Result<Link>> Link::open(world::World& world, Server server) {
+Task<Result<Link>> Link::open(World& world, Server server) {
     auto stream =
         co_await world::with_deadline(world.scheduler(), world.mono_now() + kConnectsWithin,
                                       world.streams().connect(server.endpoint));
@@ -48,8 +40,8 @@ Task<Result<Link>> Link::open(world::World& world, Server server) {
         if (const Result<Words> said = co_await link.ask(std::move(words)); !said) {
             co_return may_pass(said.error())
                 ? std::unexpected(said.error())
-                : fail(Errc::kInvalid, fmt::format("{} refuses the user '{}' or its password",
-                                                   server.endpoint, server.user));
+                : fail(Errc::kInvalid, "{} refuses the user '{}' or its password", server.endpoint,
+                       server.user);
         }
     }
     co_return link;
@@ -129,8 +121,8 @@ Task<Result<Bytes>> Link::some(std::size_t bytes_max) {
     co_return take(bytes_max);
 }
 
-Task<Result<Bytes>> Link::poll(time::Duration patience) {
-    const time::MonoTime due = world_->mono_now() + patience;
+Task<Result<Bytes>> Link::poll(Duration patience) {
+    const MonoTime due = world_->mono_now() + patience;
     for (bool waits = true; waits && !broken_ && buffer_.size() < kReceivedBytesMax;) {
         const auto received = co_await world::with_deadline(world_->scheduler(), due, receive());
         waits = received && world_->mono_now() < due;

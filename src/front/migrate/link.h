@@ -2,11 +2,6 @@
 // since an RDB or a DUMP may be larger than memory.
 #pragma once
 
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "wire/receive_buffer.h"
 #include "world/world.h"
 
@@ -21,14 +16,14 @@ struct Server {
 };
 
 // Whether it may help to connect again.
-inline bool may_pass(const base::Error& error) {
+inline bool may_pass(const Error& error) {
     return error.code == Errc::kRetry || error.code == Errc::kUnknown;
 }
 
 // An error reply is kInvalid, or kRetry if it says "not now". After others the link is of no use.
 class Link {
 public:
-    static Task<Result<Link>> open(world::World& world, Server server);
+    static Task<Result<Link>> open(World& world, Server server);
 
     Task<Result<void>> send(std::vector<Words> commands);
     // Returns the strings and numbers of the next reply, however they are nested. Null is "".
@@ -41,23 +36,23 @@ public:
     // Returns at least one byte.
     Task<Result<Bytes>> some(std::size_t bytes_max);
     // Gathers what comes within `patience`, up to 1 MiB. That may be nothing.
-    Task<Result<Bytes>> poll(time::Duration patience);
+    Task<Result<Bytes>> poll(Duration patience);
     void put_back(ByteView bytes);
 
 private:
-    Link(world::World& world, std::string name, std::unique_ptr<world::Stream> stream)
+    Link(World& world, std::string name, std::unique_ptr<world::Stream> stream)
         : world_(&world), name_(std::move(name)), stream_(std::move(stream)) {}
 
     Task<Result<void>> receive();
     Task<Result<void>> await_more();
     Bytes take(std::size_t bytes_max);
 
-    world::World* world_;
+    World* world_;
     std::string name_;
     std::unique_ptr<world::Stream> stream_;
     wire::ReceiveBuffer buffer_;
-    std::optional<base::Error> broken_;
-    time::MonoTime heard_;
+    std::optional<Error> broken_;
+    MonoTime heard_;
 };
 
 }  // namespace distkv::migrate

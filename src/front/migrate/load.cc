@@ -1,31 +1,26 @@
 #include "migrate/load.h"
 
-#include <utility>
-
-#include "base/format.h"
 #include "commands/copies/pieces.h"
 
 namespace distkv::migrate {
 
-using base::fail;
 using commands::Fill;
 
 namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
-constexpr time::Duration kLookForBeatsEvery = std::chrono::milliseconds(100);
+constexpr Duration kLookForBeatsEvery = std::chrono::milliseconds(100);
 
-std::unexpected<base::Error> not_empty(const Keyspace& into) {
-    return fail(
-        Errc::kInvalid,
-        fmt::format("keyspace '{}' has keys; import into one that is empty or new", into.name()));
+std::unexpected<Error> not_empty(const Keyspace& into) {
+    return fail(Errc::kInvalid, "keyspace '{}' has keys; import into one that is empty or new",
+                into.name());
 }
 
-std::unexpected<base::Error> may_evict(const Keyspace& into) {
+std::unexpected<Error> may_evict(const Keyspace& into) {
     return fail(Errc::kInvalid,
-                fmt::format("keyspace '{0}' may evict what is imported; until the import has "
-                            "ended: distkv keyspace set {0} maxmemory-policy=noeviction",
-                            into.name()));
+                "keyspace '{0}' may evict what is imported; until the import has "
+                "ended: distkv keyspace set {0} maxmemory-policy=noeviction",
+                into.name());
 }
 
 // Steps that each fit the limits of a request may exceed them together. No step runs twice.
@@ -46,12 +41,11 @@ Task<Result<void>> fill_in_halves(const Keyspace& into, Fill batch) {
 
 Result<void> leave_out(const Import& import, std::uint64_t database, Imported& counts) {
     ++counts.elsewhere;
-    return import.database
-               ? Result<void>()
-               : fail(Errc::kInvalid,
-                      fmt::format("the source has keys in database {}. A keyspace takes one "
+    return import.database ? Result<void>()
+                           : fail(Errc::kInvalid,
+                                  "the source has keys in database {}. A keyspace takes one "
                                   "database: choose with --db, and import each on its own",
-                                  database));
+                                  database);
 }
 
 Result<void> check_source(const Import& import, const Shards& source) {
@@ -127,9 +121,9 @@ Task<Result<void>> Load::check_ended(Note left) const {
         due = into.world().mono_now() + kImportIsGoneAfter;
         if (++changes == 2) {
             co_return fail(Errc::kInvalid,
-                           fmt::format("another import runs into '{}'; stop it first, or choose "
-                                       "another keyspace",
-                                       into.name()));
+                           "another import runs into '{}'; stop it first, or choose "
+                           "another keyspace",
+                           into.name());
         }
     }
     co_return Result<void>();
@@ -242,9 +236,8 @@ Task<Result<void>> Load::check_not_replaced() {
     const std::optional<Note> now = CO_TRY(co_await read_note(import_.into));
     is_replaced_ = is_replaced_ || (now && now->generation > note_.generation);
     if (is_replaced_) {
-        co_return fail(Errc::kInvalid,
-                       fmt::format("another import has taken over '{}', so this one ends",
-                                   import_.into.name()));
+        co_return fail(Errc::kInvalid, "another import has taken over '{}', so this one ends",
+                       import_.into.name());
     }
     co_return Result<void>();
 }
@@ -270,14 +263,14 @@ Task<Result<void>> Load::open_keyspace() {
     CO_TRY(co_await write_note(import_.into, note_));
     if (const Result<void> opened = co_await import_.into.set_access("readwrite"); !opened) {
         co_return fail(Errc::kInvalid,
-                       fmt::format("all is imported, but the keyspace may still be closed ({}); "
-                                   "run `distkv keyspace set {} access=readwrite`",
-                                   opened.error().detail, import_.into.name()));
+                       "all is imported, but the keyspace may still be closed ({}); "
+                       "run `distkv keyspace set {} access=readwrite`",
+                       opened.error().detail, import_.into.name());
     }
     co_return Result<void>();
 }
 
-std::unexpected<base::Error> Load::as_stop(base::Error error) const {
+std::unexpected<Error> Load::as_stop(Error error) const {
     if (error.detail.starts_with("CROSSPREFIX")) {
         error.detail = fmt::format(
             "the source has a key with the prefix of a child of '{}', and an import cannot fill "

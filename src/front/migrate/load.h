@@ -42,7 +42,7 @@ public:
     Task<Result<void>> check_not_replaced();
     Task<Result<void>> open_keyspace();
     // Adds to an error what has become of the keyspace.
-    [[nodiscard]] std::unexpected<base::Error> as_stop(base::Error error) const;
+    [[nodiscard]] std::unexpected<Error> as_stop(Error error) const;
 
     Note& note() { return note_; }
     Imported& counts() { return counts_; }

@@ -1,10 +1,6 @@
 #include "migrate/note.h"
 
-#include <utility>
-
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 
 namespace distkv::migrate {
 
@@ -36,11 +32,11 @@ namespace {
 
 constexpr const char* kImportNote = "import";
 constexpr std::uint64_t kLagIsToldFromMs = 5000;
-constexpr time::Duration kLagIsToldEvery = std::chrono::seconds(10);
+constexpr Duration kLagIsToldEvery = std::chrono::seconds(10);
 
 }  // namespace
 
-void LagTeller::tell(const Note& note, time::MonoTime now, const Report& report) {
+void LagTeller::tell(const Note& note, MonoTime now, const Report& report) {
     const bool is_behind = note.stage != Note::Stage::kLoads && note.lag_ms >= kLagIsToldFromMs;
     if (is_behind && (!told_at_ || now >= *told_at_ + kLagIsToldEvery)) {
         told_at_ = now;

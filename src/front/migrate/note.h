@@ -1,8 +1,6 @@
 // What an import keeps in its keyspace: where a later run can go on, and what `finish` must know.
 #pragma once
 
-#include <optional>
-
 #include "migrate/keyspace.h"
 #include "migrate/report.h"
 
@@ -23,7 +21,7 @@ struct Place {
 };
 
 // An import that follows counts as dead when its note has not changed for this long.
-inline constexpr time::Duration kImportIsGoneAfter = std::chrono::seconds(10);
+inline constexpr Duration kImportIsGoneAfter = std::chrono::seconds(10);
 
 struct Note {
     enum class Stage : std::uint8_t { kLoads, kCompares, kIsReady, kHasStopped, kIsDone };
@@ -49,10 +47,10 @@ struct Note {
 // Says now and then that an import is far behind, and when that has ended.
 class LagTeller {
 public:
-    void tell(const Note& note, time::MonoTime now, const Report& report);
+    void tell(const Note& note, MonoTime now, const Report& report);
 
 private:
-    std::optional<time::MonoTime> told_at_;
+    std::optional<MonoTime> told_at_;
 };
 
 Bytes encode(const Note& note);

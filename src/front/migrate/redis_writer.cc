@@ -1,6 +1,5 @@
 #include "migrate/redis_writer.h"
 
-#include "base/format.h"
 #include "base/overloaded.h"
 #include "commands/copies/shown.h"
 #include "commands/words.h"

@@ -1,9 +1,6 @@
 // Says changes as commands of Redis 7, in RESP. It is pure.
 #pragma once
 
-#include <map>
-#include <utility>
-
 #include "commands/copies/stream_parts.h"
 #include "crdt/field.h"
 #include "migrate/link.h"

@@ -1,7 +1,5 @@
 #include "migrate/replica.h"
 
-#include <utility>
-
 #include "base/digits.h"
 
 namespace distkv::migrate {
@@ -33,13 +31,13 @@ Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from) {
         co_return SyncAnswer{.place = std::move(from)};
     }
     if (words[0] == "+FULLRESYNC" && words.back() == "-1") {
-        co_return base::fail(Errc::kInvalid,
-                             "the source is a replica that has joined its master by SYNC, so it "
-                             "has no offset; follow its master");
+        co_return fail(Errc::kInvalid,
+                       "the source is a replica that has joined its master by SYNC, so it "
+                       "has no offset; follow its master");
     }
     const auto offset = base::to_number<std::uint64_t>(words.back());
     if (words.size() != 3 || words[0] != "+FULLRESYNC" || !offset) {
-        co_return base::fail(Errc::kCorrupt, "the source does not answer PSYNC as Redis does");
+        co_return fail(Errc::kCorrupt, "the source does not answer PSYNC as Redis does");
     }
     co_return SyncAnswer{.sends_rdb = true, .place = {words[1], *offset}};
 }

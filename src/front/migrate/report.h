@@ -1,9 +1,7 @@
 // How an import or an export tells a person what it does.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <string>
+#include "base/prelude.h"
 
 namespace distkv::migrate {
 

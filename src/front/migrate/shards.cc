@@ -1,18 +1,11 @@
 #include "migrate/shards.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-
 #include "admin/http_call.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/words.h"
 #include "model/slot.h"
 
 namespace distkv::migrate {
-
-using base::fail;
 
 namespace {
 
@@ -21,7 +14,7 @@ constexpr std::size_t kAddressColumn = 1;
 constexpr std::size_t kEpochColumn = 6;
 constexpr std::size_t kFirstSlotsColumn = 8;
 
-std::unexpected<base::Error> resharded(const std::string& sign) {
+std::unexpected<Error> resharded(const std::string& sign) {
     return fail(Errc::kInvalid,
                 sign + ". An import cannot follow a resharding; let that end first");
 }
@@ -88,7 +81,7 @@ Result<Masters> masters_in(ByteView nodes, const Server& asked) {
     for (std::size_t slot = 0; slot < model::kSlots; ++slot) {
         const auto has_it = [slot](const Master& each) { return each.slots[slot]; };
         if (std::ranges::count_if(masters, has_it) != 1) {
-            return fail(Errc::kRetry, fmt::format("slot {} of the source needs one master", slot));
+            return fail(Errc::kRetry, "slot {} of the source needs one master", slot);
         }
         if (std::ranges::none_of(sorted, has_it)) {
             sorted.push_back(*std::ranges::find_if(masters, has_it));
@@ -104,7 +97,7 @@ Result<void> check_same_slots(const Masters& before, const Masters& now) {
 }
 
 // Each master is asked too: only it tells of its migrating slots, and `any` may be out of date.
-Task<Result<Shards>> Shards::open(world::World& world, Server any, std::uint64_t database) {
+Task<Result<Shards>> Shards::open(World& world, Server any, std::uint64_t database) {
     Shards shards;
     Source first = CO_TRY(co_await Source::open(world, any, database));
     if (!first.facts().is_shard) {
@@ -163,7 +156,7 @@ Task<Result<Words>> Shards::libraries() {
     co_return Words(all.begin(), all.end());
 }
 
-Task<Result<void>> Shards::check_unchanged(world::World& world) const {
+Task<Result<void>> Shards::check_unchanged(World& world) const {
     if (!sources[0].facts().is_shard) {
         co_return Result<void>();
     }

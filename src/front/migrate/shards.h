@@ -26,7 +26,7 @@ Result<void> check_same_slots(const Masters& before, const Masters& now);
 
 struct Shards {
     // `any` may be any node of a cluster. kRetry: its masters disagree on who has which slots.
-    static Task<Result<Shards>> open(world::World& world, Server any, std::uint64_t database);
+    static Task<Result<Shards>> open(World& world, Server any, std::uint64_t database);
 
     [[nodiscard]] std::size_t size() const { return masters.size(); }
     [[nodiscard]] std::size_t index_of(ByteView key) const;
@@ -35,7 +35,7 @@ struct Shards {
     Task<Result<std::vector<std::uint64_t>>> offsets();
     Task<Result<Words>> libraries();  // Those of any shard, each once.
     // Asks a cluster again. kInvalid: slots have moved. kRetry: a shard has another master.
-    Task<Result<void>> check_unchanged(world::World& world) const;
+    Task<Result<void>> check_unchanged(World& world) const;
 
     Masters masters;
     std::vector<Source> sources;  // One for each master.

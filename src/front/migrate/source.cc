@@ -1,7 +1,6 @@
 #include "migrate/source.h"
 
 #include <ranges>
-#include <utility>
 
 #include "base/digits.h"
 #include "migrate/rdb/reader.h"
@@ -13,8 +12,8 @@ namespace {
 constexpr std::size_t kDumpChunkBytes = std::size_t{256} << 10;
 constexpr std::uint64_t kFirstWithAbsoluteTimes = 7;
 
-std::unexpected<base::Error> odd_reply(const std::string& command) {
-    return base::fail(Errc::kCorrupt, "the source does not answer " + command + " as Redis does");
+std::unexpected<Error> odd_reply(const std::string& command) {
+    return fail(Errc::kCorrupt, "the source does not answer " + command + " as Redis does");
 }
 
 std::optional<std::uint64_t> number_after(ByteView text, ByteView name) {
@@ -65,7 +64,7 @@ Words split_at(ByteView text, char separator) {
     return words;
 }
 
-Task<Result<Source>> Source::open(world::World& world, Server server, std::uint64_t database) {
+Task<Result<Source>> Source::open(World& world, Server server, std::uint64_t database) {
     Source source(CO_TRY(co_await Link::open(world, std::move(server))));
     const Words info = CO_TRY(co_await source.link_.ask({"INFO"}));
     source.facts_ = facts_in(info.empty() ? ByteView() : info.front());

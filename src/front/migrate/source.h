@@ -1,9 +1,6 @@
 // Asks one database of a Redis or a Valkey, as any client could.
 #pragma once
 
-#include <functional>
-#include <map>
-
 #include "migrate/link.h"
 #include "model/journal.h"
 
@@ -26,7 +23,7 @@ class Source {
 public:
     using Sink = std::function<Task<Result<void>>(model::Change)>;
 
-    static Task<Result<Source>> open(world::World& world, Server server, std::uint64_t database);
+    static Task<Result<Source>> open(World& world, Server server, std::uint64_t database);
 
     [[nodiscard]] const SourceFacts& facts() const { return facts_; }  // As of open().
     // Returns how far the commands for replicas have come.

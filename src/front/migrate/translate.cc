@@ -1,10 +1,6 @@
 #include "migrate/translate.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/copies/fill.h"
 #include "commands/copies/pieces.h"
 #include "commands/words.h"

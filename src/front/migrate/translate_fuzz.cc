@@ -1,9 +1,6 @@
 // Whatever a source sends is translated or refused, without a crash. So is any note.
 #include "migrate/translate.h"
 
-#include <cstddef>
-#include <cstdint>
-
 #include "migrate/note.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

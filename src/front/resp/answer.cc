@@ -1,11 +1,5 @@
 #include "resp/answer.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/words.h"
 #include "consistency/need.h"
@@ -22,11 +16,11 @@ namespace {
 
 // Returns the latest write that the client can know of by that answer. A key's version implies all
 // that its writer knew. A missing key has no version for its removal, so `at` counts.
-time::Hlc told_by(const OpReply& answer, time::Hlc at, time::Hlc transacted) {
+Hlc told_by(const OpReply& answer, Hlc at, Hlc transacted) {
     return answer.version == model::Version{} ? at : std::max(answer.version.hlc, transacted);
 }
 
-void remember(Connection& client, time::Hlc told, bool writes) {
+void remember(Connection& client, Hlc told, bool writes) {
     if (writes || !MUTANT(resp_sessions_forget_reads)) {
         client.seen = std::max(client.seen, told);
     }
@@ -70,9 +64,9 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
 
 // Returns the error when some of several independent operations failed. If part of a write may have
 // happened, its outcome is unknown: a client that retries must know that it may apply twice.
-base::Error failure_of(std::span<const Result<Done>> results, bool writes) {
-    const base::Error* first = nullptr;
-    const base::Error* unknown = nullptr;
+Error failure_of(std::span<const Result<Done>> results, bool writes) {
+    const Error* first = nullptr;
+    const Error* unknown = nullptr;
     std::size_t done = 0;
     for (const Result<Done>& each : results) {
         if (each) {
@@ -103,7 +97,7 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
     }
     std::vector<OpReply> answers;
     answers.reserve(results.size());
-    time::Hlc at;
+    Hlc at;
     for (Result<Done>& each : results) {
         at = std::max(at, each->at);
         remember(turn.client, writes ? each->at : told_by(each->reply, each->at, each->transacted),
@@ -134,7 +128,7 @@ Result<void> make_plan(const Turn& turn, Plan& plan) {
     return {};
 }
 
-void learn(Connection& client, const model::Action& action, model::SlotId slot, const Done& done) {
+void learn(Connection& client, const model::Action& action, SlotId slot, const Done& done) {
     const bool writes = model::writes(action);
     if (tells_nothing(action)) {
         client.written.add(slot, done.at);
@@ -183,7 +177,7 @@ model::Level level_of(const Connection& client) {
                                                                 : model::Level::kStrong);
 }
 
-Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
+Result<KeyspaceId> keyspace_of(const Turn& turn) {
     if (!turn.client.keyspace) {
         if (turn.client.choice == Connection::Choice::kRefused) {
             return commands::refuse(
@@ -204,7 +198,7 @@ Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     return turn.client.keyspace->id;
 }
 
-Result<model::KeyspaceId> use_keyspace(const Turn& turn) {
+Result<KeyspaceId> use_keyspace(const Turn& turn) {
     // A library sends its SELECT only when it connects. By now the database may exist.
     if (turn.client.choice == Connection::Choice::kRefused) {
         turn.client.closing = true;
@@ -217,7 +211,7 @@ Result<model::KeyspaceId> use_keyspace(const Turn& turn) {
 Result<model::Context> context_of(const Turn& turn) {
     Connection& client = turn.client;
     const ByteView name = client.name.empty() ? client.peer : client.name;
-    const model::KeyspaceId keyspace = TRY(use_keyspace(turn));
+    const KeyspaceId keyspace = TRY(use_keyspace(turn));
     client.at_stake.seen = client.session();
     model::Context context{
         .keyspace = keyspace,
@@ -271,7 +265,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
         (!consistency::need_of({.level = level}).needs_home() && !plan.writes())) {
         return std::nullopt;
     }
-    const model::SlotId slot = model::slot_of(plan.ops.front().key);
+    const SlotId slot = model::slot_of(plan.ops.front().key);
     for (const model::Op& op : std::span(plan.ops).subspan(1)) {
         if (model::slot_of(op.key) != slot) {
             return std::nullopt;
@@ -284,7 +278,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     return fmt::format("MOVED {} {}:{}", to_string(slot), leader->host, leader->port);
 }
 
-bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot) {
+bool answer_plain_get(Turn& turn, ByteView key, SlotId slot) {
     Connection& client = turn.client;
     if (client.tracked || client.outer != nullptr || (!client.keyspace && !keyspace_of(turn)) ||
         client.keyspace->is_view) {
@@ -333,7 +327,7 @@ Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
         say_results(turn, plan, std::move(results), writes);
         co_return;
     }
-    const model::KeyspaceId keyspace = context.keyspace;
+    const KeyspaceId keyspace = context.keyspace;
     std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
     std::vector<model::Op> sent = writes ? std::move(plan.ops) : plan.ops;  // A miss needs its key.

@@ -2,10 +2,6 @@
 // replies.
 #pragma once
 
-#include <optional>
-#include <span>
-#include <string>
-
 #include "resp/command.h"
 
 namespace distkv::resp {
@@ -17,9 +13,9 @@ Result<void> make_plan(const Turn& turn, Plan& plan);
 bool is_keyless(const model::Op& op);
 
 // Returns the client's keyspace; fails with kNotFound or kRetry like Cluster::find_keyspace().
-Result<model::KeyspaceId> keyspace_of(const Turn& turn);
+Result<KeyspaceId> keyspace_of(const Turn& turn);
 // The same for a request that is about to go there. See note_refused_select() in rights.h.
-Result<model::KeyspaceId> use_keyspace(const Turn& turn);
+Result<KeyspaceId> use_keyspace(const Turn& turn);
 
 // Returns the consistency level of the client's reads.
 model::Level level_of(const Connection& client);
@@ -32,8 +28,7 @@ Result<model::Context> context_of(const Turn& turn);
 Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops);
 
 // Adds the result of an operation to the client's session.
-void learn(Connection& client, const model::Action& action, model::SlotId slot,
-           const model::Done& done);
+void learn(Connection& client, const model::Action& action, SlotId slot, const model::Done& done);
 
 // Notes the level of a read. Counts a write if the read before it was weaker than the level of the
 // keyspace that it goes to.
@@ -49,7 +44,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan);
 
 // The short way of GET: it answers from memory, without a plan or a request. Returns false, and
 // writes nothing, if that is not enough.
-bool answer_plain_get(Turn& turn, ByteView key, model::SlotId slot);
+bool answer_plain_get(Turn& turn, ByteView key, SlotId slot);
 
 // Runs a plan outside of any pipeline. It takes the operations out of the plan.
 Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context);

@@ -1,8 +1,6 @@
 // How a connection waits in a blocking command, through CLIENT PAUSE, and for its user's rate.
 #include "commands/blocking.h"
 
-#include <algorithm>
-
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
@@ -22,7 +20,7 @@ namespace {
 constexpr std::uint64_t kForeverMs = std::uint64_t{1} << 40;  // 35 years.
 
 // A slowed pipeline goes on in batches. It loses nothing by that: the rate is saved up meanwhile.
-constexpr time::Duration kSlowedAtLeast = std::chrono::milliseconds(10);
+constexpr Duration kSlowedAtLeast = std::chrono::milliseconds(10);
 
 WaitingLines::Kind kind_of(const Command& command) {
     return command.group == "stream" ? WaitingLines::Kind::kStream
@@ -65,14 +63,14 @@ bool RespSession::must_slow_down() {
     }
     const auto wait = client_.login.take_requests(1, time::kDefaultTimeout);
     delay_ = wait ? std::optional(*wait) : std::nullopt;
-    return delay_ != time::Duration::zero();
+    return delay_ != Duration::zero();
 }
 
 // Answers the earlier commands, and waits. Returns false if the connection is to be closed: no
 // command may run behind one that was refused.
 Task<bool> RespSession::slow_down() {
-    world::World& world = service_.world();
-    const time::MonoTime due =
+    World& world = service_.world();
+    const MonoTime due =
         world.mono_now() + std::max(delay_.value_or(kSlowedAtLeast), kSlowedAtLeast);
     if (!pipeline_.is_empty() && !co_await answer_pipeline()) {
         co_return false;
@@ -99,7 +97,7 @@ Task<void> RespSession::block(Turn& turn) {
         turn.out.null_array();
         co_return;
     }
-    const time::MonoTime began = service_.world().mono_now();
+    const MonoTime began = service_.world().mono_now();
     model::Op& op = plan_.ops.front();
     std::vector<ByteView> keys = command_->keys.in(turn.words);
     std::vector<Bytes> destination;
@@ -141,7 +139,7 @@ Task<void> RespSession::block(Turn& turn) {
             }
             has_timeout_ = wait.timeout_ms > 0;
             const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
-            const time::MonoTime due = began + std::chrono::milliseconds(ms);
+            const MonoTime due = began + std::chrono::milliseconds(ms);
             if (co_await await_keys(waiter, due)) {
                 if (!has_lost_certificate(client_, stream_)) {
                     continue;
@@ -173,7 +171,7 @@ Task<Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& wait
 }
 
 // Returns true if the command is to be tried again.
-Task<bool> RespSession::await_keys(Waiters::Waiter& waiter, time::MonoTime due) {
+Task<bool> RespSession::await_keys(Waiters::Waiter& waiter, MonoTime due) {
     waiter.found_nothing();
     stopwatch_.sent(service_.world(), service_.counters());
     client_.closing = !co_await send() || leaving_ || client_.closing;

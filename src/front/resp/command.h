@@ -6,9 +6,6 @@
 //     AnswerLater   a conversation with the cluster; not inside of a transaction
 #pragma once
 
-#include <cstdint>
-#include <variant>
-
 #include "commands/table.h"
 #include "resp/connection.h"
 #include "resp/service.h"

@@ -2,8 +2,6 @@
 // One row a command, in the order of names: name, arity, flags, keys, group, since, summary, how.
 #include "resp/command_table.h"
 
-#include <algorithm>
-
 #include "resp/handlers/handlers.h"
 
 namespace distkv::resp {

@@ -1,9 +1,6 @@
 // All commands, in one table. It drives dispatch, what clients are told, and the reference page.
 #pragma once
 
-#include <span>
-#include <string>
-
 #include "resp/command.h"
 
 namespace distkv::resp {

@@ -1,8 +1,5 @@
 #include "resp/command_table.h"
 
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "commands/gate.h"

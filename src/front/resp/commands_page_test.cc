@@ -1,5 +1,4 @@
 // Checks that docs/reference/commands.md matches the command table. DISTKV_REWRITE=1 rewrites it.
-#include <algorithm>
 
 #include <gtest/gtest.h>
 

@@ -248,7 +248,7 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
     };
     for (const auto& [code, write, read] : kTable) {
         talk([&](Stage& stage, Client& client) -> Task<void> {
-            stage.cluster.fails = base::Error{code, "why"};
+            stage.cluster.fails = Error{code, "why"};
             for (const std::string line :
                  {"SET a 1", "INCR a", "DEL a b c", "MSET a 1 b 2", "MSETNX a 1", "FLUSHDB"}) {
                 EXPECT_EQ(co_await client.ask(line), "(error) " + write) << line;

@@ -1,18 +1,6 @@
 // What one client has said about itself so far.
 #pragma once
 
-#include <algorithm>
-#include <array>
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
-#include <optional>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "commands/permit.h"
 #include "commands/plan.h"
 #include "resp/mute.h"
@@ -69,7 +57,7 @@ struct Subscriptions {
     static constexpr std::size_t kBytesOfEach = 256;  // The overhead besides its name.
 
     std::array<std::set<Bytes, std::less<>>, kKinds> names;
-    model::KeyspaceId space;
+    KeyspaceId space;
     std::string keyspace;  // The one that the client had selected,
     std::string database;  // and what it called that (Connection::database).
     std::size_t bytes = 0;
@@ -98,7 +86,7 @@ struct Tracked {
 // What holds for all commands of a connection that serves one request of another protocol.
 struct OuterRequest {
     time::Budget budget;
-    time::MonoTime blocks_until;  // A blocking command times out then at the latest.
+    MonoTime blocks_until;  // A blocking command times out then at the latest.
     model::Certificate* certificate = nullptr;
     model::Explanation* explanation = nullptr;
     bool has_hung_up = false;  // Then its later blocking commands take nothing.
@@ -118,7 +106,7 @@ struct Connection {
     std::uint64_t id = 0;
     bool chooses_nodes = false;  // It picks nodes by key, and wants MOVED for a wrong one.
     std::string peer;
-    time::MonoTime since;
+    MonoTime since;
     const OuterRequest* outer = nullptr;
 
     // rights.h keeps these.
@@ -130,7 +118,7 @@ struct Connection {
     std::uint64_t rights_version = 0;  // as of this version.
     bool changes_users = false;        // It waits for its own ACL SETUSER or DELUSER.
     const Turn* blocked_in = nullptr;  // Valid while it has a waiter (waiters.h).
-    std::function<void(time::Duration silence_max)> on_login;  // Also when it logs out.
+    std::function<void(Duration silence_max)> on_login;  // Also when it logs out.
 
     wire::RespVersion version = wire::RespVersion::k2;
     Notices notices = Notices::kOff;
@@ -142,10 +130,10 @@ struct Connection {
     // What the client calls that keyspace: a number, or else its name. Notifications use this word.
     std::string database = "0";
     Choice choice = Choice::kOpen;
-    std::set<model::KeyspaceId> selected;  // Every keyspace that it has ever selected.
-    service::Consistency consistency;      // For its reads; the keyspace supplies what is not set.
-    time::Hlc seen;                        // The latest stamp that its answers have shown.
-    OwnWrites written;  // By commands whose answers show no other client's writes.
+    std::set<KeyspaceId> selected;     // Every keyspace that it has ever selected.
+    service::Consistency consistency;  // For its reads; the keyspace supplies what is not set.
+    Hlc seen;                          // The latest stamp that its answers have shown.
+    OwnWrites written;                 // By commands whose answers show no other client's writes.
     std::optional<service::Region>
         region;  // Where it is. nullopt: looked up by its address on first use.
 
@@ -154,7 +142,7 @@ struct Connection {
     // What a failover could take from it (model::Context::session). Each request renews `seen`.
     model::SessionToken at_stake;
     // No loss up to this one concerns the connection while it stays in this keyspace.
-    std::pair<std::uint64_t, model::KeyspaceId> no_loss_up_to;
+    std::pair<std::uint64_t, KeyspaceId> no_loss_up_to;
 
     model::LastMessage last_message;
 
@@ -225,7 +213,7 @@ struct Connection {
     }
 
     // The latest stamp that it has written or read: its session continues from there.
-    [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }
+    [[nodiscard]] Hlc session() const { return std::max(seen, written.latest()); }
 
     [[nodiscard]] model::SessionToken token() const {
         return {session(), at_stake.checked, at_stake.unprotected, at_stake.snapshot,

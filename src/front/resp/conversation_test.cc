@@ -57,7 +57,7 @@ Task<Client> Stage::connect() {
 
 void play(const Story& story, RespServer::Options options, Clients clients) {
     options.endpoint = "node-1:6379";
-    const auto program = [&](world::World& world) -> Task<void> {
+    const auto program = [&](World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
         RespService service(world, cluster);
         RespServer server(service, options, clients);

@@ -1,12 +1,6 @@
 // A RESP server on the simulated planet, and clients that talk to it in typed lines.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "memory_cluster/memory_cluster.h"
 #include "resp/server.h"
 #include "wire/resp/resp_reply.h"
@@ -34,7 +28,7 @@ private:
 };
 
 struct Stage {
-    world::World& world;
+    World& world;
     memory_cluster::MemoryCluster& cluster;
     RespService& service;
     RespServer& server;

@@ -1,8 +1,5 @@
 #include "resp/error_text.h"
 
-#include <algorithm>
-#include <string_view>
-
 namespace distkv::resp {
 
 namespace {
@@ -17,7 +14,7 @@ bool begins_with_code(std::string_view text) {
 
 }  // namespace
 
-std::string error_text(const base::Error& error, bool writes) {
+std::string error_text(const Error& error, bool writes) {
     switch (error.code) {
         case Errc::kInvalid:
         case Errc::kOrphaned:

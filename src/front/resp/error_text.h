@@ -12,12 +12,10 @@
 //     kCorrupt           ERR
 #pragma once
 
-#include <string>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::resp {
 
-std::string error_text(const base::Error& error, bool writes);
+std::string error_text(const Error& error, bool writes);
 
 }  // namespace distkv::resp

@@ -1,14 +1,11 @@
 #include "resp/grammar_test.h"
 
-#include <algorithm>
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <sstream>
-
-#include "base/check.h"
 
 namespace distkv::resp {
 

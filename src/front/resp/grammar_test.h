@@ -18,11 +18,6 @@
 //     shape    only the kind of the reply and the number of its items are compared
 #pragma once
 
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "base/rng.h"
 #include "wire/resp/resp_reply.h"
 

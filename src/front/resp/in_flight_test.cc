@@ -1,6 +1,4 @@
 // Large requests that find no room within limits.in_flight.
-#include <set>
-#include <span>
 
 #include <gtest/gtest.h>
 
@@ -8,8 +6,6 @@
 
 namespace distkv::resp {
 namespace {
-
-using namespace std::chrono_literals;
 
 std::string set_of_bytes(std::size_t bytes) {
     return "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$" + std::to_string(bytes) + "\r\n" +
@@ -34,7 +30,7 @@ TEST(InFlight, RequestsThatHaveHalfArrivedAreAllServed) {
     talk([](Stage& stage, Client& other) -> Task<void> {
         const std::string request = set_of_bytes(140'000);
         std::vector<Client> clients = co_await begin_requests(stage, request, 5);
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         EXPECT_EQ(co_await other.ask("PING"), "PONG");
         for (Client& client : clients) {
             co_await client.send(request.substr(100'000));
@@ -52,7 +48,7 @@ TEST(InFlight, AClientThatLeavesEndsItsTurn) {
         const std::string request = set_of_bytes(140'000);
         std::vector<Client> clients = co_await begin_requests(stage, request, 4);
         co_await clients[3].send(request.substr(100'000));
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         clients[2].hang_up();
         EXPECT_EQ(co_await clients[3].reply(), "OK");
         EXPECT_LT(stage.world.mono_now() - began, 500ms);
@@ -64,7 +60,7 @@ TEST(InFlight, ManySilentClientsHoldUpAnotherOnlyOnce) {
     talk([](Stage& stage, Client& other) -> Task<void> {
         const std::string request = set_of_bytes(140'000);
         std::vector<Client> clients = co_await begin_requests(stage, request, 5);
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         for (int i = 0; i < 3; ++i) {
             co_await other.send(request);
             EXPECT_EQ(co_await other.reply(), "OK");

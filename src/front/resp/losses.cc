@@ -1,7 +1,5 @@
 #include "resp/losses.h"
 
-#include <optional>
-
 #include "resp/answer.h"
 #include "resp/error_text.h"
 
@@ -10,7 +8,7 @@ namespace distkv::resp {
 namespace {
 
 // Returns the refusal if the connection must hear of a loss, and counts it as told.
-std::optional<base::Error> take_loss(RespService& service, Connection& client) {
+std::optional<Error> take_loss(RespService& service, Connection& client) {
     model::SessionToken session = client.token();
     const model::Losses& losses = service.cluster().losses();
     if (!client.keyspace || client.cleared() >= losses.latest) {
@@ -28,7 +26,7 @@ std::optional<base::Error> take_loss(RespService& service, Connection& client) {
 }
 
 // The cluster knows a dropped keyspace only by its id, but the connection still has its name.
-void note_if_dropped(RespService& service, Connection& client, base::Error& error) {
+void note_if_dropped(RespService& service, Connection& client, Error& error) {
     const service::Keyspace& chosen = *client.keyspace;
     const auto now = service.cluster().find_keyspace(chosen.name);
     if (now ? now->id == chosen.id : now.error().code != Errc::kNotFound) {
@@ -70,7 +68,7 @@ bool tells_loss(Turn& turn) {
     return true;
 }
 
-void note_failure(RespService& service, Connection& client, base::Error& error) {
+void note_failure(RespService& service, Connection& client, Error& error) {
     if (model::is_lost_in_failover(error)) {
         error = take_loss(service, client).value_or(error);
     } else if (error.code == Errc::kNotFound && client.keyspace) {
@@ -78,7 +76,7 @@ void note_failure(RespService& service, Connection& client, base::Error& error) 
     }
 }
 
-void say_failure(Turn& turn, base::Error error, bool writes) {
+void say_failure(Turn& turn, Error error, bool writes) {
     note_failure(turn.service, turn.client, error);
     turn.out.error(error_text(error, writes));
 }

@@ -9,8 +9,8 @@ namespace distkv::resp {
 bool tells_loss(Turn& turn);
 
 // Call it with each error of the cluster that the client will get. A LOST then counts as told.
-void note_failure(RespService& service, Connection& client, base::Error& error);
+void note_failure(RespService& service, Connection& client, Error& error);
 // The same, and answers with the error.
-void say_failure(Turn& turn, base::Error error, bool writes);
+void say_failure(Turn& turn, Error error, bool writes);
 
 }  // namespace distkv::resp

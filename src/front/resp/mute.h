@@ -1,10 +1,7 @@
 // CLIENT REPLY. Commands write their replies as always, and the session takes them back.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::resp {
 

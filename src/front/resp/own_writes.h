@@ -2,10 +2,6 @@
 // elsewhere, whose answer told the client nothing, may still be on its way.
 #pragma once
 
-#include <algorithm>
-#include <array>
-#include <cstddef>
-
 #include "model/key_name.h"
 #include "time/hlc.h"
 
@@ -13,19 +9,19 @@ namespace distkv::resp {
 
 class OwnWrites {
 public:
-    void add(model::SlotId slot, time::Hlc at) {
-        time::Hlc& last = last_[slot.value % kPlaces];
+    void add(SlotId slot, Hlc at) {
+        Hlc& last = last_[slot.value % kPlaces];
         last = std::max(last, at);
         latest_ = std::max(latest_, at);
     }
     // Slots share buckets, so a read may wait for more than it needs, but never for less.
-    [[nodiscard]] time::Hlc of(model::SlotId slot) const { return last_[slot.value % kPlaces]; }
-    [[nodiscard]] time::Hlc latest() const { return latest_; }
+    [[nodiscard]] Hlc of(SlotId slot) const { return last_[slot.value % kPlaces]; }
+    [[nodiscard]] Hlc latest() const { return latest_; }
 
 private:
     static constexpr std::size_t kPlaces = 64;
-    std::array<time::Hlc, kPlaces> last_{};
-    time::Hlc latest_;
+    std::array<Hlc, kPlaces> last_{};
+    Hlc latest_;
 };
 
 }  // namespace distkv::resp

@@ -1,7 +1,5 @@
 #include "resp/pause.h"
 
-#include <algorithm>
-
 #include "resp/answer.h"
 #include "world/deadline.h"
 
@@ -35,7 +33,7 @@ bool may_write(const Turn& turn) {
 
 }  // namespace
 
-void Pause::begin(time::Duration length, bool holds_reads) {
+void Pause::begin(Duration length, bool holds_reads) {
     until_ = world_.mono_now() + std::max(length, left());
     holds_reads_ = holds_reads_ || holds_reads;
 }
@@ -46,8 +44,8 @@ void Pause::lift() {
     lifted_.wake_all();
 }
 
-time::Duration Pause::left() {
-    const time::MonoTime now = world_.mono_now();
+Duration Pause::left() {
+    const MonoTime now = world_.mono_now();
     if (until_ && *until_ <= now) {
         lift();
     }
@@ -56,7 +54,7 @@ time::Duration Pause::left() {
 
 // Redis holds even CLIENT UNPAUSE, so that only a restart ends a pause that was set too long.
 bool Pause::holds(const Turn& turn) {
-    return left() > time::Duration::zero() &&
+    return left() > Duration::zero() &&
            (holds_reads_ ? turn.command.name != "client|unpause" : may_write(turn));
 }
 

@@ -1,9 +1,5 @@
 #include "resp/pipeline.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
@@ -23,13 +19,13 @@ constexpr std::size_t kAnsweredBytesMax = std::size_t{64} << 10;
 
 // A partition refuses a request as a whole: if one operation is wrong, if all together are too
 // large, or if one needs room that it lacks. None of them has happened then.
-bool may_succeed_alone(const model::Op& op, const base::Error& why) {
+bool may_succeed_alone(const model::Op& op, const Error& why) {
     return why.code == Errc::kInvalid || (why.code == Errc::kFull && !model::needs_room(op.action));
 }
 
 // Whether the client may repeat the write, or it may yet happen. Either way it would come after the
 // later writes of its pipeline.
-bool may_happen_later(const base::Error& why) {
+bool may_happen_later(const Error& why) {
     const std::string told = error_text(why, true);
     return told.starts_with("TRYAGAIN") || told.starts_with("UNKNOWN");
 }
@@ -45,7 +41,7 @@ void Pipeline::add(Plan& plan, const Command& command, Statistics::Calls& calls)
     bytes_ += model::bytes_of(ops_.back());
 }
 
-bool Pipeline::holds_back(model::SlotId slot) const {
+bool Pipeline::holds_back(SlotId slot) const {
     return has_wide_ || std::ranges::find(waiting_, slot, &Waiting::slot) != waiting_.end();
 }
 
@@ -156,9 +152,9 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
 // go on, since the session has been told only now.
 void Pipeline::give_up_after(std::size_t failed) {
     const bool is_lost = model::is_lost_in_failover(done_[failed].error());
-    const base::Error why =
+    const Error why =
         is_lost ? done_[failed].error()
-                : base::Error{Errc::kRetry, "an earlier write of the pipeline has not succeeded"};
+                : Error{Errc::kRetry, "an earlier write of the pipeline has not succeeded"};
     for (std::size_t i = is_lost ? said_ : failed; i < ops_.size(); ++i) {
         if (model::is_left(done_[i]) && (is_lost || model::writes(ops_[i].action))) {
             done_[i] = std::unexpected(why);

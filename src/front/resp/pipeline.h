@@ -14,11 +14,6 @@
 // them for each partition, and not all.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "resp/command.h"
 #include "resp/connection.h"
 #include "resp/service.h"
@@ -33,7 +28,7 @@ public:
     // Moves the plan's operation into the pipeline. The pipeline must not be full.
     void add(Plan& plan, const Command& command, Statistics::Calls& calls);
     // Whether the pipeline has an operation that a GET in this slot must not overtake.
-    [[nodiscard]] bool holds_back(model::SlotId slot) const;
+    [[nodiscard]] bool holds_back(SlotId slot) const;
     // For the levels with snapshots: whether all would be one request, or one snapshot.
     [[nodiscard]] bool keeps_order_with(const model::Op& op) const;
     // The buffer for the replies to commands that were answered meanwhile.
@@ -61,7 +56,7 @@ public:
 private:
     // One per operation.
     struct Waiting {
-        model::SlotId slot;
+        SlotId slot;
         commands::SayAnswers say;
         const Command* command;
         Statistics::Calls* calls;   // Of its command.

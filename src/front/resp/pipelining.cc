@@ -1,8 +1,5 @@
 // How a connection gathers its commands in a pipeline (pipeline.h), and answers them.
-#include <algorithm>
-#include <utility>
 
-#include "base/mutant.h"
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/session.h"
@@ -68,7 +65,7 @@ void RespSession::add_to_pipeline(const Turn& turn) {
 // nothing. Returns whether there was more. run() notices a broken connection by itself.
 Task<bool> RespSession::read_on() {
     may_have_more_ = false;
-    world::World& world = service_.world();
+    World& world = service_.world();
     if (!client_.login.hold_if_free(pipeline_.bytes() + decoder_.pending() + kReadBytes)) {
         co_return false;
     }
@@ -92,7 +89,7 @@ Task<bool> RespSession::answer_pipeline() {
         // A client that does not read its replies could put off a round for as long as it likes.
         auto context = client_.rights_version == rights_version
                            ? context_of(first, pipeline_.ops())
-                           : base::fail(Errc::kRetry, "the user's rights have changed meanwhile");
+                           : fail(Errc::kRetry, "the user's rights have changed meanwhile");
         co_await pipeline_.run(service_, std::move(context), client_);
         if (!awaited_.empty() && !pipeline_.needs_round()) {
             co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));

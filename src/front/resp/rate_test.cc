@@ -6,8 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using namespace std::chrono_literals;
-
 Task<Client> connect_as_tenant(Stage& stage) {
     Client client = co_await stage.connect();
     EXPECT_EQ(co_await client.ask("AUTH tenant any"), "OK");
@@ -18,7 +16,7 @@ TEST(Rate, APipelineIsSlowedAndKeepsItsOrder) {
     talk([](Stage& stage, Client& admin) -> Task<void> {
         EXPECT_EQ(co_await admin.ask("ACL SETUSER tenant on nopass ~* +@all maxrequests=10"), "OK");
         Client tenant = co_await connect_as_tenant(stage);
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         Bytes pipeline;
         for (int i = 0; i < 20; ++i) {
             pipeline += "APPEND k x\r\nGET k\r\n";
@@ -51,7 +49,7 @@ TEST(Rate, NothingRunsBehindARefusedCommand) {
         EXPECT_TRUE((co_await all[0].reply()).contains("TRYAGAIN user tenant may send 1 requests"));
         EXPECT_EQ(co_await all[0].reply(), "(error) closed");
         EXPECT_EQ(co_await admin.ask("ACL SETUSER tenant maxrequests=1000"), "OK");
-        const time::MonoTime raised = stage.world.mono_now();
+        const MonoTime raised = stage.world.mono_now();
         EXPECT_TRUE((co_await all[31].ask("EXISTS a b")).ends_with("0"));
         EXPECT_LT(stage.world.mono_now() - raised, 500ms) << "the old debt is gone";
     });

@@ -1,6 +1,4 @@
 // Runs redis-cli and redis-benchmark against the server, over real sockets.
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -12,9 +10,6 @@
 
 namespace distkv::resp {
 namespace {
-
-using world::World;
-using namespace std::chrono_literals;
 
 // Starts a server and runs the command, with "-p PORT" inserted after the program's name.
 std::string run_beside_a_server(std::vector<std::string> words) {

@@ -7,7 +7,6 @@
 // DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED set the number of commands and the seed.
 // DISTKV_COMPARE_NEWER is the path of a current redis-server or valkey-server, for NewerServer.*.
 #include <cstdlib>
-#include <deque>
 #include <filesystem>
 #include <numeric>
 
@@ -28,8 +27,6 @@ namespace {
 
 using base::Rng;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 Task<RespValue> ask(Client& client, const std::string& line) {
     co_await client.send(line + "\r\n");

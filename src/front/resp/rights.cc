@@ -1,8 +1,5 @@
 #include "resp/rights.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "resp/error_text.h"
 #include "resp/handlers/monitor.h"
 #include "resp/session.h"
@@ -16,7 +13,7 @@ using service::AuditEntry;
 namespace {
 
 // A stranger that stays silent for this long is disconnected.
-constexpr time::Duration kStrangerSilenceMax = std::chrono::seconds(10);
+constexpr Duration kStrangerSilenceMax = std::chrono::seconds(10);
 
 bool is_for_strangers(const Command& command) {
     return command.name == "auth" || command.name == "hello" || command.name == "quit" ||
@@ -33,8 +30,7 @@ bool governs_later_commands(const Command& command) {
 Result<void> log_in_by_connection(RespService& service, Connection& client) {
     if (!client.login) {
         if (client.needs_login) {
-            return base::fail(Errc::kNotFound,
-                              "Authentication required, since a login has failed.");
+            return fail(Errc::kNotFound, "Authentication required, since a login has failed.");
         }
         log_in(service, client,
                TRY(service.logins().by_connection(client.certified_name, client.peer)));
@@ -42,7 +38,7 @@ Result<void> log_in_by_connection(RespService& service, Connection& client) {
     return {};
 }
 
-Result<void> refuse_stranger(const base::Error& why) {
+Result<void> refuse_stranger(const Error& why) {
     return refuse(why.code == Errc::kNotFound ? "NOAUTH " + why.detail : error_text(why, false));
 }
 

@@ -1,7 +1,5 @@
 #include "resp/rights.h"
 
-#include <set>
-
 #include <gtest/gtest.h>
 
 #include "resp/conversation_test.h"
@@ -9,8 +7,6 @@
 
 namespace distkv::resp {
 namespace {
-
-using namespace std::chrono_literals;
 
 using TwoClients = std::function<Task<void>(Stage&, Client& admin, Client& app)>;
 
@@ -176,7 +172,7 @@ TEST(Rights, LoggingIn) {
 TEST(Rights, GuessingIsSlowAlsoInParallelAndHindersNoOtherUser) {
     with_user("~* +@all", [](Stage& stage, Client& admin, Client&) -> Task<void> {
         EXPECT_EQ(co_await admin.ask("ACL SETUSER other on >pw +@all"), "OK");
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         std::vector<Client> guessers;
         for (const char* const password : {"a", "b", "c", "d", "pw"}) {
             guessers.push_back(co_await stage.connect());
@@ -390,7 +386,7 @@ TEST(Rights, LimitsRefuseByName) {
             co_await second.send(set_larger);
             EXPECT_TRUE((co_await second.reply()).contains("the user's maxinflight"));
             second.hang_up();
-            const time::MonoTime began = stage.world.mono_now();
+            const MonoTime began = stage.world.mono_now();
             EXPECT_EQ(co_await app.reply(), "(error) closed");
             EXPECT_GT(stage.world.mono_now() - began, 25s);
             EXPECT_EQ(stage.service.users().bytes_in_flight.value(), 0U);

@@ -1,14 +1,13 @@
 #include "resp/sequences.h"
 
 #include "base/digits.h"
-#include "base/mutant.h"
 #include "commands/coordination/sequences.h"
 
 namespace distkv::resp {
 
 // Returns null if there is no room.
-Sequences::Block* Sequences::find_or_add(model::KeyspaceId keyspace, ByteView name) {
-    const time::MonoTime now = service_.world().mono_now();
+Sequences::Block* Sequences::find_or_add(KeyspaceId keyspace, ByteView name) {
+    const MonoTime now = service_.world().mono_now();
     if (now >= sweeps_from_) {
         sweeps_from_ = now + kLapsesAfter;
         std::erase_if(blocks_, [now](const auto& each) {
@@ -65,7 +64,7 @@ Task<Result<void>> Sequences::renew(Block& block, model::Context context, ByteVi
     const model::Reply reply =
         CO_TRY(co_await service_.cluster().run(std::move(context), std::move(ops), {}));
     const auto& answer = reply.answers.at(0).answer;
-    if (const auto* const refusal = std::get_if<base::Error>(&answer)) {
+    if (const auto* const refusal = std::get_if<Error>(&answer)) {
         co_return std::unexpected(*refusal);
     }
     const ByteView line = std::get<model::MaybeBytes>(answer).value();  // ":12\r\n"
@@ -77,7 +76,7 @@ Task<Result<void>> Sequences::renew(Block& block, model::Context context, ByteVi
     co_return Result<void>();
 }
 
-void Sequences::lapse_all(model::KeyspaceId keyspace) {
+void Sequences::lapse_all(KeyspaceId keyspace) {
     for (auto& [key, block] : blocks_) {
         if (key.first == keyspace) {
             block.lapses = {};

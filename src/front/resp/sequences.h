@@ -4,8 +4,6 @@
 // a failure skips numbers, and never repeats them. A sequence has one lease in flight at a time.
 #pragma once
 
-#include <map>
-
 #include "service/service.h"
 #include "world/signal.h"
 
@@ -17,18 +15,18 @@ public:
     static constexpr std::size_t kBlocksMax = 4096;  // Further sequences lease number by number.
     static constexpr std::uint64_t kBlockSizeMax = 16'384;
     // So a node hands out no number long after others have passed it, or after a FLUSHDB.
-    static constexpr time::Duration kLapsesAfter = std::chrono::seconds(1);
+    static constexpr Duration kLapsesAfter = std::chrono::seconds(1);
 
     struct Number {
         std::int64_t value = 0;
-        time::Hlc leased_at;
+        Hlc leased_at;
     };
 
     explicit Sequences(service::Service& service) : service_(service) {}
 
     // The caller sets the deadline: this may wait for the leases of others.
     Task<Result<Number>> next(model::Context context, ByteView name);
-    void lapse_all(model::KeyspaceId keyspace);
+    void lapse_all(KeyspaceId keyspace);
 
 private:
     struct Block {
@@ -37,18 +35,18 @@ private:
         Number last;
         std::uint64_t left = 0;
         std::uint64_t size = 0;
-        time::MonoTime lapses;
+        MonoTime lapses;
         std::uint64_t callers = 0;  // It stays in the map while there are some.
         bool is_leasing = false;
         world::Signal leased;
     };
 
-    Block* find_or_add(model::KeyspaceId keyspace, ByteView name);
+    Block* find_or_add(KeyspaceId keyspace, ByteView name);
     Task<Result<void>> renew(Block& block, model::Context context, ByteView name);
 
     service::Service& service_;
-    std::map<std::pair<model::KeyspaceId, Bytes>, Block> blocks_;
-    time::MonoTime sweeps_from_;
+    std::map<std::pair<KeyspaceId, Bytes>, Block> blocks_;
+    MonoTime sweeps_from_;
 };
 
 }  // namespace distkv::resp

@@ -1,5 +1,4 @@
 // ID and SEQUENCE, as a client sees them.
-#include <set>
 
 #include <gtest/gtest.h>
 
@@ -8,8 +7,6 @@
 
 namespace distkv::resp {
 namespace {
-
-using namespace std::chrono_literals;
 
 TEST(Sequences, APersonSeesNoGaps) {
     talk([](Stage& stage, Client& client) -> Task<void> {
@@ -57,7 +54,7 @@ TEST(Sequences, CallersShareALease) {
 TEST(Sequences, AnUnknownLeaseGivesNoNumber) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         EXPECT_EQ(co_await client.ask("SEQUENCE s"), "1");
-        stage.cluster.fails = base::Error{Errc::kUnknown, "silence"};
+        stage.cluster.fails = Error{Errc::kUnknown, "silence"};
         for (int i = 0; i < 2; ++i) {
             EXPECT_TRUE((co_await client.ask("SEQUENCE s")).starts_with("(error) TRYAGAIN"));
         }

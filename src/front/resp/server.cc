@@ -1,13 +1,11 @@
 #include "resp/server.h"
 
-#include <utility>
-
 #include "resp/rights.h"
 #include "resp/session.h"
 
 namespace distkv::resp {
 
-RespService::RespService(world::World& world, service::Cluster& cluster, time::Duration timeout)
+RespService::RespService(World& world, service::Cluster& cluster, Duration timeout)
     : Service(world, cluster, timeout),
       departure_(world.scheduler()),
       interpreter_([&world] { return world.mono_now(); }),

@@ -1,9 +1,6 @@
 // What the RESP connections of a reactor share: scripts, subscribers, blocked clients, statistics.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "resp/events/channels.h"
 #include "resp/events/departure.h"
 #include "resp/events/tracking.h"
@@ -25,7 +22,7 @@ class RespSession;
 struct RespSessions {
     std::map<std::uint64_t, RespSession*> by_id;
     std::set<std::uint64_t> monitors;  // Of all reactors.
-    world::World& world;
+    World& world;
     world::Tally ids = world.shared_tally("client ids");
 
     // Ids ascend in the whole node, and name their reactors.
@@ -43,8 +40,7 @@ struct RespSessions {
 
 class RespService : public service::Service {
 public:
-    RespService(world::World& world, service::Cluster& cluster,
-                time::Duration timeout = time::kDefaultTimeout);
+    RespService(World& world, service::Cluster& cluster, Duration timeout = time::kDefaultTimeout);
 
     [[nodiscard]] Departure& departure() { return departure_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }  // It only checks code.

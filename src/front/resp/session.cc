@@ -1,9 +1,5 @@
 #include "resp/session.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/limits.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/certified.h"
@@ -24,7 +20,7 @@ using wire::RespWriter;
 
 namespace {
 
-constexpr time::Duration kHandshakeTakes = std::chrono::seconds(1);
+constexpr Duration kHandshakeTakes = std::chrono::seconds(1);
 
 // Detects what a browser sends first; nothing after it is read. A web page must not be able to make
 // the browser write commands into a database that only the browser can reach.
@@ -51,7 +47,7 @@ RespSession::RespSession(RespService& service, world::Stream& stream, bool choos
     client_.peer = stream.peer();
     client_.since = service.world().mono_now();
     client_.hang_up = [this] { cancel(); };
-    client_.on_login = [this](time::Duration silence_max) {
+    client_.on_login = [this](Duration silence_max) {
         decoder_.set_limits(client_.login ? wire::RespLimits{} : wire::RespLimits::for_strangers());
         limit_silence(silence_max);
         has_rate_ = client_.login && client_.login.user().limits.requests_per_s != 0;
@@ -254,7 +250,7 @@ Task<bool> RespSession::answer_all() {
     co_return true;
 }
 
-void RespSession::reject(RespArguments words, const base::Error& why, RespWriter& out) {
+void RespSession::reject(RespArguments words, const Error& why, RespWriter& out) {
     if (const Command* const command = command_table().row_for(words)) {
         ++service_.statistics().calls_of(*command).rejected;
     }
@@ -317,7 +313,7 @@ bool RespSession::answers_get(Turn& turn) const {
     if (turn.command.name != "get") {
         return false;
     }
-    const model::SlotId slot = model::slot_of(turn.words[1]);
+    const SlotId slot = model::slot_of(turn.words[1]);
     return !pipeline_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
 }
 

@@ -12,10 +12,6 @@
 // replies are sent once they reach kRepliesBytesMax.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <optional>
-
 #include "resp/command.h"
 #include "resp/pipeline.h"
 #include "service/session.h"
@@ -59,7 +55,7 @@ private:
     enum class Begun : std::uint8_t { kAnswered, kMustWait };
     Begun begin(Turn& turn);
     bool answers_get(Turn& turn) const;
-    void reject(wire::RespArguments words, const base::Error& why, wire::RespWriter& out);
+    void reject(wire::RespArguments words, const Error& why, wire::RespWriter& out);
     Task<void> wait_for(Turn& turn);
     Task<bool> answer_all();
     void answer_protocol_error();
@@ -104,7 +100,7 @@ private:
     Task<bool> slow_down();
     Task<void> block(Turn& turn);
     Task<Result<model::Done>> attempt(Turn& turn, Waiters::Waiter& waiter);
-    Task<bool> await_keys(Waiters::Waiter& waiter, time::MonoTime due);
+    Task<bool> await_keys(Waiters::Waiter& waiter, MonoTime due);
     Task<void> watch_client(std::function<void()> on_gone);
 
     RespService& service_;
@@ -124,7 +120,7 @@ private:
     bool is_greeted_ = false;
     bool has_rate_ = false;  // Its user has maxrequests.
     // How long the next command must wait for that; nullopt if it would be too long.
-    std::optional<time::Duration> delay_;
+    std::optional<Duration> delay_;
     bool idle_ = false;
     bool leaving_ = false;
     bool sits_out_pause_ = false;

@@ -2,11 +2,6 @@
 // split, every request gets one valid RESP reply, and the unsent output stays bounded.
 #include "resp/session.h"
 
-#include <cstddef>
-#include <cstdint>
-#include <utility>
-
-#include "base/check.h"
 #include "commands/words.h"
 #include "memory_cluster/any_cluster_test.h"
 #include "wire/resp/resp_reply.h"

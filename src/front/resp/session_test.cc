@@ -2,14 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "resp/conversation_test.h"
 
 namespace distkv::resp {
 namespace {
-
-using namespace std::chrono_literals;
 
 // Sends a pipeline in which some requests are answered at once and others wait. Returns whether the
 // replies come in the order of the requests.

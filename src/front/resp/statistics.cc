@@ -1,15 +1,9 @@
 #include "resp/statistics.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "resp/command_table.h"
 #include "resp/words.h"
 
 namespace distkv::resp {
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -51,7 +45,7 @@ void Spikes::note(Sample sample) {
     }
 }
 
-void Traffic::sample(time::MonoTime now, std::uint64_t commands) {
+void Traffic::sample(MonoTime now, std::uint64_t commands) {
     if (now >= newer.at + 1s) {
         older = std::exchange(newer, {now, commands, bytes_in, bytes_out});
         if (now >= older.at + 2s) {  // Nothing was counted in the last second.
@@ -65,7 +59,7 @@ Statistics::Calls& Statistics::calls_of(const Command& command) {
     return calls[static_cast<std::size_t>(&command - all_commands().data())];
 }
 
-Statistics::Statistics(world::World& world)
+Statistics::Statistics(World& world)
     : calls(all_commands().size()),
       slow_ids(world.shared_tally("slow commands")),
       reactors(world, *this) {
@@ -82,7 +76,7 @@ void Statistics::count_error(ByteView code) {
     }
 }
 
-CommandWatch::CommandWatch(world::World& world, Statistics& statistics)
+CommandWatch::CommandWatch(World& world, Statistics& statistics)
     : world_(world), statistics_(statistics), since_(world.mono_now()) {}
 
 void CommandWatch::begin(const Command& command, wire::RespArguments words) {
@@ -103,10 +97,10 @@ void CommandWatch::begin(const Command& command, wire::RespArguments words) {
 }
 
 // Blocking commands are not timed: a client that has asked to wait was not served slowly.
-void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> now) {
+void CommandWatch::sent(const Connection& client, std::optional<MonoTime> now) {
     if (!batch_.empty() && !may_block_) {
-        const time::Duration took = (now ? *now : world_.mono_now()) - since_;
-        const time::Duration share = took / static_cast<std::int64_t>(batch_.size());
+        const Duration took = (now ? *now : world_.mono_now()) - since_;
+        const Duration share = took / static_cast<std::int64_t>(batch_.size());
         for (Statistics::Calls* const calls : batch_) {
             calls->took += share;
             if (!calls->latencies) {

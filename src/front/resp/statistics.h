@@ -1,15 +1,6 @@
 // What INFO, SLOWLOG and LATENCY tell about the commands that this node has answered over RESP.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "model/level.h"
 #include "service/counters.h"
 #include "wire/resp/resp_request.h"
@@ -29,8 +20,8 @@ struct SlowLog {
 
     struct Entry {
         std::int64_t id = 0;
-        time::WallTime at;
-        time::Duration took{};
+        WallTime at;
+        Duration took{};
         std::vector<std::string> words;
         std::string peer;
         std::string name;
@@ -66,7 +57,7 @@ struct Traffic {
 
     // The rates of INFO count from the older sample, which is one or two seconds old.
     struct Sample {
-        time::MonoTime at{};
+        MonoTime at{};
         std::uint64_t commands = 0;
         std::uint64_t bytes_in = 0;
         std::uint64_t bytes_out = 0;
@@ -76,7 +67,7 @@ struct Traffic {
     Sample older;
     Sample newer;
 
-    void sample(time::MonoTime now, std::uint64_t commands);  // Call it before each count.
+    void sample(MonoTime now, std::uint64_t commands);  // Call it before each count.
     void count_read(ByteView received, std::size_t bytes_before) {
         ++reads;
         bytes_in += received.size();
@@ -94,10 +85,10 @@ struct Statistics {
         std::uint64_t count = 0;
         std::uint64_t rejected = 0;  // Not run, and not in `count`.
         std::uint64_t failed = 0;
-        time::Duration took{};
+        Duration took{};
         std::unique_ptr<metrics::Histogram> latencies;  // Null until a call has been timed.
     };
-    explicit Statistics(world::World& world);
+    explicit Statistics(World& world);
 
     void count_error(ByteView code);
     Calls& calls_of(const Command& command);
@@ -124,14 +115,14 @@ struct Statistics {
 // answered together. They share that time, and the first stands for them in the slow log.
 class CommandWatch {
 public:
-    CommandWatch(world::World& world, Statistics& statistics);
+    CommandWatch(World& world, Statistics& statistics);
 
     void begin(const Command& command, wire::RespArguments words);
     // Pass `now` if it is known already.
-    void sent(const Connection& client, std::optional<time::MonoTime> now);
+    void sent(const Connection& client, std::optional<MonoTime> now);
 
     [[nodiscard]] const Command* last() const { return last_; }  // Null before the first.
-    [[nodiscard]] time::MonoTime last_began() const { return since_; }
+    [[nodiscard]] MonoTime last_began() const { return since_; }
 
 private:
     struct Word {
@@ -140,10 +131,10 @@ private:
     };
     [[nodiscard]] std::vector<std::string> words_for_log() const;
 
-    world::World& world_;
+    World& world_;
     Statistics& statistics_;
     const Command* last_ = nullptr;
-    time::MonoTime since_;
+    MonoTime since_;
     std::vector<Statistics::Calls*> batch_;
     bool may_block_ = false;
     std::vector<Word> words_;  // The first command's words. The buffers are reused.

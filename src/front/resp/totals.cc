@@ -12,7 +12,7 @@ Totals totals_of_reactor(RespService& service) {
     const auto since_reset = [&](std::uint64_t Counters::* what) {
         return service.counters().*what - statistics.at_reset.*what;
     };
-    const time::MonoTime now = service.world().pass_began();
+    const MonoTime now = service.world().pass_began();
     service.statistics().traffic.sample(now, service.counters().commands);
     const Traffic::Sample& before = statistics.traffic.older;
     const auto per_second = [&](std::uint64_t count) {

@@ -10,7 +10,7 @@ struct Totals {
         std::uint64_t count = 0;
         std::uint64_t rejected = 0;
         std::uint64_t failed = 0;
-        time::Duration took{};
+        Duration took{};
         std::optional<metrics::Histogram> latencies;
     };
 

@@ -1,13 +1,10 @@
 #include "service/audit_log.h"
 
-#include <algorithm>
-#include <utility>
-
 namespace distkv::service {
 
 namespace {
 
-constexpr time::Duration kRepeatsWithin = std::chrono::minutes(1);
+constexpr Duration kRepeatsWithin = std::chrono::minutes(1);
 
 bool is_power_of_ten(std::uint64_t number) {
     return number == 1 || (number % 10 == 0 && is_power_of_ten(number / 10));

@@ -4,13 +4,6 @@
 // node/access/audit_file.h writes them to the disk.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <deque>
-#include <functional>
-#include <map>
-#include <string>
-
 #include "world/counterparts.h"
 #include "world/line_budget.h"
 #include "world/world.h"
@@ -31,8 +24,8 @@ struct AuditEntry {
     // The log fills in the rest.
     std::uint64_t id = 0;
     std::uint64_t count = 1;  // Logins, refusals and steps that repeat in a minute share an entry.
-    time::WallTime first = {};
-    time::WallTime last = {};
+    WallTime first = {};
+    WallTime last = {};
 
     [[nodiscard]] ByteView kind_name() const;
 };
@@ -47,7 +40,7 @@ public:
     static constexpr std::size_t kEntriesMax = 128;  // Of each kind.
     static constexpr std::size_t kObjectBytesMax = 1024;
 
-    explicit AuditLog(world::World& world) : world_(world) {}
+    explicit AuditLog(World& world) : world_(world) {}
 
     // The first reactor gets all entries. The others get the refusals, for ACL LOG.
     void note(AuditEntry entry);
@@ -68,7 +61,7 @@ public:
 private:
     void add(AuditEntry entry);
 
-    world::World& world_;
+    World& world_;
     std::array<std::deque<AuditEntry>, AuditEntry::kKinds> latest_;
     std::array<std::uint64_t, AuditEntry::kKinds> totals_{};
     std::uint64_t next_id_ = 0;

@@ -13,18 +13,7 @@
 //     kCorrupt    what was stored cannot be read
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <optional>
-#include <span>
-#include <string>
-#include <vector>
-
 #include "access/tokens.h"
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "model/event.h"
 #include "model/feature_level.h"
 #include "model/journal.h"
@@ -47,7 +36,7 @@ namespace distkv::service {
 inline constexpr ByteView kDefaultKeyspace = "default";
 
 struct Keyspace {
-    model::KeyspaceId id;
+    KeyspaceId id;
     std::string name;
     model::Level level = model::Level::kStrong;  // For reads that name no level.
     model::OnPartition on_partition = model::OnPartition::kConsistent;
@@ -72,13 +61,13 @@ struct ScannedKey {
 struct ScanPage {
     std::uint64_t next = 0;  // Where the next page begins; 0: there is none.
     std::vector<ScannedKey> keys;
-    time::Hlc at;                      // It shows nothing that was written later.
+    Hlc at;                            // It shows nothing that was written later.
     std::vector<Bytes> left_out = {};  // The prefixes of such children.
 };
 
 // What a feed must know of its keyspace.
 struct Journal {
-    model::KeyspaceId keyspace;  // It stands in for none (database.h).
+    KeyspaceId keyspace;  // It stands in for none (database.h).
     std::string name;
     std::uint64_t revision = 0;                // Cluster::losses() has all losses up to this one.
     model::Mode mode = model::Mode::kPrimary;  // The strictest of its partitions.
@@ -96,7 +85,7 @@ struct Region {
 };
 
 struct Member {
-    base::NodeId id;
+    NodeId id;
     std::string host;
     std::uint16_t port = 0;  // For RESP; the port for cluster-aware clients if there is one.
     std::string region;      // "us-east"
@@ -110,12 +99,12 @@ struct ServedSlots {
 
 // What INFO tells about this node.
 struct NodeFacts {
-    base::NodeId id;
+    NodeId id;
     std::string version;
     std::uint64_t members = 0;
     std::uint64_t feature_level = model::kFeatureLevelKnown;  // Of the cluster.
     std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
-    std::optional<base::NodeId> silent = {};  // A member that it does not hear, if there is one.
+    std::optional<NodeId> silent = {};     // A member that it does not hear, if there is one.
 };
 
 // A member that is not set stays as it is.
@@ -146,7 +135,7 @@ public:
 
     // The fast path of most GETs. Returns nullopt if the key has to be read by a request.
     virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
-                                                    model::SlotId /*slot*/, ByteView /*key*/) {
+                                                    SlotId /*slot*/, ByteView /*key*/) {
         return std::nullopt;
     }
 
@@ -160,37 +149,36 @@ public:
 
     // Begins an interactive transaction, as of this node's clock or the session if that is later.
     virtual Task<Result<std::unique_ptr<Snapshot>>> begin(model::Context /*context*/) {
-        co_return base::fail(Errc::kInvalid, "this cluster keeps no past");
+        co_return fail(Errc::kInvalid, "this cluster keeps no past");
     }
 
     // The versions that a key has had, up to that stamp (0: up to now), newest first.
-    virtual Task<Result<model::PastPage>> versions(model::Context context, Bytes key,
-                                                   time::Hlc until, std::uint64_t versions_max) = 0;
+    virtual Task<Result<model::PastPage>> versions(model::Context context, Bytes key, Hlc until,
+                                                   std::uint64_t versions_max) = 0;
 
     // A keyspace may have children, which have the keys of one prefix each (model/prefixes.h). The
     // functions above and the four on all keys find them by themselves, unless the context passes a
     // closed keyspace. The others are about the keyspace that they name.
     //
     // Returns the children that this node may serve.
-    virtual std::vector<model::KeyspaceId> children(model::KeyspaceId /*keyspace*/) { return {}; }
+    virtual std::vector<KeyspaceId> children(KeyspaceId /*keyspace*/) { return {}; }
     // Returns the region that takes the writes of that key; empty if there is no such one region.
-    virtual std::string home_of(model::KeyspaceId /*keyspace*/, ByteView /*key*/) { return {}; }
+    virtual std::string home_of(KeyspaceId /*keyspace*/, ByteView /*key*/) { return {}; }
     // kInvalid, with a text that begins PINNED: the keyspace is pinned to other regions.
-    virtual Result<void> check_is_here(model::KeyspaceId /*keyspace*/) { return {}; }
+    virtual Result<void> check_is_here(KeyspaceId /*keyspace*/) { return {}; }
 
     // The slots of each partition; none if there is no such keyspace.
-    virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;
+    virtual std::vector<model::SlotRange> partitions(KeyspaceId keyspace) = 0;
     // If these slots were one partition, and it has split: the last write that both halves have.
-    virtual std::optional<time::Hlc> split_at(model::KeyspaceId /*keyspace*/,
-                                              model::SlotRange /*slots*/) {
+    virtual std::optional<Hlc> split_at(KeyspaceId /*keyspace*/, model::SlotRange /*slots*/) {
         return std::nullopt;
     }
     // Waits a while for events of one partition. After an error the caller may ask again.
     virtual Task<Result<model::EventPage>> listen(model::EventQuery query) = 0;
 
     // As this node knows it.
-    virtual Result<Journal> journal_of(model::KeyspaceId /*keyspace*/) {
-        return base::fail(Errc::kInvalid, "this cluster keeps no journal");
+    virtual Result<Journal> journal_of(KeyspaceId /*keyspace*/) {
+        return fail(Errc::kInvalid, "this cluster keeps no journal");
     }
     // The query names Journal::keyspace.
     virtual Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) {
@@ -198,38 +186,38 @@ public:
     }
 
     // Returns the encoded View (views.h); empty for other keyspaces. Valid until the caller waits.
-    virtual ByteView view_of(model::KeyspaceId /*keyspace*/) { return {}; }
+    virtual ByteView view_of(KeyspaceId /*keyspace*/) { return {}; }
 
     // The next three read at the level of the context.
     // Returns kInvalid if there is no such cursor.
     virtual Task<Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
     // Gives `take` every key, perhaps twice, until it fails. Returns a stamp like ScanPage::at.
     using TakeKey = std::function<Result<void>(Bytes key)>;
-    virtual Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) = 0;
+    virtual Task<Result<Hlc>> walk_keys(model::Context context, TakeKey take) = 0;
     virtual Task<Result<model::KeyCount>> count_keys(model::Context context) = 0;
     // Removes every key that is there when it begins; answers when the last has gone.
-    virtual Task<Result<time::Hlc>> flush(model::Context context) = 0;
+    virtual Task<Result<Hlc>> flush(model::Context context) = 0;
 
     // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
     // always found: the id stands for its keyspace even if there is none yet.
     virtual Result<Keyspace> find_keyspace(ByteView name) = 0;
     // The same for the keyspace that was given this database number, which is 16 or more.
     virtual Result<Keyspace> find_numbered(std::uint64_t /*database*/) {
-        return base::fail(Errc::kNotFound, "this cluster numbers no keyspaces");
+        return fail(Errc::kNotFound, "this cluster numbers no keyspaces");
     }
 
     // Returns the limit as this node knows it.
-    virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
+    virtual model::MemoryLimit limit_of(KeyspaceId keyspace) = 0;
     // On success, limit_of() shows the change or a later one.
-    virtual Task<Result<void>> set_limit(model::KeyspaceId keyspace, LimitChange change,
+    virtual Task<Result<void>> set_limit(KeyspaceId keyspace, LimitChange change,
                                          time::Budget budget) = 0;
     // How many replicas are certain to have each acknowledged write; at least 1.
-    virtual std::uint64_t copies_certain(model::KeyspaceId keyspace) = 0;
+    virtual std::uint64_t copies_certain(KeyspaceId keyspace) = 0;
 
     // Returns this node's view, in order of slots, without gaps or overlaps.
-    virtual Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) = 0;
+    virtual Result<std::vector<ServedSlots>> topology(KeyspaceId keyspace) = 0;
     // Returns the slot's leader if that is another node, and clients may be sent there.
-    virtual std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) = 0;
+    virtual std::optional<Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) = 0;
     virtual NodeFacts facts() = 0;
 
     // This node's copy, which may lag. Cheap to call; the result is valid until the caller waits.
@@ -246,20 +234,18 @@ public:
     virtual base::ClusterId id() = 0;
     access::Signer signer() { return {id(), settings()}; }  // Valid until the caller waits.
     // The time that stamps are judged by.
-    virtual time::Hlc now() = 0;
+    virtual Hlc now() = 0;
     // What failovers may have lost. Cheap to call; valid until the caller waits.
     virtual const model::Losses& losses() = 0;
 
     // Returns a name like "us-east"; empty if it is not known.
-    virtual std::string region_of(base::NodeId node) = 0;
+    virtual std::string region_of(NodeId node) = 0;
     // Finds a region by any of its names. If there is none, kInvalid lists the known ones.
     virtual Result<Region> find_region(ByteView name) = 0;
     // Returns the region of clients with that address; its id is 0 if none is configured.
     virtual Region region_of_client(ByteView address) = 0;
     // Whether that origin was dropped from the keyspace, so that some of its writes may be unknown.
-    virtual bool was_dropped(model::KeyspaceId /*keyspace*/, model::Origin /*origin*/) {
-        return false;
-    }
+    virtual bool was_dropped(KeyspaceId /*keyspace*/, model::Origin /*origin*/) { return false; }
 };
 
 }  // namespace distkv::service

@@ -1,9 +1,6 @@
 // Reads the conflict logs of an active keyspace, for RESP and HTTP.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "commands/active/conflicts.h"
 #include "service/cluster.h"
 
@@ -12,7 +9,7 @@ namespace distkv::service {
 // The rows of one key and rule.
 struct Divergence {
     commands::Conflict last;
-    time::Hlc first = time::kHlcMax;
+    Hlc first = time::kHlcMax;
     std::uint64_t losers = 0;
     std::set<model::RegionId> regions = {};  // That have written.
 };
@@ -26,7 +23,7 @@ struct ConflictSearch {
     std::map<std::string, commands::Conflict> found = {};  // By id.
     // Empty if the search was complete. Otherwise it has found all rows before this id.
     std::string next = {};
-    time::Hlc dropped_until = {};
+    Hlc dropped_until = {};
 
     // Adds the rows that the client's region has. It reads a bounded number in each partition.
     Task<Result<void>> add_region(Cluster& cluster, model::Context context);

@@ -1,11 +1,7 @@
 #include "service/consistency.h"
 
-#include <algorithm>
 #include <charconv>
-#include <string>
-#include <utility>
 
-#include "base/format.h"
 #include "commands/words.h"
 #include "model/session_token.h"
 #include "time/skew_guard.h"

@@ -10,11 +10,7 @@
 // write-level=strong. So has the choice between cp and ap: ONPARTITION ap.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "access/users.h"
-#include "base/result.h"
 #include "consistency/need.h"
 #include "service/cluster.h"
 #include "wire/resp/resp_request.h"

@@ -1,10 +1,6 @@
 #include "service/copies.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/fields.h"
-#include "base/limits.h"
 #include "commands/copies/pieces.h"
 #include "model/hidden.h"
 #include "model/slot.h"
@@ -38,7 +34,7 @@ constexpr std::size_t kNamedAtOnce = 32;
 constexpr std::size_t kNamedPageBytes = std::size_t{1} << 20;
 constexpr std::uint8_t kTypeOfNote = 1;  // A string.
 constexpr std::size_t kCopyPageChanges = 8192;
-constexpr time::Duration kFillTimeout = std::chrono::seconds(10);
+constexpr Duration kFillTimeout = std::chrono::seconds(10);
 // A partition gets this much in one request, unless a single step is larger.
 constexpr std::size_t kLaneBytesMax = std::size_t{128} << 10;
 constexpr std::size_t kBesideWordBytes = 32;
@@ -68,11 +64,11 @@ auto& lane_of(auto& lanes, ByteView key) {
                                      [](const auto& lane) { return lane.slots.until; });
 }
 
-Result<void> check_no_view(Cluster& cluster, model::KeyspaceId keyspace) {
+Result<void> check_no_view(Cluster& cluster, KeyspaceId keyspace) {
     return cluster.view_of(keyspace).empty()
                ? Result<void>()
-               : base::fail(Errc::kInvalid,
-                            "the keyspace is a view, which only its source fills; choose another");
+               : fail(Errc::kInvalid,
+                      "the keyspace is a view, which only its source fills; choose another");
 }
 
 // Marks the lanes of a step that has keys in several, and returns whether it has.
@@ -113,7 +109,7 @@ Task<Result<void>> run_fills(Cluster& cluster, model::Context context, std::vect
     CO_TRY(check_no_view(cluster, context.keyspace));
     const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
     for (const model::OpReply& each : reply.answers) {
-        if (const auto* const error = std::get_if<base::Error>(&each.answer)) {
+        if (const auto* const error = std::get_if<Error>(&each.answer)) {
             co_return std::unexpected(*error);
         }
     }
@@ -127,8 +123,7 @@ Task<Result<void>> send_part(Cluster& cluster, model::Context context, ByteView 
     co_return co_await run_fills(cluster, std::move(context), std::move(ops));
 }
 
-Task<Result<void>> send_joint(world::World& world, Cluster& cluster, model::Context context,
-                              Joint joint) {
+Task<Result<void>> send_joint(World& world, Cluster& cluster, model::Context context, Joint joint) {
     std::vector<model::Op> ops;
     for (const auto& [lane, part] : joint.parts) {
         ops.push_back(CO_TRY(commands::fill_partition(lane->name, part)));
@@ -142,8 +137,7 @@ Task<Result<void>> send_joint(world::World& world, Cluster& cluster, model::Cont
 
 // A part does not wait for the answer to the one before, so the leader works while its disks sync.
 // One that overtakes another finds a gap and does nothing. It is sent again in its turn.
-Task<Result<void>> send_lane(world::World& world, Cluster& cluster, model::Context context,
-                             Lane& lane) {
+Task<Result<void>> send_lane(World& world, Cluster& cluster, model::Context context, Lane& lane) {
     std::vector<Result<void>> sent(lane.parts.size());
     const auto send = [&](std::size_t i) -> Task<void> {
         context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
@@ -167,7 +161,7 @@ Task<Result<void>> send_lane(world::World& world, Cluster& cluster, model::Conte
 }
 
 // Sends each lane that has something to say, side by side.
-Task<Result<void>> send_lanes(world::World& world, Cluster& cluster, model::Context context,
+Task<Result<void>> send_lanes(World& world, Cluster& cluster, model::Context context,
                               std::vector<Lane>& lanes) {
     Result<void> outcome;
     const auto send = [&](Lane& lane) -> Task<void> {
@@ -194,8 +188,8 @@ Result<CopyPage> CopyPage::decode(base::Decoder& in) {
     return base::read_fields<CopyPage>(in);
 }
 
-Task<Result<CopyPage>> read_copy(world::World& world, Cluster& cluster, model::Context context,
-                                 Bytes from, time::Duration patience) {
+Task<Result<CopyPage>> read_copy(World& world, Cluster& cluster, model::Context context, Bytes from,
+                                 Duration patience) {
     CopyPage page{.now = cluster.now()};
     Feed feed(world, cluster, {.context = std::move(context), .is_copy = true});
     CO_TRY(co_await feed.open(from));
@@ -259,13 +253,13 @@ Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name
     co_return co_await send_part(cluster, std::move(context), "{" + name + "}", part);
 }
 
-Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::KeyspaceId keyspace) {
+Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, KeyspaceId keyspace) {
     std::vector<NamedPartition> all;
     for (const model::SlotRange slots : cluster.partitions(keyspace)) {
         all.push_back({slots});
     }
     if (all.empty()) {
-        return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+        return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     for (std::size_t number = 0, named = 0; named < all.size(); ++number) {
         if (NamedPartition& one = lane_of(all, std::to_string(number)); one.name.empty()) {
@@ -279,7 +273,7 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::Ke
 // A step with keys of several partitions needs a transaction, and its place in each of them. So all
 // steps of those partitions run in their order, many in one transaction. A node of release 1.0
 // takes only one part in a request, so below level 2 such a step runs alone.
-Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context, Fill batch) {
+Task<Result<void>> fill(World& world, Cluster& cluster, model::Context context, Fill batch) {
     context.passes_closed = true;
     std::vector<Lane> lanes;
     auto partitions = CO_TRY(named_partitions(cluster, context.keyspace));

@@ -2,10 +2,6 @@
 // and imports need nothing else of a node.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "commands/copies/fill.h"
 #include "service/cluster.h"
 #include "world/world.h"
@@ -21,10 +17,10 @@ struct CopyPage {
     std::vector<model::Change> changes;  // Those of the scan have kSnapshotEvent or kOmittedEvent.
     std::string cursor;                  // Where the next page begins.
     // No change at or below it follows. It is unset until all that the scan has seen is passed.
-    std::optional<time::Hlc> mark = {};
+    std::optional<Hlc> mark = {};
     std::uint64_t scanned_slots = 0;  // model::kSlots once the scan has ended.
     bool has_journal = false;         // Else the copy ends with the scan, and has no mark.
-    time::Hlc now = {};               // By the node's clock.
+    Hlc now = {};                     // By the node's clock.
 
     void encode(base::Encoder& out) const;
     static Result<CopyPage> decode(base::Decoder& in);
@@ -32,8 +28,8 @@ struct CopyPage {
 
 // `from` is "snapshot", "now", a cursor, or "scan" for a snapshot that uses no journal. It waits up
 // to `patience` for the first change.
-Task<Result<CopyPage>> read_copy(world::World& world, Cluster& cluster, model::Context context,
-                                 Bytes from, time::Duration patience);
+Task<Result<CopyPage>> read_copy(World& world, Cluster& cluster, model::Context context, Bytes from,
+                                 Duration patience);
 
 struct NamedKeys {
     std::vector<Bytes> keys;
@@ -60,11 +56,11 @@ struct NamedPartition {
     model::SlotRange slots;
     Bytes name = {};
 };
-Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, model::KeyspaceId keyspace);
+Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, KeyspaceId keyspace);
 
 // Runs the steps, those of each key in their order. The keyspace must not have access=readwrite.
 // After any error a part may have happened, and the same batch may be sent again.
-Task<Result<void>> fill(world::World& world, Cluster& cluster, model::Context context,
+Task<Result<void>> fill(World& world, Cluster& cluster, model::Context context,
                         commands::Fill batch);
 
 // Returns the position that all partitions have reached. A fill may go on from there.

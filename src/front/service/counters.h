@@ -1,11 +1,6 @@
 // What a node counts about the clients of one protocol.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <utility>
-
 #include "metrics/histogram.h"
 #include "metrics/metrics_text.h"
 #include "model/op.h"
@@ -40,7 +35,7 @@ struct Counters {
 
     // The limits of its servers.
     std::uint64_t connections_max = 0;
-    time::Duration silence_max{};
+    Duration silence_max{};
 
     // Takes the answer to an operation that commands::guarded() has made.
     void count_guard(const model::OpReply& reply);
@@ -57,7 +52,7 @@ void write_metrics(const Counters& resp, const HttpCounters& http, metrics::Metr
 // equally long, so one reading of the clock serves all of them; counting one is just an addition.
 class Stopwatch {
 public:
-    void received(world::World& world) {
+    void received(World& world) {
         if (reads_ + writes_ == 0) {
             since_ = world.pass_began();
         }
@@ -67,18 +62,18 @@ public:
         writes_ += what == Measured::kWrite ? 1 : 0;
     }
     // Returns the current time, if it had to read the clock.
-    std::optional<time::MonoTime> sent(world::World& world, Counters& counters) {
+    std::optional<MonoTime> sent(World& world, Counters& counters) {
         if (reads_ + writes_ == 0) {
             return std::nullopt;
         }
-        const time::Duration took = world.mono_now() - since_;
+        const Duration took = world.mono_now() - since_;
         counters.reads.record(took, std::exchange(reads_, 0));
         counters.writes.record(took, std::exchange(writes_, 0));
         return since_ + took;
     }
 
 private:
-    time::MonoTime since_;
+    MonoTime since_;
     std::uint64_t reads_ = 0;
     std::uint64_t writes_ = 0;
 };

@@ -7,12 +7,7 @@
 // which is database 0 for that user (access::User::keyspace).
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "access/users.h"
-#include "base/bytes.h"
 
 namespace distkv::service {
 

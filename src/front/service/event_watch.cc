@@ -1,29 +1,20 @@
 #include "service/event_watch.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "consistency/need.h"
 #include "world/deadline.h"
 
 namespace distkv::service {
 
-using model::KeyspaceId;
-using model::SlotId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLinger = 10s;  // Clients that block come back soon.
-constexpr time::Duration kListenAgainAfter = 50ms;
-constexpr time::Duration kChangesUnheardMax = 3s;
-constexpr time::Duration kMessagesUnheardMax = 15s;  // Partitions keep messages no longer.
+constexpr Duration kLinger = 10s;  // Clients that block come back soon.
+constexpr Duration kListenAgainAfter = 50ms;
+constexpr Duration kChangesUnheardMax = 3s;
+constexpr Duration kMessagesUnheardMax = 15s;  // Partitions keep messages no longer.
 
 }  // namespace
 
-EventWatch::EventWatch(world::World& world, Cluster& cluster, model::Topic topic,
-                       Listener& listener)
+EventWatch::EventWatch(World& world, Cluster& cluster, model::Topic topic, Listener& listener)
     : world_(world),
       cluster_(cluster),
       topic_(topic),
@@ -64,7 +55,7 @@ void EventWatch::start(Source source, model::SlotRange slots) {
 // yet.
 bool EventWatch::follow_splits(Source source, Partition& partition, bool has_heard_all) {
     while (const auto split_at = cluster_.split_at(source.member, partition.slots)) {
-        const bool has_begun = partition.heard != time::Hlc{};
+        const bool has_begun = partition.heard != Hlc{};
         if (has_begun && std::min(partition.heard, partition.passed_on) < *split_at &&
             !has_heard_all) {
             return false;
@@ -73,7 +64,7 @@ bool EventWatch::follow_splits(Source source, Partition& partition, bool has_hea
         auto lower = partitions_.extract({source, until});
         lower.key().second = partition.slots.until = {(from.value + until.value) / 2};
         partitions_.insert(std::move(lower));
-        const time::Hlc common = has_begun ? std::max(*split_at, time::Hlc{1}) : time::Hlc{};
+        const Hlc common = has_begun ? std::max(*split_at, Hlc{1}) : Hlc{};
         Partition& upper = partitions_[{source, until}] = {.slots = {partition.slots.until, until},
                                                            .heard = common,
                                                            .passed_on = common,
@@ -106,7 +97,7 @@ void EventWatch::listen(KeyspaceId keyspace) {
 
 void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
     for (const Source source : sources_of(keyspace)) {
-        if (heard(source, slot) != time::Hlc{}) {
+        if (heard(source, slot) != Hlc{}) {
             partitions_.upper_bound({source, slot})->second.asked_at = world_.mono_now();
             continue;
         }
@@ -118,13 +109,13 @@ void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
     }
 }
 
-time::Hlc EventWatch::heard(Source source, SlotId slot) const {
+Hlc EventWatch::heard(Source source, SlotId slot) const {
     const Partition* const running = loop_of(source, slot);
-    return running != nullptr ? running->heard : time::Hlc{};
+    return running != nullptr ? running->heard : Hlc{};
 }
 
-time::Hlc EventWatch::last_heard(KeyspaceId keyspace, SlotId slot) const {
-    time::Hlc newest;
+Hlc EventWatch::last_heard(KeyspaceId keyspace, SlotId slot) const {
+    Hlc newest;
     for (const Source source : sources_of(keyspace)) {
         newest = std::max(newest, heard(source, slot));
     }
@@ -135,17 +126,17 @@ void EventWatch::catch_up(model::Context& context, SlotId slot) const {
     consistency::catch_up(context, last_heard(context.keyspace, slot));
 }
 
-time::Duration EventWatch::age(KeyspaceId keyspace) {
-    time::Duration oldest{};
+Duration EventWatch::age(KeyspaceId keyspace) {
+    Duration oldest{};
     for (const Source source : sources_of(keyspace)) {
         oldest = std::max(oldest, age(source));
     }
     return oldest;
 }
 
-time::Duration EventWatch::age(Source source) {
-    const time::MonoTime now = world_.mono_now();
-    time::Duration oldest{};
+Duration EventWatch::age(Source source) {
+    const MonoTime now = world_.mono_now();
+    Duration oldest{};
     SlotId covered;
     for (auto each = partitions_.lower_bound({source, {}});
          each != partitions_.end() && each->first.first == source; ++each) {
@@ -160,7 +151,7 @@ time::Duration EventWatch::age(Source source) {
 }
 
 // A transaction is acknowledged while its intents are open, and their events come later.
-void EventWatch::Partition::take(const model::Coverage& coverage, time::MonoTime sent_at) {
+void EventWatch::Partition::take(const model::Coverage& coverage, MonoTime sent_at) {
     const Heard now{sent_at - std::chrono::microseconds(coverage.age_us), coverage.newest};
     if (now.stamp <= coverage.finished || MUTANT(listener_ignores_intents)) {
         complete = now;
@@ -174,7 +165,7 @@ void EventWatch::Partition::take(const model::Coverage& coverage, time::MonoTime
 
 Task<Result<void>> EventWatch::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
     const auto is_beginning = [&keyspaces](const auto& each) {
-        return each.second.heard == time::Hlc{} &&
+        return each.second.heard == Hlc{} &&
                std::ranges::count(keyspaces, each.first.first.keyspace) > 0;
     };
     for (;; co_await begun_.wait()) {
@@ -193,8 +184,7 @@ Task<Result<void>> EventWatch::begun(std::vector<KeyspaceId> keyspaces, time::Bu
     }
     const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                     wait_until_begun(std::move(keyspaces)));
-    co_return done ? done
-                   : base::fail(Errc::kRetry, "timed out subscribing to a partition's events");
+    co_return done ? done : fail(Errc::kRetry, "timed out subscribing to a partition's events");
 }
 
 Task<void> EventWatch::run(Source source, Partition& partition) {
@@ -202,13 +192,13 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
     const bool is_changes = topic_ == model::Topic::kChanges;
     std::uint64_t epoch = 0;
     bool was_at_home = false;
-    time::MonoTime answered_at = world_.mono_now();
+    MonoTime answered_at = world_.mono_now();
     while (listener_.wants(keyspace) || world_.mono_now() - partition.asked_at < kLinger) {
         if (member == keyspace) {
             start_children(keyspace, partition.slots);
         }
         const bool is_behind_split = !follow_splits(source, partition);
-        const time::MonoTime sent_at = world_.mono_now();
+        const MonoTime sent_at = world_.mono_now();
         const Result<model::EventPage> page =
             co_await cluster_.listen({.keyspace = member,
                                       .slot = partition.slots.from,
@@ -220,7 +210,7 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
             break;
         }
         if (!page) {
-            const time::Duration patience = is_changes ? kChangesUnheardMax : kMessagesUnheardMax;
+            const Duration patience = is_changes ? kChangesUnheardMax : kMessagesUnheardMax;
             if (world_.mono_now() - answered_at > patience &&
                 !MUTANT(listener_is_not_told_of_gaps)) {
                 answered_at = world_.mono_now();
@@ -233,12 +223,12 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
         // A home on an old disk may end before its split.
         const bool has_heard_all = is_behind_split && page->is_from_home && page->coverage;
         follow_splits(source, partition);
-        const bool begins = std::exchange(partition.heard, page->until) == time::Hlc{};
+        const bool begins = std::exchange(partition.heard, page->until) == Hlc{};
         // A branch that was not listened to may have shown writes that it has taken back since.
         const bool has_moved = epoch != page->epoch || (was_at_home && !page->is_from_home);
         if (is_changes && epoch < page->epoch && page->coverage) {
             // The last changes may be lost, and the new home may stamp below them.
-            partition.heard = std::max(page->coverage->newest, time::Hlc{1});
+            partition.heard = std::max(page->coverage->newest, Hlc{1});
             partition.unfinished.reset();
         }
         epoch = page->epoch;
@@ -263,7 +253,7 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
 // A message waits for the previous one of its connection. A failover may have lost that one, so
 // after a while the wait counts as a gap.
 Task<void> EventWatch::pass_on(Source source, Partition& partition, const model::EventPage& page) {
-    const time::MonoTime due = world_.mono_now() + kMessagesUnheardMax;
+    const MonoTime due = world_.mono_now() + kMessagesUnheardMax;
     bool has_gap = false;
     for (const model::Event& event : page.events) {
         // The events before this one include all with a lower stamp. So of two partitions that wait
@@ -289,7 +279,7 @@ Task<void> EventWatch::pass_on(Source source, Partition& partition, const model:
 // A loop that has not begun owes nothing: it will begin with what happens after its first answer.
 bool EventWatch::is_owed(Source source, model::MessagePlace message) const {
     const Partition* const loop = loop_of(source, message.slot);
-    return loop != nullptr && loop->heard != time::Hlc{} && loop->passed_on < message.at;
+    return loop != nullptr && loop->heard != Hlc{} && loop->passed_on < message.at;
 }
 
 Task<Result<void>> EventWatch::wait_while_owed(Source source, model::MessagePlace message) {

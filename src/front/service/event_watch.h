@@ -3,7 +3,6 @@
 // child count as its parent's.
 #pragma once
 
-#include <map>
 #include <tuple>
 
 #include "service/cluster.h"
@@ -22,73 +21,73 @@ public:
         Listener(const Listener&) = delete;
         Listener& operator=(const Listener&) = delete;
 
-        [[nodiscard]] virtual bool wants(model::KeyspaceId keyspace) const = 0;
+        [[nodiscard]] virtual bool wants(KeyspaceId keyspace) const = 0;
         // Events come once, in the order of their partition's log. A message also comes after the
         // previous one of its connection.
-        virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
+        virtual void hear(KeyspaceId keyspace, const model::Event& event) = 0;
         // Follows the events that a partition has sent together, such as those of one command.
         virtual void end_page() {}
         // Events of these slots may be missing, or the partition has not answered for long. For
         // changes it is also called when a loop begins, the home changes, or a loop leaves it.
-        virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
+        virtual void miss(KeyspaceId keyspace, model::SlotRange slots) = 0;
     };
 
-    EventWatch(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener);
+    EventWatch(World& world, Cluster& cluster, model::Topic topic, Listener& listener);
 
     // Both start the loops that are not running yet.
-    void listen(model::KeyspaceId keyspace);
-    void listen(model::KeyspaceId keyspace, model::SlotId slot);
+    void listen(KeyspaceId keyspace);
+    void listen(KeyspaceId keyspace, SlotId slot);
 
     // Returns when every loop of these keyspaces has begun: whatever happens later is heard.
-    Task<Result<void>> begun(std::vector<model::KeyspaceId> keyspaces, time::Budget budget);
+    Task<Result<void>> begun(std::vector<KeyspaceId> keyspaces, time::Budget budget);
 
-    [[nodiscard]] time::Hlc last_heard(model::KeyspaceId keyspace, model::SlotId slot) const;
+    [[nodiscard]] Hlc last_heard(KeyspaceId keyspace, SlotId slot) const;
     // Makes a read of that slot show every change that was heard so far.
-    void catch_up(model::Context& context, model::SlotId slot) const;
+    void catch_up(model::Context& context, SlotId slot) const;
 
     // The listener has heard of each write that was acknowledged this long ago. kAnyAge: not
     // known. For a while after this call, the loops ask more often.
-    time::Duration age(model::KeyspaceId keyspace);
+    Duration age(KeyspaceId keyspace);
 
 private:
     struct Heard {  // What was acknowledged before `time` is in the entries up to `stamp`.
-        time::MonoTime time;
-        time::Hlc stamp;
+        MonoTime time;
+        Hlc stamp;
     };
     struct Partition {
         model::SlotRange slots;
-        time::Hlc heard;
-        time::Hlc passed_on;  // The listener has the events up to this. `heard` may be ahead.
-        time::MonoTime asked_at;
-        time::MonoTime eager_until{};
+        Hlc heard;
+        Hlc passed_on;  // The listener has the events up to this. `heard` may be ahead.
+        MonoTime asked_at;
+        MonoTime eager_until{};
         std::optional<Heard> complete = {};
         // It holds once the intents up to its stamp are gone.
         std::optional<Heard> unfinished = {};
 
-        void take(const model::Coverage& coverage, time::MonoTime sent_at);
+        void take(const model::Coverage& coverage, MonoTime sent_at);
     };
     struct Source {
-        model::KeyspaceId keyspace;  // As the listener knows it.
-        model::KeyspaceId member;    // The same, or one of its children.
+        KeyspaceId keyspace;  // As the listener knows it.
+        KeyspaceId member;    // The same, or one of its children.
 
         auto operator<=>(const Source&) const = default;
     };
-    using Place = std::pair<Source, model::SlotId>;  // The slot after the partition's last.
+    using Place = std::pair<Source, SlotId>;  // The slot after the partition's last.
 
-    [[nodiscard]] std::vector<Source> sources_of(model::KeyspaceId keyspace) const;
-    [[nodiscard]] time::Hlc heard(Source source, model::SlotId slot) const;
-    time::Duration age(Source source);
-    [[nodiscard]] const Partition* loop_of(Source source, model::SlotId slot) const;
+    [[nodiscard]] std::vector<Source> sources_of(KeyspaceId keyspace) const;
+    [[nodiscard]] Hlc heard(Source source, SlotId slot) const;
+    Duration age(Source source);
+    [[nodiscard]] const Partition* loop_of(Source source, SlotId slot) const;
     void start(Source source, model::SlotRange slots);
     bool follow_splits(Source source, Partition& partition, bool has_heard_all = false);
-    void start_children(model::KeyspaceId keyspace, model::SlotRange slots);
+    void start_children(KeyspaceId keyspace, model::SlotRange slots);
     Task<void> run(Source source, Partition& partition);
     Task<void> pass_on(Source source, Partition& partition, const model::EventPage& page);
     [[nodiscard]] bool is_owed(Source source, model::MessagePlace message) const;
     Task<Result<void>> wait_while_owed(Source source, model::MessagePlace message);
-    Task<Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
+    Task<Result<void>> wait_until_begun(std::vector<KeyspaceId> keyspaces);
 
-    world::World& world_;
+    World& world_;
     Cluster& cluster_;
     model::Topic topic_;
     Listener& listener_;

@@ -5,26 +5,24 @@
 namespace distkv::service::test {
 namespace {
 
-constexpr model::KeyspaceId kOfOnePartition{2};
+constexpr KeyspaceId kOfOnePartition{2};
 
 // A listener, and a partition whose answers a test writes.
 struct Listening : MemoryCluster, EventWatch::Listener {
-    explicit Listening(world::World& its_world) : MemoryCluster(its_world), world(its_world) {
+    explicit Listening(World& its_world) : MemoryCluster(its_world), world(its_world) {
         watch.listen(kOfOnePartition);
     }
 
-    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override {
+    std::vector<model::SlotRange> partitions(KeyspaceId /*keyspace*/) override {
         return {{{0}, {model::kSlots}}};
     }
     Task<Result<model::EventPage>> listen(model::EventQuery query) override {
         asked_after = query.after.word;
-        co_return std::exchange(page, base::fail(Errc::kRetry, "silent"));
+        co_return std::exchange(page, fail(Errc::kRetry, "silent"));
     }
-    [[nodiscard]] bool wants(model::KeyspaceId /*keyspace*/) const override { return true; }
-    void hear(model::KeyspaceId /*keyspace*/, const model::Event& event) override {
-        heard += event.name;
-    }
-    void miss(model::KeyspaceId /*keyspace*/, model::SlotRange /*slots*/) override { heard += "?"; }
+    [[nodiscard]] bool wants(KeyspaceId /*keyspace*/) const override { return true; }
+    void hear(KeyspaceId /*keyspace*/, const model::Event& event) override { heard += event.name; }
+    void miss(KeyspaceId /*keyspace*/, model::SlotRange /*slots*/) override { heard += "?"; }
 
     // Returns the keys that the listener hears of. A question mark says that it may miss some.
     Task<std::string> answer(model::EventPage next) {
@@ -33,7 +31,7 @@ struct Listening : MemoryCluster, EventWatch::Listener {
         co_return std::exchange(heard, "");
     }
 
-    world::World& world;
+    World& world;
     Result<model::EventPage> page;
     std::uint64_t asked_after = 0;
     std::string heard;
@@ -67,24 +65,23 @@ TEST(EventWatch, GrowsOlderWhileATransactionStillOwesItsEvents) {
 
 // A subscriber, and two partitions whose answers a test writes.
 struct Subscribing : Listening {
-    static constexpr model::KeyspaceId kOfTwo{3};
-    static constexpr model::SlotId kUpper{8192};
+    static constexpr KeyspaceId kOfTwo{3};
+    static constexpr SlotId kUpper{8192};
     using Listening::Listening;
 
-    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override {
+    std::vector<model::SlotRange> partitions(KeyspaceId /*keyspace*/) override {
         return {{{0}, kUpper}, {kUpper, {model::kSlots}}};
     }
     Task<Result<model::EventPage>> listen(model::EventQuery query) override {
         co_await world.sleep_for(100ms);
-        const model::EventPage idle{.until = std::max(query.after, time::Hlc{1})};
+        const model::EventPage idle{.until = std::max(query.after, Hlc{1})};
         co_return query.keyspace == kOfTwo ? std::exchange(pages[query.slot], {}).value_or(idle)
                                            : idle;
     }
-    void miss(model::KeyspaceId keyspace, model::SlotRange /*slots*/) override {
+    void miss(KeyspaceId keyspace, model::SlotRange /*slots*/) override {
         heard += keyspace == kOfTwo ? "?" : "";
     }
-    Task<std::string> publish(model::SlotId slot, time::Hlc until,
-                              std::vector<model::Event> events) {
+    Task<std::string> publish(SlotId slot, Hlc until, std::vector<model::Event> events) {
         messages.listen(kOfTwo);
         co_await world.sleep_for(1s);
         pages[slot] = {.until = until, .events = std::move(events)};
@@ -92,14 +89,14 @@ struct Subscribing : Listening {
         co_return std::exchange(heard, "");
     }
 
-    std::map<model::SlotId, std::optional<model::EventPage>> pages;
+    std::map<SlotId, std::optional<model::EventPage>> pages;
     EventWatch messages{world, *this, model::Topic::kMessages, *this};
 };
 
 // A connection has published a to d in turn through both partitions, at the stamps 10 to 40.
 TEST(EventWatch, PassesOnAMessageAfterThePreviousOneOfItsConnection) {
     tell<Subscribing>([](Subscribing& it) -> Task<void> {
-        const model::SlotId upper = Subscribing::kUpper;
+        const SlotId upper = Subscribing::kUpper;
         EXPECT_EQ(co_await it.publish(upper, {40},
                                       {{.name = "b", .previous = {{5}, {10}}},
                                        {.name = "d", .previous = {{5}, {30}}}}),

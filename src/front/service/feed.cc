@@ -1,12 +1,7 @@
 #include "service/feed.h"
 
-#include <algorithm>
 #include <queue>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/words.h"
 #include "model/slot.h"
 #include "time/moment_text.h"
@@ -16,8 +11,6 @@ namespace distkv::service {
 
 using model::JournalPage;
 using model::JournalQuery;
-using time::Hlc;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -29,7 +22,7 @@ constexpr std::size_t kFeedWorkMax = 20'000;                      // Changes tha
 constexpr std::size_t kWorkOfAPage = 16;
 // Each step of a scan may cross an ocean. A consumer whose timeout ends before the batch is full
 // would ask for the same keys for ever, so it gets what there is after this time.
-constexpr time::Duration kScanAnswersAfter = 1s;
+constexpr Duration kScanAnswersAfter = 1s;
 
 FeedLoss loss_after(const FeedCursor& cursor, const model::Losses& losses, ByteView keyspace) {
     FeedLoss all{.revision = cursor.checked};
@@ -68,11 +61,11 @@ Result<void> check_wants_no_child(const Journal& journal, const Feed::Options& o
     if (lacking.empty()) {
         return {};
     }
-    return base::fail(Errc::kInvalid,
-                      fmt::format("a feed, view or index of '{}' would lack the keys of{}; follow "
-                                  "each child by its own name, and the parent with a pattern that "
-                                  "begins otherwise, like 'user:*'",
-                                  journal.name, lacking));
+    return fail(Errc::kInvalid,
+                "a feed, view or index of '{}' would lack the keys of{}; follow "
+                "each child by its own name, and the parent with a pattern that "
+                "begins otherwise, like 'user:*'",
+                journal.name, lacking);
 }
 
 }  // namespace
@@ -100,7 +93,7 @@ bool Feed::Batch::ends_before(std::size_t change_bytes) {
 }
 
 bool Feed::shows(ByteView key) const {
-    const model::SlotId slot = model::slot_of(key);
+    const SlotId slot = model::slot_of(key);
     return options_.slots.from <= slot && slot < options_.slots.until &&
            (options_.is_copy || !model::is_hidden(key)) && (!options_.shows || options_.shows(key));
 }
@@ -131,9 +124,9 @@ Task<Result<void>> Feed::open(ByteView from) {
     } else if (const Result<Hlc> moment = time::parse_past(from, world_.wall_now())) {
         cursor_.next = FeedCursor::Place::after(*moment);
     } else {
-        co_return base::fail(Errc::kInvalid,
-                             "a feed begins now, with a snapshot, at a cursor, or at a moment; " +
-                                 moment.error().detail);
+        co_return fail(Errc::kInvalid,
+                       "a feed begins now, with a snapshot, at a cursor, or at a moment; " +
+                           moment.error().detail);
     }
     rewind();
     co_return Result<void>();
@@ -180,7 +173,7 @@ Task<Result<Hlc>> Feed::find_now() {
             co_return safe;
         }
     }
-    co_return base::fail(Errc::kRetry, "a partition lags, or waits for a transaction to end");
+    co_return fail(Errc::kRetry, "a partition lags, or waits for a transaction to end");
 }
 
 void Feed::choose_region(const Journal& journal) {
@@ -228,11 +221,11 @@ Result<FeedLoss> Feed::unchecked_loss() {
         TRY(check_wants_no_child(journal, options_));
     }
     if (cursor_.cluster != cluster_.id() || cursor_.keyspace != journal.keyspace) {
-        return base::fail(Errc::kInvalid,
-                          "the cursor belongs to another keyspace, or to one that was dropped");
+        return fail(Errc::kInvalid,
+                    "the cursor belongs to another keyspace, or to one that was dropped");
     }
     if (journal.revision < cursor_.checked) {
-        return base::fail(Errc::kRetry, "this node has not heard of the last failover yet");
+        return fail(Errc::kRetry, "this node has not heard of the last failover yet");
     }
     FeedLoss loss = loss_after(cursor_, cluster_.losses(), journal.name);
     if (!cursor_.has_journal) {
@@ -294,7 +287,7 @@ Result<void> Feed::take(FeedLoss loss) {
 // ---- Merging
 
 // Nothing is handed out that a later loss of the region's data could take back unnoticed.
-Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Duration patience) {
+Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, Duration patience) {
     CHECK(count > 0);
     const FeedCursor before = cursor_;
     std::vector<Item> items = CO_TRY(co_await gather(count, patience));
@@ -314,9 +307,9 @@ Task<Result<std::vector<Feed::Item>>> Feed::next(std::size_t count, time::Durati
 }
 
 // The cursor has passed the items of a batch, so an error must not replace them. It comes again.
-Task<Result<std::vector<Feed::Item>>> Feed::gather(std::size_t count, time::Duration patience) {
-    const time::MonoTime due = world_.mono_now() + patience;
-    const time::MonoTime scan_due = world_.mono_now() + kScanAnswersAfter;
+Task<Result<std::vector<Feed::Item>>> Feed::gather(std::size_t count, Duration patience) {
+    const MonoTime due = world_.mono_now() + patience;
+    const MonoTime scan_due = world_.mono_now() + kScanAnswersAfter;
     Batch batch{count, options_.context.reply_bytes_max};
     for (bool is_new_round = true;;) {
         const Result<FeedLoss> loss = unchecked_loss();

@@ -5,13 +5,6 @@
 // In an active keyspace each region has a journal of its own, and a feed follows one (decision 77).
 #pragma once
 
-#include <algorithm>
-#include <deque>
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "commands/copies/pieces.h"
 #include "commands/labels.h"
 #include "service/cluster.h"
@@ -25,8 +18,8 @@ inline constexpr std::uint64_t kFeedWaitMsMax = 10'000;
 inline constexpr ByteView kSnapshotEvent = "snapshot";
 using commands::kOmittedEvent;
 // For one call to a partition. It is longer than a failover without loss.
-inline constexpr time::Duration kFeedStepTimeout = std::chrono::seconds(5);
-inline constexpr time::Duration kFeedLooksEvery = std::chrono::milliseconds(50);
+inline constexpr Duration kFeedStepTimeout = std::chrono::seconds(5);
+inline constexpr Duration kFeedLooksEvery = std::chrono::milliseconds(50);
 
 // Where the scan of a snapshot goes on.
 struct FeedScan {
@@ -43,12 +36,12 @@ std::optional<Bytes> from_hex(ByteView text);
 struct FeedCursor {
     // It names no partition, so it holds however the slots are divided.
     struct Place {
-        time::Hlc at;
-        model::SlotId slot = {};
+        Hlc at;
+        SlotId slot = {};
         std::uint64_t number = 0;  // Among the changes of that stamp and slot, by key.
 
         // Returns the place that follows all changes up to that stamp.
-        static Place after(time::Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
+        static Place after(Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
         auto operator<=>(const Place&) const = default;
     };
     // An active region may go back to an old disk, or be dropped and added again. No failover
@@ -63,30 +56,28 @@ struct FeedCursor {
     // A snapshot shows writes that lie after the cursor's place, so the trail would not notice
     // their loss. This is the same sum for the last of them, over all partitions of the keyspace.
     struct Ahead {
-        time::Hlc until;
+        Hlc until;
         std::uint64_t sum = 0;
 
         auto operator<=>(const Ahead&) const = default;
     };
     base::ClusterId cluster;
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     std::uint64_t checked = 0;  // The revision of the last loss that it was checked against.
     // The consumer has all changes before this. 0: a snapshot has not begun, or has no journal.
     Place next = {};
     std::optional<FeedScan> scan = {};  // Set until a snapshot has read all keys.
-    time::Hlc scanned_until = {};       // The snapshot, or a backlog, has shown no later write.
+    Hlc scanned_until = {};             // The snapshot, or a backlog, has shown no later write.
     bool has_journal = true;            // Only a copy can do without.
     model::RegionId region = {};        // Not 0 if it follows that region of an active keyspace.
     std::optional<Trail> trail = {};  // Only with a region, and once all partitions have answered.
     std::optional<Ahead> ahead = {};  // Only with a region, and until the place has passed it.
 
-    [[nodiscard]] time::Hlc passed() const {
-        return {std::max<std::uint64_t>(next.at.word, 1) - 1};
-    }
+    [[nodiscard]] Hlc passed() const { return {std::max<std::uint64_t>(next.at.word, 1) - 1}; }
     // The stamp that the trail is for. The consumer may have only some of its changes.
-    [[nodiscard]] time::Hlc reached() const { return next.number > 0 ? next.at : passed(); }
+    [[nodiscard]] Hlc reached() const { return next.number > 0 ? next.at : passed(); }
     // No change at or below the mark will follow, and no key is ahead of the changes.
-    [[nodiscard]] std::optional<time::Hlc> mark() const {
+    [[nodiscard]] std::optional<Hlc> mark() const {
         return scan || !has_journal || passed() < scanned_until ? std::nullopt
                                                                 : std::optional(passed());
     }
@@ -106,7 +97,7 @@ struct FeedCursor {
 // What the failovers that a cursor was not checked against have lost, together.
 struct FeedLoss {
     std::uint64_t revision = 0;
-    time::Hlc kept_until = time::kHlcMax;
+    Hlc kept_until = time::kHlcMax;
     bool spoils_scan = false;
     bool drops_region = false;
     std::string_view ends_journal = {};  // If not empty, why the cursor's journal is gone.
@@ -115,7 +106,7 @@ struct FeedLoss {
 // Returns the piece that commands::read_piece() has read, and gets its value if it lacks that.
 // Raises `newest` to the last write that the piece may show.
 Task<Result<commands::Piece>> piece_of_read(Cluster& cluster, model::Context context, Bytes key,
-                                            const Result<model::Done>& read, time::Hlc& newest);
+                                            const Result<model::Done>& read, Hlc& newest);
 
 class Feed {
 public:
@@ -131,7 +122,7 @@ public:
         FeedCursor after;
     };
 
-    Feed(world::World& world, Cluster& cluster, Options options)
+    Feed(World& world, Cluster& cluster, Options options)
         : world_(world), cluster_(cluster), options_(std::move(options)) {}
 
     // `from` is "now", "snapshot", a moment (time/moment_text.h) or a cursor. Call it first.
@@ -140,18 +131,18 @@ public:
     // Returns at most `count` changes, and waits up to `patience` for the first. It may return none
     // earlier, if it has passed over many. With kSessionLost, the cursor has gone back to the last
     // stamp that a failover has kept, or to a new snapshot. After any error the feed can go on.
-    Task<Result<std::vector<Item>>> next(std::size_t count, time::Duration patience);
+    Task<Result<std::vector<Item>>> next(std::size_t count, Duration patience);
 
     [[nodiscard]] const FeedCursor& cursor() const { return cursor_; }
 
 private:
     struct Source {
         model::SlotRange slots;
-        time::Hlc until = {};  // Its changes up to this are shown, or wait.
+        Hlc until = {};  // Its changes up to this are shown, or wait.
         std::deque<std::pair<FeedCursor::Place, model::Change>> waiting = {};
-        std::uint64_t bytes_max = 0;         // For its next page.
-        bool is_at_end = false;              // Its last page has reached the safe time.
-        std::deque<time::Hlc> entries = {};  // As in its pages, from the last before the cursor on.
+        std::uint64_t bytes_max = 0;   // For its next page.
+        bool is_at_end = false;        // Its last page has reached the safe time.
+        std::deque<Hlc> entries = {};  // As in its pages, from the last before the cursor on.
     };
     // What one call of next() gathers.
     struct Batch {
@@ -167,8 +158,8 @@ private:
         bool ends_before(std::size_t change_bytes);
     };
 
-    Task<Result<std::vector<Item>>> gather(std::size_t count, time::Duration patience);
-    Task<Result<time::Hlc>> find_now();
+    Task<Result<std::vector<Item>>> gather(std::size_t count, Duration patience);
+    Task<Result<Hlc>> find_now();
     Result<FeedLoss> unchecked_loss();
     Result<void> take(FeedLoss loss);
     void choose_region(const Journal& journal);
@@ -190,10 +181,10 @@ private:
     [[nodiscard]] model::Context context_of_scan() const;
     Task<Result<void>> scan_on(Batch& batch);
     Task<Result<void>> take_piece(Bytes key, const Result<model::Done>& read, Batch& batch);
-    Task<Result<FeedCursor::Ahead>> trail_at(time::Hlc until);
+    Task<Result<FeedCursor::Ahead>> trail_at(Hlc until);
     Task<Result<void>> check_ahead();
 
-    world::World& world_;
+    World& world_;
     Cluster& cluster_;
     Options options_;
     FeedCursor cursor_;

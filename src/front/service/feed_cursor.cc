@@ -1,13 +1,9 @@
 // The cursor of a feed as bytes, which views store, and as the text that clients get.
 #include "base/digits.h"
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "service/feed.h"
 
 namespace distkv::service {
-
-using time::Hlc;
 
 void fields(auto& f, base::Like<FeedCursor> auto& cursor) {
     const auto version = f.version(cursor.region == model::RegionId{} ? 1 : 2, 2);

@@ -1,10 +1,7 @@
 // The scan with which a feed from a snapshot begins. It reads each key at another moment. The
 // journal then plays from before the scan, and so brings all keys to one moment.
-#include <algorithm>
-#include <utility>
 
 #include "base/fields.h"
-#include "base/mutant.h"
 #include "crdt/field.h"
 #include "model/slot.h"
 #include "service/feed.h"
@@ -21,9 +18,9 @@ constexpr std::size_t kWorkOfAScan = 2500;   // So a call has eight steps, which
 // While the keyspace is written, a step is followed by a rest so many times as long. The bound is
 // for steps that have waited for the network.
 constexpr int kScanRestFactor = 7;
-constexpr time::Duration kScanRestMax = std::chrono::milliseconds(200);
+constexpr Duration kScanRestMax = std::chrono::milliseconds(200);
 
-void freeze_dropped_rights(Cluster& cluster, model::KeyspaceId keyspace, model::Change& counter) {
+void freeze_dropped_rights(Cluster& cluster, KeyspaceId keyspace, model::Change& counter) {
     for (model::Change::Element& rights : counter.elements) {
         const auto origin = base::from_bytes<model::Origin>(rights.name, {}, base::ByType{});
         if (origin && cluster.was_dropped(keyspace, *origin)) {
@@ -39,7 +36,7 @@ void freeze_dropped_rights(Cluster& cluster, model::KeyspaceId keyspace, model::
 model::Context Feed::context_of_scan() const {
     return {.keyspace = cursor_.keyspace,
             .level = cursor_.has_journal ? model::Level::kStrong : rules_of(mode_).strongest_level,
-            .seen = time::Hlc{1},
+            .seen = Hlc{1},
             .client = options_.context.client,
             .passes_closed = options_.context.passes_closed,
             .budget = time::Budget::starting(world_.mono_now(), kFeedStepTimeout),
@@ -48,11 +45,11 @@ model::Context Feed::context_of_scan() const {
 
 // Takes the next keys, or the next piece of a large one.
 Task<Result<void>> Feed::scan_on(Batch& batch) {
-    if (cursor_.has_journal && cursor_.next.at == time::Hlc{}) {
+    if (cursor_.has_journal && cursor_.next.at == Hlc{}) {
         CO_TRY(co_await begin_now());
     }
-    const time::MonoTime began = world_.mono_now();
-    const time::Hlc scanned_before = cursor_.scanned_until;
+    const MonoTime began = world_.mono_now();
+    const Hlc scanned_before = cursor_.scanned_until;
     const FeedScan from = cursor_.scan.value();
     const std::size_t room = batch.count - batch.items.size();
     ScanPage page{.next = from.place.word, .keys = {{from.key}}};
@@ -85,7 +82,7 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
             cursor_.scan.reset();
         }
     }
-    if (cursor_.scan && scanned_before != time::Hlc{} && scanned_before < cursor_.scanned_until) {
+    if (cursor_.scan && scanned_before != Hlc{} && scanned_before < cursor_.scanned_until) {
         co_await world_.sleep_for(
             std::min(kScanRestMax, kScanRestFactor * (world_.mono_now() - began)));
     }
@@ -99,7 +96,7 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
 
 // Returns the trail at that stamp, once no partition can add an entry below it. Its own stamp is
 // that of the last entry which it has found.
-Task<Result<FeedCursor::Ahead>> Feed::trail_at(time::Hlc until) {
+Task<Result<FeedCursor::Ahead>> Feed::trail_at(Hlc until) {
     for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
          co_await world_.sleep_for(kFeedLooksEvery)) {
         std::vector<model::JournalQuery> queries;
@@ -116,7 +113,7 @@ Task<Result<FeedCursor::Ahead>> Feed::trail_at(time::Hlc until) {
             co_return found;
         }
     }
-    co_return base::fail(Errc::kRetry, "a partition lags");
+    co_return fail(Errc::kRetry, "a partition lags");
 }
 
 // Extends the cursor's second trail over all that has been shown. The order matters: the old trail
@@ -133,12 +130,12 @@ Task<Result<void>> Feed::check_ahead() {
         const FeedCursor::Ahead found = CO_TRY(co_await trail_at(old->until));
         has_lost_trail_ = has_lost_trail_ || found.sum != old->sum;
     }
-    co_return has_lost_trail_&& cursor_.ahead ? base::fail(Errc::kRetry, "the journal has changed")
+    co_return has_lost_trail_&& cursor_.ahead ? fail(Errc::kRetry, "the journal has changed")
                                               : Result<void>();
 }
 
 Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Bytes key,
-                                  const Result<model::Done>& read, time::Hlc& newest) {
+                                  const Result<model::Done>& read, Hlc& newest) {
     if (!read) {
         co_return std::unexpected(read.error());
     }
@@ -150,9 +147,9 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Byte
     if (piece.lacks_value) {
         std::vector<model::Op> get(1, {std::move(key), model::Get{}});
         model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
-        if (const auto* const error = std::get_if<base::Error>(&reply.answers.at(0).answer);
+        if (const auto* const error = std::get_if<Error>(&reply.answers.at(0).answer);
             error != nullptr && error->detail.starts_with("SIBLINGS")) {
-            co_return base::fail(Errc::kRetry, "a key has got siblings while it was read");
+            co_return fail(Errc::kRetry, "a key has got siblings while it was read");
         }
         auto* const value = std::get_if<model::MaybeBytes>(&reply.answers.at(0).answer);
         piece.change->value = value != nullptr ? std::move(*value) : std::nullopt;
@@ -182,12 +179,12 @@ void Feed::show_siblings(model::Change& change) const {
 }
 
 Task<Result<void>> Feed::take_piece(Bytes key, const Result<model::Done>& read, Batch& batch) {
-    time::Hlc at;
+    Hlc at;
     Piece piece;
     const auto omit = [&](Bytes reason) {
         piece.change = {.key = key, .event = Bytes(kOmittedEvent), .value = std::move(reason)};
     };
-    const auto* const refusal = read ? std::get_if<base::Error>(&read->reply.answer) : nullptr;
+    const auto* const refusal = read ? std::get_if<Error>(&read->reply.answer) : nullptr;
     if (refusal != nullptr && (options_.is_copy || refusal->detail.starts_with("SIBLINGS"))) {
         omit(refusal->detail);
     } else {

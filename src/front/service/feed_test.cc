@@ -7,18 +7,18 @@ namespace {
 
 // Two partitions whose journals a test writes. The first has the keys b and c, the second d and a.
 struct TwoJournals : MemoryCluster {
-    explicit TwoJournals(world::World& its_world) : MemoryCluster(its_world), world(its_world) {}
+    explicit TwoJournals(World& its_world) : MemoryCluster(its_world), world(its_world) {}
 
-    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override {
+    std::vector<model::SlotRange> partitions(KeyspaceId /*keyspace*/) override {
         return {{{0}, {model::kSlots / 2}}, {{model::kSlots / 2}, {model::kSlots}}};
     }
-    Result<Journal> journal_of(model::KeyspaceId keyspace) override {
+    Result<Journal> journal_of(KeyspaceId keyspace) override {
         return Journal{keyspace, "default", lost.latest};
     }
     // A page has the changes of one stamp.
     Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
         if (query.after >= fails_from) {
-            co_return base::fail(Errc::kRetry, "silent");
+            co_return fail(Errc::kRetry, "silent");
         }
         const model::JournalPage& all = journals.at(2 * query.slot.value / model::kSlots);
         model::JournalPage page{.until = all.until};
@@ -33,7 +33,7 @@ struct TwoJournals : MemoryCluster {
     }
 
     void write(std::uint64_t stamp, const char* key) {
-        const model::SlotId slot = model::slot_of(key);
+        const SlotId slot = model::slot_of(key);
         journals.at(2 * slot.value / model::kSlots).changes.push_back({{stamp}, slot, key});
     }
     // Each call opens a new feed at the cursor, as a consumer does that changes its node.
@@ -52,10 +52,10 @@ struct TwoJournals : MemoryCluster {
         co_return keys;
     }
 
-    world::World& world;
+    World& world;
     std::vector<model::JournalPage> journals{2, {.until = {100}}};
     std::size_t reply_bytes_max = 0;
-    time::Hlc fails_from = time::kHlcMax;
+    Hlc fails_from = time::kHlcMax;
     FeedCursor cursor{.cluster = own_id, .keyspace = {1}, .next = {{1}}};
 };
 
@@ -66,7 +66,7 @@ TEST(Feed, MergesByStampAndWaitsForTheSlowestPartition) {
         it.write(40, "d");
         it.journals[0].until = {25};
         EXPECT_EQ(co_await it.next(), "ab");
-        EXPECT_EQ(it.cursor.mark(), time::Hlc{25});
+        EXPECT_EQ(it.cursor.mark(), Hlc{25});
         it.write(30, "c");
         it.journals[0].until = {100};
         EXPECT_EQ(co_await it.next(), "cd");

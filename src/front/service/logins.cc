@@ -1,14 +1,10 @@
 #include "service/logins.h"
 
-#include <algorithm>
 #include <ranges>
-#include <utility>
 
 #include "access/passwords.h"
-#include "base/check.h"
 #include "base/digits.h"
 #include "base/fields.h"
-#include "base/format.h"
 #include "world/deadline.h"
 
 namespace distkv::service {
@@ -21,13 +17,13 @@ namespace {
 constexpr std::size_t kHashingMax = 128;
 
 // Any user can log out, and each time every node writes to its disk.
-constexpr time::Duration kBetweenLogouts = std::chrono::milliseconds(100);
+constexpr Duration kBetweenLogouts = std::chrono::milliseconds(100);
 
 constexpr ByteView kWrongPassword = "invalid username-password pair or user is disabled.";
 
 struct LoginToken {
     std::string user;
-    time::Hlc expires;
+    Hlc expires;
     Bytes proof;  // Its keyed digest: the client can read a token.
 };
 constexpr auto kLoginTokenFields = [](auto& f, auto& token) {
@@ -55,8 +51,8 @@ std::string logouts_setting(ByteView user) {
     return fmt::format("{}logout:{}", access::kExpiringPrefix, user);
 }
 
-std::vector<time::Hlc> logouts_in(ByteView text) {
-    std::vector<time::Hlc> all;
+std::vector<Hlc> logouts_in(ByteView text) {
+    std::vector<Hlc> all;
     for (const auto word : std::views::split(text, ' ')) {
         if (const auto number = base::to_number<std::uint64_t>(ByteView(word))) {
             all.push_back({*number});
@@ -66,7 +62,7 @@ std::vector<time::Hlc> logouts_in(ByteView text) {
 }
 
 bool has_logged_out(const model::SharedSettings& settings, const LoginToken& token) {
-    const std::vector<time::Hlc> ended = logouts_in(settings.text_of(logouts_setting(token.user)));
+    const std::vector<Hlc> ended = logouts_in(settings.text_of(logouts_setting(token.user)));
     return std::ranges::contains(ended, token.expires) ||
            (ended.size() > Logins::kLogoutsMax && token.expires < ended.back());
 }
@@ -109,7 +105,7 @@ public:
             co_await line().moved.wait();
         }
         line().is_busy = has_turn_ = true;
-        if (const time::MonoTime now = logins_.world_.mono_now(); now < line().opens_at) {
+        if (const MonoTime now = logins_.world_.mono_now(); now < line().opens_at) {
             co_await logins_.world_.sleep_for(line().opens_at - now);
         }
     }
@@ -124,7 +120,7 @@ private:
 Result<void> Logins::check_known() {
     users_.follow();
     return users_.is_known() ? Result<void>()
-                             : base::fail(Errc::kRetry, "this node does not know its cluster yet");
+                             : fail(Errc::kRetry, "this node does not know its cluster yet");
 }
 
 Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, ByteView peer) {
@@ -133,9 +129,8 @@ Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, By
     if (user.limits.connections != 0 && account.connections.value() >= user.limits.connections) {
         users_.overloads.add(1);
         audit_.note({AuditEntry::kRefusal, user.name, Bytes(peer), "limit", "maxconnections"});
-        return base::fail(Errc::kRetry,
-                          fmt::format("user {} has {} connections to this node (maxconnections)",
-                                      user.name, account.connections.value()));
+        return fail(Errc::kRetry, "user {} has {} connections to this node (maxconnections)",
+                    user.name, account.connections.value());
     }
     if (!how.empty()) {
         audit_.note({AuditEntry::kLogin, user.name, Bytes(peer), Bytes(how), {}});
@@ -144,11 +139,11 @@ Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, By
 }
 
 // The name of a user that does not exist is not kept: it may be a password in the wrong field.
-std::unexpected<base::Error> Logins::turn_away(ByteView user, ByteView how, ByteView peer,
-                                               std::string why) {
+std::unexpected<Error> Logins::turn_away(ByteView user, ByteView how, ByteView peer,
+                                         std::string why) {
     const Bytes known(users_.find(user) != nullptr ? user : "");
     audit_.note({AuditEntry::kRefusal, known, Bytes(peer), "auth", Bytes(how)});
-    return base::fail(Errc::kNotFound, std::move(why));
+    return fail(Errc::kNotFound, std::move(why));
 }
 
 Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer) {
@@ -182,7 +177,7 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
     if (account != nullptr && account->user.is_enabled && account->verified.contains(digest)) {
         co_return account->verified[digest];
     }
-    const time::MonoTime now = world_.mono_now();
+    const MonoTime now = world_.mono_now();
     std::erase_if(lines_, [now](const auto& each) {
         return each.second.length == 0 && each.second.opens_at <= now;
     });
@@ -197,7 +192,7 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
     Place at_thread(*this, "");  // Only counts: the thread has its own queue.
     if (at_thread.line().length > kHashingMax) {
         users_.overloads.add(1);
-        co_return base::fail(Errc::kRetry, "overloaded: too many clients are logging in");
+        co_return fail(Errc::kRetry, "overloaded: too many clients are logging in");
     }
     std::string proof = co_await compute(world_, std::move(hash));
     account = users_.find(given.user);
@@ -220,9 +215,9 @@ Task<Result<Login>> Logins::by_password(Credentials given, std::string peer, tim
     Result<std::string> proof = co_await reactors_.ask(world::kFirstReactor, prove);
     users_.follow();
     if (!proof) {
-        co_return base::fail(Errc::kRetry, proof.error().code == Errc::kRetry
-                                               ? proof.error().detail
-                                               : "too many logins from this address have failed");
+        co_return fail(Errc::kRetry, proof.error().code == Errc::kRetry
+                                         ? proof.error().detail
+                                         : "too many logins from this address have failed");
     }
     Account* const account = users_.find(given.user);
     if (proof->empty() || account == nullptr || !account->accepts(*proof)) {
@@ -234,8 +229,8 @@ Task<Result<Login>> Logins::by_password(Credentials given, std::string peer, tim
 std::string Logins::token_for(const Login& login) {
     const access::Signer signer = users_.signer();
     // The random counter tells two tokens of the same moment apart.
-    const time::Hlc expires{cluster_.now().ahead_by(kTokenLasts).word ^
-                            world_.rng().below(time::Hlc::kCounterMax)};
+    const Hlc expires{cluster_.now().ahead_by(kTokenLasts).word ^
+                      world_.rng().below(Hlc::kCounterMax)};
     const LoginToken token{
         .user = login.user().name,
         .expires = expires,
@@ -245,8 +240,8 @@ std::string Logins::token_for(const Login& login) {
 
 Task<Result<void>> Logins::log_out(std::string text, time::Budget budget) {
     if (cluster_.facts().feature_level < model::kFeatureLevel2) {
-        co_return base::fail(Errc::kInvalid,
-                             "ending a token needs feature level 2; upgrade all nodes first");
+        co_return fail(Errc::kInvalid,
+                       "ending a token needs feature level 2; upgrade all nodes first");
     }
     const LoginToken token = token_in(users_.signer(), text);
     const std::string name = logouts_setting(token.user);
@@ -261,10 +256,10 @@ Task<Result<void>> Logins::log_out(std::string text, time::Budget budget) {
         }
         model::SettingChange change{name, "", model::SettingChange::Only::kIfUnchanged,
                                     std::string(cluster_.settings().text_of(name))};
-        std::vector<time::Hlc> ended = logouts_in(change.before);
+        std::vector<Hlc> ended = logouts_in(change.before);
         ended.push_back(token.expires);
         std::ranges::sort(ended, std::greater());
-        for (const time::Hlc each : std::views::take(ended, kLogoutsMax + 1)) {
+        for (const Hlc each : std::views::take(ended, kLogoutsMax + 1)) {
             *change.text += fmt::format("{} ", each.word);
         }
         std::vector<model::SettingChange> changes{std::move(change)};
@@ -273,7 +268,7 @@ Task<Result<void>> Logins::log_out(std::string text, time::Budget budget) {
             co_return done;
         }
     }
-    co_return base::fail(Errc::kRetry, "too many tokens of this user are being ended");
+    co_return fail(Errc::kRetry, "too many tokens of this user are being ended");
 }
 
 Result<Login> Logins::by_token(ByteView text, ByteView peer) {

@@ -8,9 +8,6 @@
 //     kRetry      the node does not know the users yet, is overloaded, or the user is at its limit
 #pragma once
 
-#include <map>
-#include <string>
-
 #include "service/audit_log.h"
 #include "service/users.h"
 #include "world/signal.h"
@@ -19,10 +16,10 @@ namespace distkv::service {
 
 class Logins {
 public:
-    static constexpr time::Duration kPause = std::chrono::milliseconds(500);
-    static constexpr time::Duration kTokenLasts = std::chrono::hours(1);
+    static constexpr Duration kPause = std::chrono::milliseconds(500);
+    static constexpr Duration kTokenLasts = std::chrono::hours(1);
 
-    Logins(world::World& world, Cluster& cluster, Users& users, AuditLog& audit)
+    Logins(World& world, Cluster& cluster, Users& users, AuditLog& audit)
         : world_(world), cluster_(cluster), users_(users), audit_(audit) {}
 
     // For a client that has given no credentials. It is the user that its certificate names, if it
@@ -50,7 +47,7 @@ private:
         explicit Line(world::Scheduler& scheduler) : moved(scheduler) {}
         std::size_t length = 0;  // Counts the one whose turn it is.
         bool is_busy = false;
-        time::MonoTime opens_at = time::MonoTime::min();
+        MonoTime opens_at = MonoTime::min();
         world::Signal moved;
     };
     class Place;
@@ -58,10 +55,9 @@ private:
     Task<Result<std::string>> find_proof(const Credentials& given, std::string host);
     Result<Login> seat(Account& account, std::string proof, ByteView how, ByteView peer);
     Result<void> check_known();
-    std::unexpected<base::Error> turn_away(ByteView user, ByteView how, ByteView peer,
-                                           std::string why);
+    std::unexpected<Error> turn_away(ByteView user, ByteView how, ByteView peer, std::string why);
 
-    world::World& world_;
+    World& world_;
     Cluster& cluster_;
     Users& users_;
     AuditLog& audit_;

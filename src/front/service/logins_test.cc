@@ -7,9 +7,9 @@ namespace {
 
 // A node with the user "app". A test can put its cluster's time forward.
 struct Entrance : MemoryCluster {
-    explicit Entrance(world::World& its_world) : MemoryCluster(its_world), world(its_world) {}
+    explicit Entrance(World& its_world) : MemoryCluster(its_world), world(its_world) {}
 
-    time::Hlc now() override { return MemoryCluster::now().ahead_by(skipped); }
+    Hlc now() override { return MemoryCluster::now().ahead_by(skipped); }
 
     Task<void> set_rules(std::vector<std::string> rules) {
         const Login manager = logins.by_connection("", "host:1").value();
@@ -20,8 +20,8 @@ struct Entrance : MemoryCluster {
     }
     time::Budget budget() { return time::Budget::starting(world.mono_now(), 5s); }
 
-    world::World& world;
-    time::Duration skipped{};
+    World& world;
+    Duration skipped{};
     Users users{world, *this};
     AuditLog audit{world};
     Logins logins{world, *this, users, audit};
@@ -60,7 +60,7 @@ TEST(Logins, ACertificateIsNeverTakenForTheDefaultUser) {
 TEST(Logins, AWrongGuessDelaysEvenTheRightPasswordButOnlyFromItsHost) {
     tell<Entrance>([](Entrance& it) -> Task<void> {
         co_await it.set_rules({"on", ">right"});
-        const time::MonoTime began = it.world.mono_now();
+        const MonoTime began = it.world.mono_now();
         EXPECT_FALSE(co_await it.log_in("wrong", "guesser:1"));
         EXPECT_TRUE(co_await it.log_in("right"));
         EXPECT_LT(it.world.mono_now() - began, Logins::kPause);

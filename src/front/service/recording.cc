@@ -1,6 +1,5 @@
 #include "service/recording.h"
 
-#include <algorithm>
 #include <charconv>
 
 namespace distkv::service {

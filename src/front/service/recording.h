@@ -1,12 +1,6 @@
 // One request of a client with its steps, as a protocol hands it to Service::explain().
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "model/explanation.h"
 #include "wire/json.h"
 
@@ -28,7 +22,7 @@ std::optional<TraceParent> parse_traceparent(ByteView header);
 enum class ClientCache : std::uint8_t { kNotKnown, kNone, kTracked };
 
 struct Recording {
-    time::MonoTime began;
+    MonoTime began;
     bool is_asked_for = false;  // The client waits for the waterfall.
     model::Explanation how = {};
     std::optional<std::string> error = {};  // What the client was told. It may name a key.

@@ -2,12 +2,6 @@
 // exist, and which has what. What is not known is reported to clients as unknown.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
 #include "model/key_name.h"
 #include "time/budget.h"
 #include "world/task.h"
@@ -44,7 +38,7 @@ public:
     virtual std::string here() = 0;
 
     // `replicated_to` is that of the write's model::Reply.
-    virtual Spread spread_of(model::KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+    virtual Spread spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
                              model::RegionId writer) = 0;
 
     virtual Task<PlanetFacts> facts(time::Budget budget) = 0;

@@ -1,10 +1,5 @@
 #include "service/sagas.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/mutant.h"
-
 namespace distkv::service {
 
 using commands::Saga;
@@ -12,9 +7,9 @@ using commands::SagaAnswer;
 
 namespace {
 
-constexpr time::Duration kSagaPauseMin = std::chrono::milliseconds(10);
-constexpr time::Duration kSagaPauseMax = std::chrono::seconds(2);
-constexpr time::Duration kSagaStall = std::chrono::seconds(1);
+constexpr Duration kSagaPauseMin = std::chrono::milliseconds(10);
+constexpr Duration kSagaPauseMax = std::chrono::seconds(2);
+constexpr Duration kSagaStall = std::chrono::seconds(1);
 
 constexpr ByteView kSagaLacksUser = "its user is deleted, off, or without rights in the keyspace";
 constexpr ByteView kSagaFails = "a compensation fails, or the saga is damaged";
@@ -70,7 +65,7 @@ Result<Bytes> Sagas::rights_of(const SagaName& name, const Saga& saga) {
         }
     }
     if (here.empty()) {
-        return base::fail(Errc::kInvalid, Bytes(kSagaLacksUser));
+        return fail(Errc::kInvalid, Bytes(kSagaLacksUser));
     }
     return access::to_text(here);
 }
@@ -92,7 +87,7 @@ Task<Result<SagaAnswer>> Sagas::step(model::Context& context, ByteView id, const
 }
 
 Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Saga saga) {
-    time::Duration pause = kSagaPauseMin;
+    Duration pause = kSagaPauseMin;
     while (!saga.has_ended() && !context.budget.spent(world_.mono_now())) {
         const Result<Bytes> rights = rights_of(name, saga);
         if (!rights || is_outdated(name)) {
@@ -101,15 +96,15 @@ Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Sag
         Result<SagaAnswer> answer = co_await step(context, name.id, saga, *rights);
         // LOST would say that nothing has happened. The session hears it with its next request.
         if (!answer && model::is_lost_in_failover(answer.error())) {
-            co_return base::fail(Errc::kUnknown,
-                                 "a failover has lost writes while the saga ran, and the saga may "
-                                 "go on; send it again with the same id");
+            co_return fail(Errc::kUnknown,
+                           "a failover has lost writes while the saga ran, and the saga may "
+                           "go on; send it again with the same id");
         }
         if (!answer && answer.error().code == Errc::kNotFound) {
             co_return std::unexpected(std::move(answer).error());
         }
         if (answer && answer->saga.digest != saga.digest) {
-            co_return base::fail(Errc::kNotFound, "the saga is gone, and another has its id");
+            co_return fail(Errc::kNotFound, "the saga is gone, and another has its id");
         }
         if (answer) {
             saga = std::move(answer->saga);
@@ -118,7 +113,7 @@ Task<Result<Saga>> Sagas::run(model::Context& context, const SagaName& name, Sag
             pause = kSagaPauseMin;
             continue;
         }
-        const time::Duration jittered(world_.rng().between(pause.count() / 2, pause.count()));
+        const Duration jittered(world_.rng().between(pause.count() / 2, pause.count()));
         co_await world_.sleep_for(std::min(jittered, context.budget.left(world_.mono_now())));
         pause = std::min(2 * pause, kSagaPauseMax);
     }

@@ -2,12 +2,6 @@
 // kept here, so any number of nodes may run the same one, and any of them may die.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "commands/coordination/sagas.h"
 #include "service/cluster.h"
 #include "service/users.h"
@@ -27,12 +21,12 @@ struct SagaName {
     Bytes id;
     // The names by which a user may have rights to its keyspace, and what each stood for when the
     // runner began. A child also has its parent's.
-    std::map<std::string, model::KeyspaceId> keyspaces;
+    std::map<std::string, KeyspaceId> keyspaces;
 };
 
 class Sagas {
 public:
-    Sagas(world::World& world, Cluster& cluster, Users& users)
+    Sagas(World& world, Cluster& cluster, Users& users)
         : world_(world), cluster_(cluster), users_(users) {}
 
     // Call it before the first move, while the names still stand for the saga's keyspace.
@@ -55,7 +49,7 @@ public:
     Task<ByteView> resume(model::Context& context, const SagaName& name, bool is_parked = false);
 
     // The sagas that this reactor has parked, by keyspace and id, each with the reason.
-    std::map<std::pair<model::KeyspaceId, Bytes>, ByteView> parked;
+    std::map<std::pair<KeyspaceId, Bytes>, ByteView> parked;
 
     [[nodiscard]] const SagaCounts& counts() const { return counts_; }
 
@@ -65,7 +59,7 @@ private:
     bool is_outdated(const SagaName& name);
     Result<Bytes> rights_of(const SagaName& name, const commands::Saga& saga);
 
-    world::World& world_;
+    World& world_;
     Cluster& cluster_;
     Users& users_;
     SagaCounts counts_;

@@ -1,8 +1,5 @@
 #include "service/server.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "world/deadline.h"
 
 namespace distkv::service {
@@ -30,7 +27,7 @@ private:
     std::uint64_t id_;
 };
 
-Server::Server(world::World& world, Options options, Protocol protocol)
+Server::Server(World& world, Options options, Protocol protocol)
     : world_(world),
       options_(std::move(options)),
       protocol_(std::move(protocol)),
@@ -51,7 +48,7 @@ Task<Result<void>> Server::start(std::uint16_t port) {
     protocol_.counters.connections_max = options_.connections_max;
     protocol_.counters.silence_max = options_.silence_max;
     accepting_.spawn("accept_clients", accept_all());
-    if (options_.silence_max > time::Duration()) {
+    if (options_.silence_max > Duration()) {
         start_watching_silence();
     }
     co_return Result<void>();
@@ -65,13 +62,13 @@ void Server::start_watching_silence() {
 
 // Checks all sessions periodically: a timer for each read would slow every client.
 Task<void> Server::watch_silence() {
-    const auto or_never = [](time::Duration limit) {
-        return limit > time::Duration() ? limit : time::Duration::max();
+    const auto or_never = [](Duration limit) {
+        return limit > Duration() ? limit : Duration::max();
     };
-    const time::Duration of_all = or_never(options_.silence_max);
+    const Duration of_all = or_never(options_.silence_max);
     for (;;) {
-        co_await world_.sleep_for(std::min<time::Duration>(of_all / 4, std::chrono::seconds(1)));
-        const time::MonoTime now = world_.mono_now();
+        co_await world_.sleep_for(std::min<Duration>(of_all / 4, std::chrono::seconds(1)));
+        const MonoTime now = world_.mono_now();
         for (const auto& [id, served] : sessions_) {
             const std::uint64_t turns = served->session->turns();
             if (std::exchange(served->turns, turns) != turns ||
@@ -115,9 +112,9 @@ Task<void> Server::serve(std::unique_ptr<Stream> stream, std::uint64_t id) {
                   .scope = world::Scope(world_.scheduler()),
                   .heard = world_.pass_began()};
     served.session->cancel = [&served] { served.scope.cancel(); };
-    served.session->limit_silence = [this, &served](time::Duration most) {
+    served.session->limit_silence = [this, &served](Duration most) {
         served.silence_max = most;
-        if (most > time::Duration()) {
+        if (most > Duration()) {
             start_watching_silence();
         }
     };

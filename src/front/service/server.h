@@ -7,12 +7,6 @@
 // answering some time to finish. The destructor ends all at once.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-
 #include "service/service.h"
 #include "service/session.h"
 #include "world/scope.h"
@@ -26,9 +20,9 @@ public:
         std::string endpoint;
         std::size_t connections_max = base::limits::kStreamsPerListenerMax;
         // A client that neither sends nor reads for this long is disconnected. Zero: never.
-        time::Duration silence_max{};
+        Duration silence_max{};
         // How long sessions that are answering may take when the server stops.
-        time::Duration shutdown_grace = std::chrono::seconds(5);
+        Duration shutdown_grace = std::chrono::seconds(5);
     };
     struct Protocol {
         ByteView name;  // For log lines.
@@ -38,7 +32,7 @@ public:
     };
 
     // The world must outlive the server, and so must what the protocol refers to.
-    Server(world::World& world, Options options, Protocol protocol);
+    Server(World& world, Options options, Protocol protocol);
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
@@ -60,9 +54,9 @@ private:
     struct Served {
         std::unique_ptr<Session> session;
         world::Scope scope;
-        std::uint64_t turns = 0;       // The session's turns() at the last check.
-        time::MonoTime heard{};        // The last check that did not find it silent.
-        time::Duration silence_max{};  // The session's own limit; zero if it has none.
+        std::uint64_t turns = 0;  // The session's turns() at the last check.
+        MonoTime heard{};         // The last check that did not find it silent.
+        Duration silence_max{};   // The session's own limit; zero if it has none.
     };
     class Seat;
 
@@ -73,7 +67,7 @@ private:
     Task<Result<void>> all_left();
     Task<void> refuse(std::unique_ptr<world::Stream> stream);
 
-    world::World& world_;
+    World& world_;
     Options options_;
     Protocol protocol_;
     std::unique_ptr<world::Listener> listener_;

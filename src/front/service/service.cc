@@ -10,7 +10,7 @@ Task<void> Service::await_other_nodes(time::Budget budget) {
 
 Task<Result<wire::Json>> Service::trace(TraceQuery query) {
     if (!trace_) {
-        co_return base::fail(Errc::kInvalid, "this server keeps no journal");
+        co_return fail(Errc::kInvalid, "this server keeps no journal");
     }
     co_return co_await trace_(std::move(query));
 }

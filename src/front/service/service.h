@@ -1,12 +1,6 @@
 // What all connections of a reactor share, whatever protocol they speak.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "service/cluster.h"
 #include "service/counters.h"
 #include "service/logins.h"
@@ -22,8 +16,8 @@ struct ProcessFacts {
     std::uint64_t resident_bytes = 0;
     std::uint64_t resident_bytes_peak = 0;
     std::uint64_t limit_bytes = 0;  // Its memory.limit.
-    time::Duration user_time{};
-    time::Duration system_time{};
+    Duration user_time{};
+    Duration system_time{};
     std::uint64_t virtual_bytes = 0;
     std::uint64_t open_files_max = 0;
     // Counts them. That may take a millisecond for each thousand.
@@ -33,7 +27,7 @@ struct ProcessFacts {
 using AskProcess = std::function<std::optional<ProcessFacts>()>;
 
 struct TraceQuery {
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     Bytes key;
     std::optional<std::string> since = {};
     std::optional<std::uint64_t> limit = {};
@@ -48,17 +42,17 @@ struct Explainer {
 
 class Service {
 public:
-    Service(world::World& world, Cluster& cluster, time::Duration timeout = time::kDefaultTimeout)
+    Service(World& world, Cluster& cluster, Duration timeout = time::kDefaultTimeout)
         : world_(world), cluster_(cluster), timeout_(timeout), since_(world.mono_now()) {}
 
-    [[nodiscard]] world::World& world() { return world_; }
+    [[nodiscard]] World& world() { return world_; }
     [[nodiscard]] Cluster& cluster() { return cluster_; }
     [[nodiscard]] Users& users() { return users_; }
     [[nodiscard]] Logins& logins() { return logins_; }
     [[nodiscard]] AuditLog& audit() { return audit_; }
     [[nodiscard]] Counters& counters() { return counters_; }  // For RESP.
     [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
-    [[nodiscard]] time::Duration up_for() { return world_.mono_now() - since_; }
+    [[nodiscard]] Duration up_for() { return world_.mono_now() - since_; }
 
     void set_process(AskProcess ask) { process_ = std::move(ask); }
     [[nodiscard]] std::optional<ProcessFacts> process() {
@@ -99,10 +93,10 @@ public:
     }
 
 private:
-    world::World& world_;
+    World& world_;
     Cluster& cluster_;
-    time::Duration timeout_;
-    time::MonoTime since_;
+    Duration timeout_;
+    MonoTime since_;
     Counters counters_;
     HttpCounters http_counters_;
     AskProcess process_;

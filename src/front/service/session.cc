@@ -16,8 +16,8 @@ Task<Result<void>> drain(world::Stream& stream) {
 
 }  // namespace
 
-Task<void> send_away(world::World& world, world::Stream& stream) {
-    constexpr time::Duration kLingerTimeout = std::chrono::seconds(2);
+Task<void> send_away(World& world, world::Stream& stream) {
+    constexpr Duration kLingerTimeout = std::chrono::seconds(2);
     static_cast<void>(co_await world::with_deadline(
         world.scheduler(), world.mono_now() + kLingerTimeout, drain(stream)));
 }

@@ -1,9 +1,6 @@
 // One client's connection while it is served, whatever it speaks.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-
 #include "world/stream.h"
 #include "world/world.h"
 
@@ -32,7 +29,7 @@ public:
     // Set by the server. It ends run() wherever that waits.
     std::function<void()> cancel = [] {};
     // Set by the server. Lowers its `silence_max` for this session; zero takes that back.
-    std::function<void(time::Duration)> limit_silence = [](time::Duration) {};
+    std::function<void(Duration)> limit_silence = [](Duration) {};
 
 protected:
     void begin_waiting() { waits_ = true; }
@@ -49,7 +46,7 @@ private:
 // Closes a connection so that the last reply arrives. If the client still sends and nothing reads,
 // the system answers with a reset, which drops data in flight. So this signals the end of the
 // stream, then for a while reads and discards what the client sends until it closes.
-Task<void> send_away(world::World& world, world::Stream& stream);
+Task<void> send_away(World& world, world::Stream& stream);
 
 // For a request that waits: returns true when the client has gone. What it sends meanwhile is added
 // to `early`. Returns false if that is too much.

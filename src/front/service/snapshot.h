@@ -3,8 +3,6 @@
 // is a rollback.
 #pragma once
 
-#include <vector>
-
 #include "model/request.h"
 #include "world/task.h"
 
@@ -27,7 +25,7 @@ public:
     virtual Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget) = 0;
 
     // Returns the stamp of the commit. A conflict is kInvalid, with a text that begins CONFLICT.
-    virtual Task<Result<time::Hlc>> commit(model::Context context, Isolation isolation) = 0;
+    virtual Task<Result<Hlc>> commit(model::Context context, Isolation isolation) = 0;
 
     // Returns about how much memory it holds.
     [[nodiscard]] virtual std::size_t bytes() const = 0;

@@ -9,11 +9,10 @@
 namespace distkv::service::test {
 
 using memory_cluster::MemoryCluster;
-using namespace std::chrono_literals;
 
 template <class Fixture>
 void tell(Task<void> (*story)(Fixture&)) {
-    EXPECT_TRUE(sim::run_on_one_node([story](world::World& world) -> Task<void> {
+    EXPECT_TRUE(sim::run_on_one_node([story](World& world) -> Task<void> {
         Fixture fixture(world);
         co_await story(fixture);
     }));

@@ -2,10 +2,6 @@
 // because strangers must not use up what `limits.in_flight` grants to users.
 #pragma once
 
-#include <string>
-#include <utility>
-
-#include "base/result.h"
 #include "world/tally.h"
 
 namespace distkv::service {
@@ -33,9 +29,9 @@ public:
             return {};
         }
         release();
-        return base::fail(Errc::kRetry, std::string("overloaded: ") + budget_.name +
-                                            " would take more than " +
-                                            std::to_string(budget_.bytes_max) + " bytes");
+        return fail(Errc::kRetry, std::string("overloaded: ") + budget_.name +
+                                      " would take more than " + std::to_string(budget_.bytes_max) +
+                                      " bytes");
     }
     void release() {
         if (held_ > 0) {

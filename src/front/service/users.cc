@@ -1,10 +1,5 @@
 #include "service/users.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-#include "base/mutant.h"
 #include "service/database.h"
 #include "world/deadline.h"
 
@@ -16,7 +11,7 @@ using model::SettingChange;
 namespace {
 
 // For so long, only the connection whose turn it is passes an eighth of limits.in_flight.
-constexpr time::Duration kTurnAlone = std::chrono::seconds(1);
+constexpr Duration kTurnAlone = std::chrono::seconds(1);
 
 constexpr int kUserChangeAttemptsMax = 8;
 constexpr ByteView kNoManagerLeft =
@@ -65,8 +60,7 @@ void Login::swap(Login& other) noexcept {
 Result<void> Login::check_same(std::uint64_t rights_version) const {
     return is_valid() && rights_version == account_->rights_version
                ? Result<void>()
-               : base::fail(Errc::kInvalid,
-                            "NOPERM the user has changed meanwhile; nothing happened");
+               : fail(Errc::kInvalid, "NOPERM the user has changed meanwhile; nothing happened");
 }
 
 bool Login::renew() {
@@ -78,12 +72,11 @@ bool Login::renew() {
 
 // The generic cell rate algorithm: a token bucket in one number, which all reactors can share. The
 // bucket holds the requests of one second. Those that wait have their place, so they go in order.
-std::expected<time::Duration, time::Duration> Login::take_requests(std::uint64_t count,
-                                                                   time::Duration wait_max) {
+std::expected<Duration, Duration> Login::take_requests(std::uint64_t count, Duration wait_max) {
     constexpr std::uint64_t kSecond = 1'000'000'000;
     const std::uint64_t rate = user().limits.requests_per_s;
     if (rate == 0 || count == 0) {
-        return time::Duration::zero();
+        return Duration::zero();
     }
     const std::uint64_t each = kSecond / rate;
     const std::uint64_t now =
@@ -91,7 +84,7 @@ std::expected<time::Duration, time::Duration> Login::take_requests(std::uint64_t
     for (;;) {
         const std::uint64_t used = account_->rate_used_until.value();
         const std::uint64_t from = std::max(used, now);
-        const time::Duration wait =
+        const Duration wait =
             std::chrono::nanoseconds(std::max(from - now + each, kSecond) - kSecond);
         if (wait > wait_max) {
             account_->refused.add(count);
@@ -99,7 +92,7 @@ std::expected<time::Duration, time::Duration> Login::take_requests(std::uint64_t
             return std::unexpected(wait);
         }
         if (account_->rate_used_until.replace(used, from + (count * each))) {
-            if (wait > time::Duration::zero() && count == 1) {
+            if (wait > Duration::zero() && count == 1) {
                 account_->delayed.add(1);
             }
             return wait;
@@ -151,21 +144,20 @@ bool Login::must_wait(std::size_t bytes) const {
 // again now and then, because other reactors give bytes back without waking it.
 Task<Result<void>> Login::await_room(std::size_t bytes) {
     Users& users = *users_;
-    world::World& world = users.world_;
+    World& world = users.world_;
     const auto freed = [&users]() -> Task<Result<void>> {
         co_await users.bytes_freed_.wait();
         co_return Result<void>();
     };
-    for (time::MonoTime progress = world.mono_now(); must_wait(bytes);) {
-        const time::MonoTime now = world.mono_now();
+    for (MonoTime progress = world.mono_now(); must_wait(bytes);) {
+        const MonoTime now = world.mono_now();
         if (now >= progress + time::kDefaultTimeout) {
             users.overloads.add(1);
-            co_return base::fail(Errc::kRetry,
-                                 "overloaded: the large requests of other clients hold the room "
-                                 "for this one, and none of them ends (limits.in_flight)");
+            co_return fail(Errc::kRetry,
+                           "overloaded: the large requests of other clients hold the room "
+                           "for this one, and none of them ends (limits.in_flight)");
         }
-        const time::MonoTime due =
-            users.turn_ == nullptr ? users.turn_began_ : now + (kTurnAlone / 4);
+        const MonoTime due = users.turn_ == nullptr ? users.turn_began_ : now + (kTurnAlone / 4);
         if (co_await world::with_deadline(world.scheduler(), due, freed())) {
             progress = world.mono_now();
         }
@@ -186,10 +178,8 @@ Result<void> Login::hold_many(std::size_t bytes) {
     if (const std::uint64_t limit = limit_passed_by(bytes); limit != 0) {
         users_->overloads.add(1);
         const bool is_own = limit == user().limits.bytes_in_flight;
-        return base::fail(
-            Errc::kRetry,
-            fmt::format("overloaded: more than {} bytes would be in flight ({})", limit,
-                        is_own ? "the user's maxinflight" : "limits.in_flight"));
+        return fail(Errc::kRetry, "overloaded: more than {} bytes would be in flight ({})", limit,
+                    is_own ? "the user's maxinflight" : "limits.in_flight");
     }
     set_held(bytes > access::kSmallBytes ? bytes : 0);
     return {};
@@ -207,7 +197,7 @@ void Login::set_held(std::size_t bytes) {
 
 // ---- Users
 
-Users::Users(world::World& world, Cluster& cluster)
+Users::Users(World& world, Cluster& cluster)
     : bytes_in_flight(world.shared_tally("bytes in flight")),
       overloads(world.shared_tally("overloads")),
       world_(world),
@@ -304,7 +294,7 @@ Result<SettingChange> Users::keep_manager_but(std::span<const std::string> names
             return unchanged(user->name);
         }
     }
-    return base::fail(Errc::kInvalid, std::string(kNoManagerLeft));
+    return fail(Errc::kInvalid, std::string(kNoManagerLeft));
 }
 
 // Checks a user's keyspace and level. The keyspace may be dropped later; its requests then fail.
@@ -312,7 +302,7 @@ Result<void> Users::check_choices(const User& before, const User& user) const {
     // Release 1.0 takes a user with a rule that it does not know for one who is off.
     if ((user.level || !user.keyspace.empty() || user.limits.requests_per_s != 0) &&
         cluster_.facts().feature_level < model::kFeatureLevel2) {
-        return base::fail(
+        return fail(
             Errc::kInvalid,
             "ERR keyspace=, level= and maxrequests= need feature level 2; upgrade all nodes first");
     }
@@ -321,28 +311,28 @@ Result<void> Users::check_choices(const User& before, const User& user) const {
     }
     // A node serves the users that it knows, also while it is cut off and just after a start.
     if (const auto silent = cluster_.facts().silent; silent && accounts_.contains(user.name)) {
-        return base::fail(
+        return fail(
             Errc::kInvalid,
-            fmt::format(
-                "ERR node {} does not answer, and would go on sending this user's writes to its "
-                "present keyspace; start or remove that node first, or use a new name",
-                *silent));
+
+            "ERR node {} does not answer, and would go on sending this user's writes to its "
+            "present keyspace; start or remove that node first, or use a new name",
+            *silent);
     }
     if (user.keyspace.empty()) {
         return {};
     }
     if (const auto number = database_named(user.keyspace)) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("ERR '{0}' is database {1} for every user; put {1} into the "
-                                      "URL, and confine the user with keyspaces={0}",
-                                      user.keyspace, *number));
+        return fail(Errc::kInvalid,
+                    "ERR '{0}' is database {1} for every user; put {1} into the "
+                    "URL, and confine the user with keyspaces={0}",
+                    user.keyspace, *number);
     }
     const Result<Keyspace> found = cluster_.find_keyspace(user.keyspace);
     if (!found && found.error().code == Errc::kNotFound) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("ERR {}; a user's keyspace must be created first, with "
-                                      "distkv keyspace create",
-                                      found.error().detail));
+        return fail(Errc::kInvalid,
+                    "ERR {}; a user's keyspace must be created first, with "
+                    "distkv keyspace create",
+                    found.error().detail);
     }
     return found ? Result<void>() : std::unexpected(found.error());
 }
@@ -359,7 +349,7 @@ SettingChange Users::unchanged(ByteView name) const {
 Task<Result<SettingChange>> Users::confirm(const Login& by, std::uint64_t rights_version,
                                            time::Budget budget) {
     if (const Result<void> current = co_await cluster_.change_settings({}, budget); !current) {
-        co_return base::fail(Errc::kRetry, current.error().detail);
+        co_return fail(Errc::kRetry, current.error().detail);
     }
     follow();
     CO_TRY(by.check_same(rights_version));
@@ -395,7 +385,7 @@ Task<Result<void>> Users::set(const Login& by, std::string name, std::vector<std
             co_return done;
         }
     }
-    co_return base::fail(Errc::kRetry, "others keep changing this user");
+    co_return fail(Errc::kRetry, "others keep changing this user");
 }
 
 Task<Result<std::size_t>> Users::remove(const Login& by, std::vector<std::string> names,
@@ -418,7 +408,7 @@ Task<Result<std::size_t>> Users::remove(const Login& by, std::vector<std::string
             co_return count;
         }
     }
-    co_return base::fail(Errc::kRetry, "others keep changing the users");
+    co_return fail(Errc::kRetry, "others keep changing the users");
 }
 
 }  // namespace distkv::service

@@ -3,13 +3,7 @@
 // log revives no right. logins.h lets clients in.
 #pragma once
 
-#include <cstdint>
 #include <expected>
-#include <functional>
-#include <map>
-#include <span>
-#include <string>
-#include <vector>
 
 #include "access/users.h"
 #include "service/cluster.h"
@@ -89,8 +83,7 @@ public:
     // Counts requests against the user's maxrequests. Returns how long they must wait before they
     // run. If that is more than `wait_max`, they are not counted and must be refused; the error is
     // that wait.
-    std::expected<time::Duration, time::Duration> take_requests(std::uint64_t count,
-                                                                time::Duration wait_max);
+    std::expected<Duration, Duration> take_requests(std::uint64_t count, Duration wait_max);
     [[nodiscard]] std::string too_many_requests() const;  // The text of that refusal.
 
     [[nodiscard]] std::size_t reply_bytes_max() const;
@@ -127,7 +120,7 @@ private:
 class Users {
 public:
     // It begins with the open default user.
-    Users(world::World& world, Cluster& cluster);
+    Users(World& world, Cluster& cluster);
 
     // The node refuses every login until adopt() is called.
     void forget() { is_known_ = false; }
@@ -172,10 +165,10 @@ private:
     [[nodiscard]] Result<model::SettingChange> keep_manager_but(
         std::span<const std::string> names) const;
 
-    world::World& world_;
+    World& world_;
     Cluster& cluster_;
     const Login* turn_ = nullptr;  // See Login::await_room(). It is only compared.
-    time::MonoTime turn_began_;
+    MonoTime turn_began_;
     world::Signal bytes_freed_{world_.scheduler()};
     bool is_known_ = true;
     KnownUsers known_;
@@ -186,9 +179,9 @@ private:
 
 // Runs `work` on the thread for computations.
 template <class Work>
-auto compute(world::World& world, Work work) {
+auto compute(World& world, Work work) {
     return world::off_reactor_through(
-        world, [&world](world::World::BlockingWork it) { world.start_computing(std::move(it)); },
+        world, [&world](World::BlockingWork it) { world.start_computing(std::move(it)); },
         std::move(work));
 }
 

@@ -1,18 +1,10 @@
 #include "service/views.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/words.h"
 #include "service/copies.h"
 
 namespace distkv::service {
-
-using time::Hlc;
 
 constexpr base::BytesUpTo kViewText{base::limits::kValueBytesMax};
 
@@ -97,14 +89,13 @@ Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, cons
     co_return state;
 }
 
-Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, ByteView name) {
+Result<std::pair<KeyspaceId, View>> find_view(Cluster& cluster, ByteView name) {
     Result<Keyspace> keyspace = cluster.find_keyspace(name);
     if (keyspace ? !keyspace->is_view : keyspace.error().code == Errc::kNotFound) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("there is no view or index {}; `distkv view list` shows all",
-                                      commands::in_quotes(name)));
+        return fail(Errc::kInvalid, "there is no view or index {}; `distkv view list` shows all",
+                    commands::in_quotes(name));
     }
-    const model::KeyspaceId id = TRY(std::move(keyspace)).id;
+    const KeyspaceId id = TRY(std::move(keyspace)).id;
     return std::pair(id, TRY(View::decode(cluster.view_of(id))));
 }
 
@@ -134,10 +125,10 @@ Task<Result<Hlc>> stamp_in_source(Cluster& cluster, model::Context context, Feed
 }  // namespace
 
 Task<Result<ViewState>> await_view(
-    world::World& world, Cluster& cluster, model::Context context, Bytes name, Hlc stamp,
+    World& world, Cluster& cluster, model::Context context, Bytes name, Hlc stamp,
     std::function<Result<commands::EntryRange>(const View&)> range_in) {
-    constexpr time::Duration kLookEvery = std::chrono::milliseconds(15);
-    constexpr time::Duration kLastLookBeforeEnd = std::chrono::milliseconds(200);
+    constexpr Duration kLookEvery = std::chrono::milliseconds(15);
+    constexpr Duration kLastLookBeforeEnd = std::chrono::milliseconds(200);
     for (model::RegionId followed;; co_await world.sleep_for(kLookEvery)) {
         const auto found = CO_TRY(find_view(cluster, name));
         const View& view = found.second;
@@ -152,10 +143,8 @@ Task<Result<ViewState>> await_view(
             co_return state;
         }
         if (context.budget.left(world.mono_now()) < kLastLookBeforeEnd) {
-            co_return base::fail(
-                Errc::kRetry,
-                fmt::format("'{}' {}; `distkv view list` says more", name,
-                            is_whole ? "has not reached this session's writes" : "is being built"));
+            co_return fail(Errc::kRetry, "'{}' {}; `distkv view list` says more", name,
+                           is_whole ? "has not reached this session's writes" : "is being built");
         }
     }
 }

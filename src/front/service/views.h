@@ -1,10 +1,6 @@
 // Views and indexes, as their readers and their runner know them (docs/decisions/0048-views.md).
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "commands/copies/view_part.h"
 #include "service/feed.h"
 
@@ -32,7 +28,7 @@ struct View {
 
 struct ViewCursor {
     FeedCursor feed;           // The partition has all changes before this,
-    time::Hlc newest = {};     // and none after this stamp.
+    Hlc newest = {};           // and none after this stamp.
     bool is_frozen = false;    // A successor is about to replace the view.
     std::string trouble = {};  // Why the view does not go on. Only its first partition has that.
 
@@ -51,11 +47,11 @@ struct ViewPartition {
 // All partitions of a view, each as of its own moment.
 struct ViewState {
     std::vector<ViewPartition> partitions;
-    time::Hlc at;  // The latest write to the view that the reads may show.
+    Hlc at;  // The latest write to the view that the reads may show.
 
     // It has every change of the source up to the mark. nullopt: it is being built.
-    [[nodiscard]] std::optional<time::Hlc> mark() const;
-    [[nodiscard]] time::Hlc newest() const;
+    [[nodiscard]] std::optional<Hlc> mark() const;
+    [[nodiscard]] Hlc newest() const;
     [[nodiscard]] bool is_lost(const model::Losses& losses, const View& view) const;
 };
 
@@ -64,12 +60,12 @@ Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, cons
                                   commands::EntryRange range = {});
 
 // Returns kInvalid if the name is that of no view.
-Result<std::pair<model::KeyspaceId, View>> find_view(Cluster& cluster, ByteView name);
+Result<std::pair<KeyspaceId, View>> find_view(Cluster& cluster, ByteView name);
 
 // Reads until the view is built, has nothing that is lost, and has reached that stamp. It follows
 // the name through a rebuild. `range_in` gets the definition before each read.
 Task<Result<ViewState>> await_view(
-    world::World& world, Cluster& cluster, model::Context context, Bytes name, time::Hlc stamp,
+    World& world, Cluster& cluster, model::Context context, Bytes name, Hlc stamp,
     std::function<Result<commands::EntryRange>(const View&)> range_in);
 
 }  // namespace distkv::service

@@ -12,9 +12,3 @@ using Bytes = std::string;
 using ByteView = std::string_view;
 
 }  // namespace distkv::base
-
-// Nearly every file uses these, so all modules write them without their namespace.
-namespace distkv {
-using base::Bytes;
-using base::ByteView;
-}  // namespace distkv

@@ -1,13 +1,8 @@
 // For the tests of decoders: what to give them, and what to expect of them.
 #pragma once
 
-#include <cstddef>
-#include <string_view>
-
 #include <gtest/gtest.h>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "base/rng.h"
 
 namespace distkv::base {

@@ -3,6 +3,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/prelude.h"
+
 namespace distkv::base {
 
 void check_failed(std::string_view condition, std::string_view detail, std::string_view file,

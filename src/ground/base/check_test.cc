@@ -1,10 +1,8 @@
-#include "base/check.h"
 
-#include <string>
 
 #include <gtest/gtest.h>
 
-#include "base/id.h"
+#include "base/prelude.h"
 
 namespace distkv::base {
 namespace {

@@ -1,10 +1,5 @@
 #include "base/codec.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/format.h"
-
 namespace distkv::base {
 namespace {
 
@@ -81,17 +76,15 @@ std::unexpected<Error> Decoder::too_long(std::size_t size, std::size_t bytes_max
     if (size <= bytes_max) {
         return truncated(size);
     }
-    return fail(
-        Errc::kCorrupt,
-        fmt::format("a byte string of {} bytes; at most {} are allowed here", size, bytes_max));
+    return fail(Errc::kCorrupt, "a byte string of {} bytes; at most {} are allowed here", size,
+                bytes_max);
 }
 
 Result<std::uint8_t> Decoder::version(std::uint8_t known_max) {
     const std::uint8_t found = TRY(fixed<std::uint8_t>());
     if (found == 0 || found > known_max) {
-        return fail(
-            Errc::kCorrupt,
-            fmt::format("version {} of an encoding; this program knows 1 to {}", found, known_max));
+        return fail(Errc::kCorrupt, "version {} of an encoding; this program knows 1 to {}", found,
+                    known_max);
     }
     return found;
 }
@@ -105,9 +98,8 @@ Result<void> Decoder::finish() const {
 }
 
 std::unexpected<Error> Decoder::truncated(std::size_t wanted) const {
-    return fail(Errc::kCorrupt,
-                fmt::format("the input ends early: {} bytes were expected, {} are left", wanted,
-                            left_.size()));
+    return fail(Errc::kCorrupt, "the input ends early: {} bytes were expected, {} are left", wanted,
+                left_.size());
 }
 
 }  // namespace distkv::base

@@ -2,11 +2,6 @@
 // value has one encoding, so a decoded value must encode to the same bytes.
 #include "base/codec.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 namespace {
 
 using distkv::base::ByteView;

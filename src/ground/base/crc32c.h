@@ -2,9 +2,7 @@
 // where there is one, tables elsewhere; both give the same sum.
 #pragma once
 
-#include <cstdint>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::base {
 

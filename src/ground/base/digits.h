@@ -2,10 +2,8 @@
 #pragma once
 
 #include <charconv>
-#include <optional>
-#include <string>
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::base {
 

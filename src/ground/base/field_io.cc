@@ -1,7 +1,5 @@
 #include "base/field_io.h"
 
-#include <string>
-
 namespace distkv::base {
 
 void FieldReader::any_varint(std::uint64_t& value, std::uint64_t max, std::string_view name) {

@@ -2,12 +2,7 @@
 // once on a Decoder.
 #pragma once
 
-#include <algorithm>
 #include <concepts>
-#include <cstdint>
-#include <optional>
-#include <string_view>
-#include <utility>
 
 #include "base/codec.h"
 

@@ -19,20 +19,12 @@
 // is called as each(f, value).
 #pragma once
 
-#include <algorithm>
-#include <array>
 #include <bit>
 #include <concepts>
-#include <cstdint>
-#include <optional>
-#include <string_view>
 #include <type_traits>
-#include <utility>
-#include <variant>
 
 #include "base/codec.h"
 #include "base/field_io.h"
-#include "base/id.h"
 
 namespace distkv::base {
 

@@ -1,9 +1,5 @@
 #include "base/fields.h"
 
-#include <map>
-#include <set>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 namespace distkv::base::example {

@@ -4,9 +4,10 @@
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
-#include <string>
 
 #include <gtest/gtest.h>
+
+#include "base/prelude.h"
 
 namespace distkv::base {
 

@@ -1,10 +1,7 @@
 #include "base/glob.h"
 
-#include <algorithm>
 #include <bitset>
-#include <string>
 #include <tuple>
-#include <utility>
 
 namespace distkv::base {
 

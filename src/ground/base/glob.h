@@ -1,12 +1,7 @@
 // Patterns, as Redis has them: * ? [abc] [^a-z] \x.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::base {
 

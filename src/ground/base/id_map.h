@@ -4,9 +4,7 @@
 // given out in a row, so their low bits index a small table. Ids that collide use the tree.
 #pragma once
 
-#include <array>
-#include <map>
-#include <utility>
+#include "base/prelude.h"
 
 namespace distkv::base {
 

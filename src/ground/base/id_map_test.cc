@@ -1,10 +1,7 @@
 #include "base/id_map.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
-#include "base/id.h"
 #include "base/rng.h"
 
 namespace distkv::base {

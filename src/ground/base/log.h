@@ -9,11 +9,9 @@
 
 #include <atomic>
 #include <concepts>
-#include <cstdint>
-#include <functional>
 #include <initializer_list>
-#include <string>
-#include <string_view>
+
+#include "base/prelude.h"
 
 namespace distkv::base {
 

@@ -1,10 +1,6 @@
 #include "base/log.h"
 
-#include <vector>
-
 #include <gtest/gtest.h>
-
-#include "base/id.h"
 
 namespace distkv::base {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <cstdlib>
 
-#include "base/check.h"
+#include "base/prelude.h"
 
 // name, what the bug would be
 #define DISTKV_MUTANT_LIST(X)                                                                      \

@@ -1,6 +1,7 @@
-#include "base/mutant.h"
 
 #include <gtest/gtest.h>
+
+#include "base/prelude.h"
 
 namespace distkv::base {
 namespace {

@@ -7,6 +7,8 @@
 
 #include <concepts>
 
+#include "base/prelude.h"
+
 namespace distkv::base {
 
 template <class... Handlers>

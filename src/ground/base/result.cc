@@ -1,5 +1,7 @@
 #include "base/result.h"
 
+#include "base/prelude.h"
+
 namespace distkv::base {
 
 std::string_view name_of(Errc code) {

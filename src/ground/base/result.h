@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::base {
 
 // A code exists only when some caller does something different because of it.
@@ -46,13 +48,14 @@ inline std::unexpected<Error> fail(Errc code, std::string detail) {
     return std::unexpected(Error{code, std::move(detail)});
 }
 
-}  // namespace distkv::base
+// fail(Errc::kInvalid, "slot {} is above {}", slot, kSlots - 1)
+template <class First, class... Rest>
+std::unexpected<Error> fail(Errc code, fmt::format_string<First, Rest...> text, First&& first,
+                            Rest&&... rest) {
+    return fail(code, fmt::vformat(text, fmt::make_format_args(first, rest...)));
+}
 
-// Nearly every file uses these, so all modules write them without their namespace.
-namespace distkv {
-using base::Errc;
-using base::Result;
-}  // namespace distkv
+}  // namespace distkv::base
 
 #define DISTKV_JOIN_INNER(a, b) a##b
 #define DISTKV_JOIN(a, b) DISTKV_JOIN_INNER(a, b)

@@ -1,9 +1,9 @@
-#include "base/result.h"
 
-#include <memory>
 #include <type_traits>
 
 #include <gtest/gtest.h>
+
+#include "base/prelude.h"
 
 namespace distkv::base {
 namespace {

@@ -2,8 +2,7 @@
 // build: integer arithmetic only (std:: distributions differ between libraries, and so may libm).
 #pragma once
 
-#include <cstdint>
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::base {
 

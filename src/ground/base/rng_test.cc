@@ -1,8 +1,5 @@
 #include "base/rng.h"
 
-#include <array>
-#include <set>
-
 #include <gtest/gtest.h>
 
 namespace distkv::base {

@@ -3,9 +3,9 @@
 // which sets DISTKV_SIM_FEW_SEEDS.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
 #include <cstdlib>
+
+#include "base/prelude.h"
 
 namespace distkv::base {
 

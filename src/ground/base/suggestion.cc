@@ -1,8 +1,5 @@
 #include "base/suggestion.h"
 
-#include <algorithm>
-#include <vector>
-
 namespace distkv::base {
 namespace {
 

@@ -1,10 +1,7 @@
 // Suggests the name that was probably meant, for errors about an unknown name.
 #pragma once
 
-#include <cstddef>
-#include <span>
-#include <string>
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::base {
 

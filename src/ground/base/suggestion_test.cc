@@ -1,7 +1,5 @@
 #include "base/suggestion.h"
 
-#include <vector>
-
 #include <gtest/gtest.h>
 
 namespace distkv::base {

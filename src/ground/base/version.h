@@ -1,7 +1,7 @@
 // The software's version, as reported to people, clients and metrics.
 #pragma once
 
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::base {
 

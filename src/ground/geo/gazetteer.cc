@@ -1,5 +1,3 @@
-#include <algorithm>
-#include <array>
 
 #include "base/suggestion.h"
 #include "geo/geography.h"
@@ -129,9 +127,9 @@ Result<Place> find_place(std::string_view name) {
             return place;
         }
     }
-    return base::fail(Errc::kNotFound, "unknown place '" + wanted + "'; did you mean '" +
-                                           std::string(nearest_spelling(wanted)) +
-                                           "'? Coordinates like 50.11,8.68 work too");
+    return fail(Errc::kNotFound, "unknown place '" + wanted + "'; did you mean '" +
+                                     std::string(nearest_spelling(wanted)) +
+                                     "'? Coordinates like 50.11,8.68 work too");
 }
 
 bool is_same_place(std::string_view a, std::string_view b) {

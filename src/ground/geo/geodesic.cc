@@ -1,10 +1,8 @@
 // The one file that knows GeographicLib.
 #include <cmath>
-#include <utility>
 
 #include <GeographicLib/Geodesic.hpp>
 
-#include "base/check.h"
 #include "geo/geography.h"
 
 namespace distkv::geo {

@@ -1,16 +1,11 @@
 #include "geo/geography.h"
 
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdio>
 
-#include "base/check.h"
-
 namespace distkv::geo {
 namespace {
-
-using base::fail;
 
 constexpr double kLatitudeMax = 90;
 constexpr double kLongitudeMax = 180;
@@ -62,12 +57,12 @@ std::string to_string(Coordinates at) {
     return {text.data(), static_cast<std::size_t>(size)};
 }
 
-time::Duration light_floor(double metres) {
+Duration light_floor(double metres) {
     CHECK(metres >= 0 && metres <= kMetresMax);
-    return time::Duration(static_cast<std::int64_t>(metres * kNanosPerMetre));
+    return Duration(static_cast<std::int64_t>(metres * kNanosPerMetre));
 }
 
-time::Duration light_floor(Coordinates a, Coordinates b) {
+Duration light_floor(Coordinates a, Coordinates b) {
     return light_floor(geodesic_metres(a, b));
 }
 

@@ -2,16 +2,9 @@
 // needs for it.
 #pragma once
 
-#include <span>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::geo {
-
-using namespace std::chrono_literals;
 
 struct Coordinates {
     double latitude = 0;   // Degrees north, -90 to 90.
@@ -33,8 +26,8 @@ double geodesic_metres(Coordinates a, Coordinates b);
 // today carries light up to 2 % faster, but no cable is within 2 % of the shortest line. Links that
 // are not glass (microwave, hollow fibre, satellites) can be faster by up to half; where they are
 // in use, take zero as the floor.
-time::Duration light_floor(double metres);
-time::Duration light_floor(Coordinates a, Coordinates b);
+Duration light_floor(double metres);
+Duration light_floor(Coordinates a, Coordinates b);
 
 // A region or city known by name.
 struct Place {

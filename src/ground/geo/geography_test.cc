@@ -2,7 +2,6 @@
 
 #include <cmath>
 #include <limits>
-#include <set>
 
 #include <gtest/gtest.h>
 
@@ -73,7 +72,7 @@ TEST(Gazetteer, NamesAndAliasesInAnyCase) {
 }
 
 TEST(Gazetteer, UnknownNamesSuggestTheNearest) {
-    const base::Error error = time::error_of(find_place("us-esat"));
+    const Error error = time::error_of(find_place("us-esat"));
     EXPECT_EQ(error.code, Errc::kNotFound);
     EXPECT_NE(error.detail.find("did you mean 'us-east'"), std::string::npos) << error.detail;
     EXPECT_NE(time::error_of(find_place("singapur")).detail.find("'singapore'"), std::string::npos);

@@ -1,9 +1,7 @@
 #include "geo/light.h"
 
-#include <algorithm>
 #include <cstdlib>
 
-#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::geo {
@@ -37,9 +35,9 @@ std::string arithmetic_of(const ConeVerdict& verdict) {
 Result<void> LightMonitor::check(const Arrival& arrival) {
     LightCounts& counts = counts_[arrival.from];
     ++counts.checked;
-    const time::Duration apparent = distance(arrival.sent, arrival.received);
-    const time::Duration early_by = time::saturating_sub(arrival.floor, apparent);
-    if (early_by <= time::Duration::zero()) {
+    const Duration apparent = distance(arrival.sent, arrival.received);
+    const Duration early_by = time::saturating_sub(arrival.floor, apparent);
+    if (early_by <= Duration::zero()) {
         return {};
     }
     ++counts.early;
@@ -52,13 +50,13 @@ Result<void> LightMonitor::check(const Arrival& arrival) {
         return {};
     }
     ++counts.rejected;
-    return base::fail(
-        Errc::kInvalid,
-        fmt::format(
-            "a message from node {} took {} by the clocks; light needs {}. It is {} too early, "
-            "more than both clocks' errors ({}) explain: one of the two clocks is wrong",
-            base::to_string(arrival.from), time::to_text(apparent), time::to_text(arrival.floor),
-            time::to_text(early_by), time::to_text(arrival.epsilons)));
+    return fail(Errc::kInvalid,
+
+                "a message from node {} took {} by the clocks; light needs {}. It is {} too early, "
+                "more than both clocks' errors ({}) explain: one of the two clocks is wrong",
+                base::to_string(arrival.from), time::to_text(apparent),
+                time::to_text(arrival.floor), time::to_text(early_by),
+                time::to_text(arrival.epsilons));
 }
 
 std::string_view name_of(Cone cone) {
@@ -78,20 +76,19 @@ ConeVerdict light_cone(const Event& a, const Event& b) {
     verdict.distance_metres = geodesic_metres(a.place, b.place);
     verdict.light = light_floor(verdict.distance_metres);
     // From a to b, with sign.
-    const time::Duration least = distance(a.when.latest, b.when.earliest);
-    const time::Duration most = distance(a.when.earliest, b.when.latest);
-    const auto magnitude = [](time::Duration d) {
-        return d < time::Duration::zero() ? time::saturating_sub(time::Duration::zero(), d) : d;
+    const Duration least = distance(a.when.latest, b.when.earliest);
+    const Duration most = distance(a.when.earliest, b.when.latest);
+    const auto magnitude = [](Duration d) {
+        return d < Duration::zero() ? time::saturating_sub(Duration::zero(), d) : d;
     };
     verdict.apart_max = std::max(magnitude(least), magnitude(most));
-    const bool order_known = least > time::Duration::zero() || most < time::Duration::zero();
+    const bool order_known = least > Duration::zero() || most < Duration::zero();
     verdict.apart_min =
-        order_known ? std::min(magnitude(least), magnitude(most)) : time::Duration::zero();
+        order_known ? std::min(magnitude(least), magnitude(most)) : Duration::zero();
     if (order_known) {
-        verdict.first = least > time::Duration::zero() ? -1 : 1;
+        verdict.first = least > Duration::zero() ? -1 : 1;
     }
-    if (verdict.apart_min >= verdict.light &&
-        (order_known || verdict.light == time::Duration::zero())) {
+    if (verdict.apart_min >= verdict.light && (order_known || verdict.light == Duration::zero())) {
         verdict.cone = Cone::kTimelike;
     } else if (verdict.apart_max < verdict.light) {
         verdict.cone = Cone::kSpacelike;

@@ -8,13 +8,6 @@
 // other (in fibre: that is how our messages travel).
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <string_view>
-
-#include "base/id.h"
-#include "base/result.h"
 #include "geo/geography.h"
 #include "time/interval.h"
 
@@ -24,20 +17,20 @@ enum class LightPolicy : std::uint8_t { kCount, kReject };
 
 struct LightCounts {
     std::uint64_t checked = 0;
-    std::uint64_t early = 0;        // Sooner than light, perhaps within the epsilons.
-    std::uint64_t proven = 0;       // Sooner than light beyond both epsilons: a clock is wrong.
-    std::uint64_t rejected = 0;     // Proven arrivals that the policy rejected.
-    time::Duration earliest_by{0};  // The largest amount by which one was too early.
+    std::uint64_t early = 0;     // Sooner than light, perhaps within the epsilons.
+    std::uint64_t proven = 0;    // Sooner than light beyond both epsilons: a clock is wrong.
+    std::uint64_t rejected = 0;  // Proven arrivals that the policy rejected.
+    Duration earliest_by{0};     // The largest amount by which one was too early.
 };
 
 struct Arrival {
-    base::NodeId from;
-    time::WallTime sent;      // By the sender's wall.
-    time::WallTime received;  // By ours.
-    time::Duration floor;     // light_floor of the distance.
+    NodeId from;
+    WallTime sent;      // By the sender's wall.
+    WallTime received;  // By ours.
+    Duration floor;     // light_floor of the distance.
     // The sum of both clocks' error bounds. Duration::max() if either has no bound, and then
     // nothing is ever proven.
-    time::Duration epsilons;
+    Duration epsilons;
 };
 
 class LightMonitor {
@@ -47,11 +40,11 @@ public:
     // Fails with kInvalid, naming the sender, if the message is to be rejected.
     Result<void> check(const Arrival& arrival);
 
-    [[nodiscard]] const std::map<base::NodeId, LightCounts>& counts() const { return counts_; }
+    [[nodiscard]] const std::map<NodeId, LightCounts>& counts() const { return counts_; }
 
 private:
     LightPolicy policy_;
-    std::map<base::NodeId, LightCounts> counts_;
+    std::map<NodeId, LightCounts> counts_;
 };
 
 struct Event {
@@ -72,9 +65,9 @@ struct ConeVerdict {
     // Which event came first, when timelike: -1 the first, 1 the second, 0 not known.
     int first = 0;
     double distance_metres = 0;
-    time::Duration light{0};      // Travel time of light in fibre.
-    time::Duration apart_min{0};  // The least and the most time that can lie between the events.
-    time::Duration apart_max{0};
+    Duration light{0};      // Travel time of light in fibre.
+    Duration apart_min{0};  // The least and the most time that can lie between the events.
+    Duration apart_max{0};
     std::string arithmetic;  // The calculation, as a sentence.
 };
 

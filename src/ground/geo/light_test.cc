@@ -8,10 +8,10 @@
 namespace distkv::geo {
 namespace {
 
-constexpr time::WallTime kNow{1'800'000'000s};
-constexpr base::NodeId kPeer{7};
+constexpr WallTime kNow{1'800'000'000s};
+constexpr NodeId kPeer{7};
 
-Arrival arrival(time::Duration took, time::Duration epsilons) {
+Arrival arrival(Duration took, Duration epsilons) {
     return {
         .from = kPeer, .sent = kNow, .received = kNow + took, .floor = 30ms, .epsilons = epsilons};
 }
@@ -32,10 +32,10 @@ TEST(LightMonitor, CountsWhatLightForbids) {
 TEST(LightMonitor, RejectsOnlyBeyondBothEpsilons) {
     LightMonitor monitor(LightPolicy::kReject);
     EXPECT_TRUE(monitor.check(arrival(25ms, 5ms)).has_value());
-    const base::Error error = time::error_of(monitor.check(arrival(25ms - 1ns, 5ms)));
+    const Error error = time::error_of(monitor.check(arrival(25ms - 1ns, 5ms)));
     EXPECT_EQ(error.code, Errc::kInvalid);
     EXPECT_NE(error.detail.find("node 7"), std::string::npos);
-    EXPECT_TRUE(monitor.check(arrival(-1h, time::Duration::max())).has_value());
+    EXPECT_TRUE(monitor.check(arrival(-1h, Duration::max())).has_value());
     EXPECT_EQ(monitor.counts().at(kPeer).rejected, 1U);
 }
 
@@ -43,15 +43,15 @@ TEST(LightMonitor, ExtremeStamps) {
     LightMonitor monitor(LightPolicy::kReject);
     EXPECT_FALSE(monitor
                      .check({.from = kPeer,
-                             .sent = time::WallTime::max(),
-                             .received = time::WallTime::min(),
+                             .sent = WallTime::max(),
+                             .received = WallTime::min(),
                              .floor = 30ms,
                              .epsilons = 1h})
                      .has_value());
     EXPECT_TRUE(monitor
                     .check({.from = kPeer,
-                            .sent = time::WallTime::min(),
-                            .received = time::WallTime::max(),
+                            .sent = WallTime::min(),
+                            .received = WallTime::max(),
                             .floor = 30ms,
                             .epsilons = 0s})
                     .has_value());
@@ -62,13 +62,11 @@ TEST(LightMonitor, HonestClocksAreNeverAccused) {
     base::Rng rng(1);
     LightMonitor monitor(LightPolicy::kReject);
     for (int i = 0; i < 20'000; ++i) {
-        const time::Duration ours(rng.between(0, 10'000'000));
-        const time::Duration theirs(rng.between(0, 10'000'000));
-        const time::Duration flight = 30ms + time::Duration(rng.between(0, 1'000'000));
-        const time::WallTime sent =
-            kNow + time::Duration(rng.between(-theirs.count(), theirs.count()));
-        const time::WallTime got =
-            kNow + flight + time::Duration(rng.between(-ours.count(), ours.count()));
+        const Duration ours(rng.between(0, 10'000'000));
+        const Duration theirs(rng.between(0, 10'000'000));
+        const Duration flight = 30ms + Duration(rng.between(0, 1'000'000));
+        const WallTime sent = kNow + Duration(rng.between(-theirs.count(), theirs.count()));
+        const WallTime got = kNow + flight + Duration(rng.between(-ours.count(), ours.count()));
         ASSERT_TRUE(monitor
                         .check({.from = kPeer,
                                 .sent = sent,
@@ -80,7 +78,7 @@ TEST(LightMonitor, HonestClocksAreNeverAccused) {
     EXPECT_GT(monitor.counts().at(kPeer).early, 1000U);
 }
 
-Event event(double longitude, time::Duration at, time::Duration error) {
+Event event(double longitude, Duration at, Duration error) {
     return {{0, longitude}, time::Interval::around(kNow + at, error)};
 }
 

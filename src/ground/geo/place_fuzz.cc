@@ -1,9 +1,5 @@
 // Whatever parses as a place has valid coordinates.
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
 
-#include "base/check.h"
 #include "geo/geography.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

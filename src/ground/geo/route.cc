@@ -1,14 +1,9 @@
 #include "geo/route.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "time/saturate.h"
 
 namespace distkv::geo {
 namespace {
-
-using base::fail;
 
 constexpr std::size_t kRegionsMax = 256;  // All pairs are examined, which takes a second for 256.
 constexpr double kRouteFactorMax = 100;
@@ -22,7 +17,7 @@ Result<void> validate_link(const LinkProfile& profile) {
         return fail(Errc::kInvalid, "a route factor of " + std::to_string(profile.route_factor) +
                                         "; a cable is 1 to 100 times the straight line");
     }
-    if (profile.measured && (profile.measured->p50 < time::Duration::zero() ||
+    if (profile.measured && (profile.measured->p50 < Duration::zero() ||
                              profile.measured->p99 < profile.measured->p50)) {
         return fail(Errc::kInvalid,
                     "measured round trips: p50 must be at least zero, and p99 at "
@@ -76,7 +71,7 @@ Result<void> RouteGraph::add_link(std::string_view a, std::string_view b, LinkPr
         return fail(Errc::kInvalid, "the link " + pair.a + " - " + pair.b + " exists");
     }
     // No link is faster than light, whatever was measured.
-    const time::Duration floor = light_floor(regions_.at(pair.a), regions_.at(pair.b));
+    const Duration floor = light_floor(regions_.at(pair.a), regions_.at(pair.b));
     Link link{time::scaled(floor, profile.route_factor), {}, false};
     link.one_way_p99 = time::scaled(link.one_way, time::kTailFactor);
     if (profile.measured) {
@@ -181,7 +176,7 @@ std::optional<time::Timeouts> RouteGraph::timeouts() const {
     if (!longest) {
         return std::nullopt;
     }
-    time::Span span{time::Duration::zero(), longest->one_way,
+    time::Span span{Duration::zero(), longest->one_way,
                     time::MeasuredRtt{2 * longest->one_way, 2 * longest->one_way_p99}};
     for (const auto& [from, at] : regions_) {
         for (const auto& [to, path] : paths_from(from)) {

@@ -6,15 +6,6 @@
 // is taken, then the one whose names come first.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
-
-#include "base/result.h"
 #include "geo/geography.h"
 #include "time/timeouts.h"
 
@@ -28,10 +19,9 @@ struct LinkProfile {
 
 struct Path {
     std::vector<std::string> regions;  // From one end to the other, both included.
-    time::Duration one_way{
-        0};  // Expected: half of the median round trips measured, else the cables.
-    time::Duration one_way_p99{0};  // If every link on the path is slow at once.
-    time::Duration floor{0};  // Light straight between the ends; no cut and no cable changes it.
+    Duration one_way{0};      // Expected: half of the median round trips measured, else the cables.
+    Duration one_way_p99{0};  // If every link on the path is slow at once.
+    Duration floor{0};        // Light straight between the ends; no cut and no cable changes it.
 
     bool operator==(const Path&) const = default;
 };
@@ -68,8 +58,8 @@ public:
 
 private:
     struct Link {
-        time::Duration one_way;
-        time::Duration one_way_p99;
+        Duration one_way;
+        Duration one_way_p99;
         bool cut = false;
     };
     [[nodiscard]] Result<RegionPair> pair_of(std::string_view a, std::string_view b) const;

@@ -30,7 +30,7 @@ TEST(Route, FollowsTheShortestCables) {
     const RouteGraph graph = line();
     const Path path = graph.shortest("a", "c").value();
     EXPECT_EQ(path.regions, names({"a", "b", "c"}));
-    const time::Duration hop = light_floor(Coordinates{0, 0}, Coordinates{0, 10});
+    const Duration hop = light_floor(Coordinates{0, 0}, Coordinates{0, 10});
     EXPECT_NEAR(time::to_millis(path.one_way), time::to_millis(2 * hop) * 2.5, 0.001);
     EXPECT_NEAR(time::to_millis(path.floor), time::to_millis(2 * hop), 0.001);
     EXPECT_EQ(graph.shortest("c", "a").value().regions, names({"c", "b", "a"}));
@@ -121,7 +121,7 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
     for (int round = 0; round < 100; ++round) {
         RouteGraph graph;
         const std::size_t n = 2 + rng.below(8);
-        std::vector<std::vector<time::Duration>> best(n, std::vector<time::Duration>(n, 1000h));
+        std::vector<std::vector<Duration>> best(n, std::vector<Duration>(n, 1000h));
         const auto name = [](std::size_t i) { return std::string(1, static_cast<char>('a' + i)); };
         for (std::size_t i = 0; i < n; ++i) {
             ASSERT_TRUE(graph.add_region(name(i), {0, 0}).has_value());
@@ -130,7 +130,7 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
         for (std::size_t i = 0; i < n; ++i) {
             for (std::size_t j = i + 1; j < n; ++j) {
                 if (rng.chance(500'000)) {
-                    const time::Duration rtt = 2ms * rng.between(1, 5);
+                    const Duration rtt = 2ms * rng.between(1, 5);
                     ASSERT_TRUE(
                         graph
                             .add_link(name(j), name(i),
@@ -150,7 +150,7 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
         for (std::size_t i = 0; i < n; ++i) {
             for (std::size_t j = 0; j < n; ++j) {
                 const Result<Path> path = graph.shortest(name(i), name(j));
-                ASSERT_EQ(path ? path->one_way : time::Duration(1000h), best[i][j]);
+                ASSERT_EQ(path ? path->one_way : Duration(1000h), best[i][j]);
             }
         }
     }

@@ -1,19 +1,14 @@
 #include "geo/service_tree.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::geo {
 namespace {
 
-using base::fail;
-
 // Ample for a hand-written tree. They bound the recursion and the sums.
 constexpr std::size_t kServicesMax = 10'000;
 constexpr std::size_t kDepthMax = 64;
-constexpr time::Duration kDurationMax = 24h;
+constexpr Duration kDurationMax = 24h;
 constexpr double kSafetyMax = 1000;
 
 Result<void> validate_service(const Service& service, std::size_t depth) {
@@ -21,12 +16,12 @@ Result<void> validate_service(const Service& service, std::size_t depth) {
     if (depth > kDepthMax) {
         return fail(Errc::kInvalid, who + "calls deeper than 64");
     }
-    if (service.processing < time::Duration::zero() || service.processing > kDurationMax) {
+    if (service.processing < Duration::zero() || service.processing > kDurationMax) {
         return fail(Errc::kInvalid,
                     who + "processing takes " + time::to_text(service.processing) + "; 0s to 24h");
     }
     if (service.timeout &&
-        (*service.timeout <= time::Duration::zero() || *service.timeout > kDurationMax)) {
+        (*service.timeout <= Duration::zero() || *service.timeout > kDurationMax)) {
         return fail(Errc::kInvalid, who + "a timeout of " + time::to_text(*service.timeout) +
                                         "; above 0s, up to 24h");
     }
@@ -44,13 +39,13 @@ Result<void> validate_options(const ServiceTreeOptions& options) {
     if (options.child_percent_max < 1 || options.child_percent_max > 100) {
         return fail(Errc::kInvalid, "the children's share must be 1 to 100 percent");
     }
-    if (options.patience <= time::Duration::zero() || options.patience > kDurationMax) {
+    if (options.patience <= Duration::zero() || options.patience > kDurationMax) {
         return fail(Errc::kInvalid, "patience must be above 0s and up to 24h");
     }
     return options.client ? validate(*options.client) : Result<void>();
 }
 
-time::Duration combined(bool parallel, time::Duration a, time::Duration b) {
+Duration combined(bool parallel, Duration a, Duration b) {
     return parallel ? std::max(a, b) : time::saturating_add(a, b);
 }
 
@@ -71,7 +66,7 @@ public:
     ServiceTreeReport take() && { return std::move(report_); }
 
 private:
-    void judge(ServiceRow& row, time::Duration children_timeouts) const;
+    void judge(ServiceRow& row, Duration children_timeouts) const;
 
     const ServiceTreeOptions& options_;
     ServiceTreeReport report_;
@@ -89,9 +84,9 @@ Result<std::size_t> Checker::visit(const Service& service, std::optional<Coordin
     row.name = service.name;
     row.region = service.region;
     row.depth = depth;
-    row.floor = caller ? 2 * light_floor(*caller, service.at) : time::Duration::zero();
+    row.floor = caller ? 2 * light_floor(*caller, service.at) : Duration::zero();
     row.processing = service.processing;
-    time::Duration children_timeouts{0};
+    Duration children_timeouts{0};
     for (const Service& child : service.children) {
         const ServiceRow& below = report_.rows[TRY(visit(child, service.at, depth + 1))];
         row.children = combined(service.parallel, row.children, below.required);
@@ -100,11 +95,10 @@ Result<std::size_t> Checker::visit(const Service& service, std::optional<Coordin
     row.required = time::saturating_add(row.floor + row.processing, row.children);
     row.buffer = time::scaled(row.required, options_.safety - 1);
     // Room for the children's timeouts too, or the suggestion would itself be called tight.
-    const time::Duration for_children =
-        time::saturating_add(children_timeouts / options_.child_percent_max, time::Duration(1)) *
-        100;
+    const Duration for_children =
+        time::saturating_add(children_timeouts / options_.child_percent_max, Duration(1)) * 100;
     row.suggested = std::max(time::saturating_add(row.required, row.buffer),
-                             service.children.empty() ? time::Duration::zero() : for_children);
+                             service.children.empty() ? Duration::zero() : for_children);
     row.timeout_given = service.timeout.has_value();
     row.timeout = service.timeout.value_or(depth == 0 ? options_.patience : row.suggested);
     judge(row, children_timeouts);
@@ -113,8 +107,8 @@ Result<std::size_t> Checker::visit(const Service& service, std::optional<Coordin
     return index;
 }
 
-void Checker::judge(ServiceRow& row, time::Duration children_timeouts) const {
-    const time::Duration share = row.timeout / 100 * options_.child_percent_max;
+void Checker::judge(ServiceRow& row, Duration children_timeouts) const {
+    const Duration share = row.timeout / 100 * options_.child_percent_max;
     if (row.timeout < row.required) {
         row.compliance = Compliance::kImpossible;
         row.why = "a timeout of " + time::to_text(row.timeout) +

@@ -12,13 +12,6 @@
 //   compliant     otherwise.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "geo/geography.h"
 #include "time/budget.h"
 
@@ -28,14 +21,14 @@ struct Service {
     std::string name;
     Coordinates at;
     std::string region;  // For display only.
-    time::Duration processing{0};
-    std::optional<time::Duration> timeout;  // Default: the suggestion, or `patience` for the root.
-    bool parallel = false;                  // Calls its children at the same time.
+    Duration processing{0};
+    std::optional<Duration> timeout;  // Default: the suggestion, or `patience` for the root.
+    bool parallel = false;            // Calls its children at the same time.
     std::vector<Service> children;
 };
 
 struct ServiceTreeOptions {
-    time::Duration patience = time::kDefaultTimeout;
+    Duration patience = time::kDefaultTimeout;
     double safety = 2.0;
     std::int64_t child_percent_max = time::kChildPercentMax;
     // Where the requests come from. If unset, the trip to the root takes no time.
@@ -50,13 +43,13 @@ struct ServiceRow {
     std::string name;
     std::string region;
     std::size_t depth = 0;
-    time::Duration floor{0};
-    time::Duration processing{0};
-    time::Duration children{0};
-    time::Duration required{0};   // floor + processing + children
-    time::Duration buffer{0};     // required x (safety - 1)
-    time::Duration suggested{0};  // required + buffer, and room for the children's timeouts
-    time::Duration timeout{0};    // As configured, or suggested.
+    Duration floor{0};
+    Duration processing{0};
+    Duration children{0};
+    Duration required{0};   // floor + processing + children
+    Duration buffer{0};     // required x (safety - 1)
+    Duration suggested{0};  // required + buffer, and room for the children's timeouts
+    Duration timeout{0};    // As configured, or suggested.
     bool timeout_given = false;
     Compliance compliance = Compliance::kCompliant;
     std::string why;  // The arithmetic, unless compliant.

@@ -11,7 +11,7 @@ namespace {
 const Coordinates kHere{0, 0};
 const Coordinates kTenDegrees{0, 10};  // 5.565ms of light away.
 
-Service leaf(std::string name, Coordinates at, time::Duration processing) {
+Service leaf(std::string name, Coordinates at, Duration processing) {
     Service service;
     service.name = std::move(name);
     service.at = at;
@@ -109,7 +109,7 @@ TEST(ServiceTree, NonsenseIsInvalid) {
 
 Service random_tree(base::Rng& rng, int depth) {
     Service service = leaf("s", {rng.unit() * 100 - 50, rng.unit() * 300 - 150},
-                           time::Duration(rng.between(0, 50'000'000)));
+                           Duration(rng.between(0, 50'000'000)));
     service.parallel = rng.chance(500'000);
     for (std::uint64_t n = depth == 0 ? 0 : rng.below(4); n > 0; --n) {
         service.children.push_back(random_tree(rng, depth - 1));

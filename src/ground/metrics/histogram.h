@@ -6,11 +6,7 @@
 // As in Prometheus, a bucket includes its upper end.
 #pragma once
 
-#include <algorithm>
-#include <array>
 #include <bit>
-#include <cstddef>
-#include <cstdint>
 
 #include "time/instant.h"
 
@@ -27,7 +23,7 @@ public:
     static constexpr std::size_t kBuckets =
         2 + (std::size_t{kLongestBits - kShortestBits} << kStepBits);
 
-    void record(time::Duration took, std::uint64_t times = 1) {
+    void record(Duration took, std::uint64_t times = 1) {
         const auto nanos = static_cast<std::uint64_t>(std::max<std::int64_t>(took.count(), 0));
         counts_[bucket_of(nanos)] += times;
         nanos_ += nanos * times;
@@ -41,14 +37,12 @@ public:
     }
 
     [[nodiscard]] std::uint64_t count_in(std::size_t bucket) const { return counts_[bucket]; }
-    [[nodiscard]] time::Duration sum() const {
-        return time::Duration(static_cast<std::int64_t>(nanos_));
-    }
+    [[nodiscard]] Duration sum() const { return Duration(static_cast<std::int64_t>(nanos_)); }
 
     // The upper bound of a bucket. The last bucket has none.
-    static constexpr time::Duration end_of(std::size_t bucket) {
+    static constexpr Duration end_of(std::size_t bucket) {
         const std::uint64_t steps = (std::uint64_t{1} << kStepBits) + (bucket & kStepMask);
-        return time::Duration(static_cast<std::int64_t>(
+        return Duration(static_cast<std::int64_t>(
             steps << (kShortestBits - kStepBits + (bucket >> kStepBits))));
     }
 

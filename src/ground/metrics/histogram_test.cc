@@ -5,9 +5,7 @@
 namespace distkv::metrics {
 namespace {
 
-using namespace std::chrono_literals;
-
-std::size_t bucket_of(time::Duration took) {
+std::size_t bucket_of(Duration took) {
     Histogram histogram;
     histogram.record(took);
     for (std::size_t i = 0; i < Histogram::kBuckets; ++i) {
@@ -39,7 +37,7 @@ TEST(Histogram, BucketsAreAQuarterWideAtMost) {
 TEST(Histogram, TheStrangestOnesHaveABucket) {
     EXPECT_EQ(bucket_of(-5s), 0U);
     EXPECT_EQ(bucket_of(0ns), 0U);
-    EXPECT_EQ(bucket_of(time::Duration::max()), Histogram::kBuckets - 1);
+    EXPECT_EQ(bucket_of(Duration::max()), Histogram::kBuckets - 1);
 }
 
 TEST(Histogram, ManyOfOneKindAreRecordedAtOnce) {

@@ -1,6 +1,5 @@
 #include "metrics/metrics_text.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cmath>
 

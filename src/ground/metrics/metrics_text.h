@@ -13,13 +13,8 @@
 #pragma once
 
 #include <concepts>
-#include <cstdint>
 #include <initializer_list>
-#include <utility>
-#include <vector>
 
-#include "base/bytes.h"
-#include "base/check.h"
 #include "metrics/histogram.h"
 
 namespace distkv::metrics {

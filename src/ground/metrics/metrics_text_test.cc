@@ -7,8 +7,6 @@
 namespace distkv::metrics {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(MetricsText, IsWhatPrometheusReads) {
     MetricsText text;
     text.family("distkv_connections", Kind::kGauge, "Open client connections.");

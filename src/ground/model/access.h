@@ -2,7 +2,7 @@
 // (docs/decisions/0044-copies.md). No key expires for good meanwhile.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::model {
 

@@ -2,10 +2,6 @@
 // answers. Each layer reads its own fields and passes the rest on.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/bytes.h"
 #include "model/event.h"
 #include "model/explanation.h"
 #include "model/level.h"
@@ -30,13 +26,13 @@ struct Context {
     KeyspaceId keyspace;  // At least 1.
     Level level = Level::kStrong;
     std::uint64_t age_max_ms = 0;  // For kBounded.
-    time::Hlc seen;                // The latest write that the client has made or read.
-    time::Hlc snapshot = {};       // See SessionToken::snapshot.
-    time::Hlc moment = {};         // If not 0, a snapshot is as of this. Else the replica chooses.
+    Hlc seen;                      // The latest write that the client has made or read.
+    Hlc snapshot = {};             // See SessionToken::snapshot.
+    Hlc moment = {};               // If not 0, a snapshot is as of this. Else the replica chooses.
     // Also for kBounded. If `versions_max` is not 0, it replaces the age.
     std::uint64_t versions_max = 0;
-    bool shows_seen = false;         // The read must keep the promise of kSession too.
-    std::optional<time::Hlc> as_of;  // If set, reads the state as of that moment.
+    bool shows_seen = false;   // The read must keep the promise of kSession too.
+    std::optional<Hlc> as_of;  // If set, reads the state as of that moment.
     Client client;
     WriteLevel write_level = WriteLevel::kKeyspace;
 
@@ -77,7 +73,7 @@ struct Context {
     bool wants_vector = false;    // See Reply::vector.
     bool is_causal = false;  // The session takes that vector in. A read's `level` is then session.
     std::optional<Level> named_level = {};  // By the client. A write's `level` is always strong.
-    base::GroupId branch = {};              // If not 0, an attempt may have taken effect there.
+    GroupId branch = {};                    // If not 0, an attempt may have taken effect there.
     bool was_active = false;                // An attempt was routed to an active branch.
     RegionId only_region = {};              // If not 0, no other region may answer, as for a feed.
 

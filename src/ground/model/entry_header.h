@@ -16,11 +16,7 @@
 //     bit 9   begins a tenure: no bytes; from feature level 2 on
 #pragma once
 
-#include <array>
-#include <cstdint>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/origin.h"
 #include "model/region_stamps.h"
 #include "model/version_vector.h"
@@ -35,10 +31,10 @@ struct ProposalId {
     std::uint64_t sequence = 0;     // A stamp of its clock; 0 means no id.
 
     // The clocks of two reactors may make the same stamp.
-    static std::uint64_t coordinator_at(base::NodeId node, base::ReactorId reactor) {
+    static std::uint64_t coordinator_at(NodeId node, base::ReactorId reactor) {
         return node.value | reactor.value << 32U;
     }
-    [[nodiscard]] base::NodeId node() const { return {coordinator & UINT32_MAX}; }
+    [[nodiscard]] NodeId node() const { return {coordinator & UINT32_MAX}; }
 
     auto operator<=>(const ProposalId&) const = default;
 };
@@ -56,7 +52,7 @@ using TransactionId = WideId<struct TransactionTag>;
 struct EntryHeader {
     std::uint64_t feature_level = 1;
     ProposalId proposal;
-    time::Hlc hlc;
+    Hlc hlc;
     Origin origin;
     std::uint64_t epoch = 0;
     std::uint64_t policy_version = 0;

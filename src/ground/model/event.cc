@@ -1,9 +1,6 @@
 #include "model/event.h"
 
-#include <utility>
-
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::model {
 
@@ -12,8 +9,7 @@ using base::Like;
 void fields(auto& f, Like<std::vector<Event>> auto& events) {
     f.list(events, base::kUnbounded, "event", [](auto& f, auto& event) {
         constexpr int kHasPrevious = std::to_underlying(Event::Kind::kShardPublished) + 1;
-        int code =
-            std::to_underlying(event.kind) + (event.previous.at != time::Hlc{} ? kHasPrevious : 0);
+        int code = std::to_underlying(event.kind) + (event.previous.at != Hlc{} ? kHasPrevious : 0);
         f.choice(code, (2 * kHasPrevious) - 1, "kind");
         f.derive(event.kind, static_cast<Event::Kind>(code % kHasPrevious));
         f.bytes(event.name, base::limits::kKeyBytesMax, "name");
@@ -21,7 +17,7 @@ void fields(auto& f, Like<std::vector<Event>> auto& events) {
         if (code >= kHasPrevious) {
             f.number(event.previous.slot, kSlots - 1, "slot of the previous message");
             f.field(event.previous.at, "previous message");
-            f.check(event.previous.at != time::Hlc{}, "a timestamp is announced, and it is zero");
+            f.check(event.previous.at != Hlc{}, "a timestamp is announced, and it is zero");
         }
     });
 }

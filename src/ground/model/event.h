@@ -3,10 +3,6 @@
 // See docs/decisions/0030-events.md.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "base/codec.h"
 #include "model/key_name.h"
 #include "time/hlc.h"
@@ -17,7 +13,7 @@ namespace distkv::model {
 // its connection, and listeners hear that first (decision 72). It needs feature level 2.
 struct MessagePlace {
     SlotId slot;
-    time::Hlc at;  // Zero: there is no such message.
+    Hlc at;  // Zero: there is no such message.
 
     bool operator==(const MessagePlace&) const = default;
 };
@@ -52,7 +48,7 @@ struct EventQuery {
     std::uint64_t policy_version = 0;
     SlotId slot;
     Topic topic = Topic::kChanges;
-    time::Hlc after;  // If zero, the answer comes at once, with no events, and says where to begin.
+    Hlc after;  // If zero, the answer comes at once, with no events, and says where to begin.
     bool is_eager = false;  // The answer waits only briefly, so that its age stays small.
 
     bool operator==(const EventQuery&) const = default;
@@ -62,15 +58,15 @@ struct EventQuery {
 struct Coverage {
     // The entries up to `newest` hold all that was acknowledged this long before the query arrived.
     std::uint64_t age_us = 0;
-    time::Hlc newest;
+    Hlc newest;
     // The entries up to this have had all their events. Those of an intent come with its finish.
-    time::Hlc finished;
+    Hlc finished;
 
     bool operator==(const Coverage&) const = default;
 };
 
 struct EventPage {
-    time::Hlc until;          // Never zero. The next query asks for what comes after it.
+    Hlc until;                // Never zero. The next query asks for what comes after it.
     std::uint64_t epoch = 0;  // The home's epoch. If it changes, writes may have been taken back.
     bool is_from_home = false;
     bool has_gap = false;  // Events before these are missing.

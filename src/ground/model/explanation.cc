@@ -1,15 +1,10 @@
 #include "model/explanation.h"
 
-#include <algorithm>
-#include <span>
-#include <utility>
-
-#include "base/check.h"
 #include "base/fields.h"
 
 namespace distkv::model {
 
-Span Span::of(time::MonoTime from, time::MonoTime until) {
+Span Span::of(MonoTime from, MonoTime until) {
     return {static_cast<std::uint64_t>(time::to_micros(from.time_since_epoch())),
             static_cast<std::uint64_t>(time::to_micros(until.time_since_epoch()))};
 }

@@ -5,13 +5,6 @@
 // a request run side by side, only the part that ends last is kept: it decides how long all take.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/id.h"
-#include "base/result.h"
 #include "model/level.h"
 #include "model/origin.h"
 #include "time/hlc.h"
@@ -63,7 +56,7 @@ struct Span {
     std::uint64_t from_us = 0;
     std::uint64_t until_us = 0;
 
-    static Span of(time::MonoTime from, time::MonoTime until);
+    static Span of(MonoTime from, MonoTime until);
     [[nodiscard]] std::uint64_t micros() const {
         return until_us > from_us ? until_us - from_us : 0;
     }
@@ -72,19 +65,19 @@ struct Span {
 
 struct Step {
     StepKind kind = StepKind::kAsked;
-    base::NodeId node = {};  // Where the step was taken.
-    base::GroupId group = {};
+    NodeId node = {};  // Where the step was taken.
+    GroupId group = {};
     Span span = {};  // Empty for a step that was not timed.
     std::uint8_t depth = 0;
-    time::Hlc at = {};                      // When it took effect; 0: it has no stamp.
-    std::optional<base::Error> error = {};  // Its detail may name a key.
+    Hlc at = {};                      // When it took effect; 0: it has no stamp.
+    std::optional<Error> error = {};  // Its detail may name a key.
     // For kAsked, the parts that ran beside it. For kCommitted, the index of the entry. For a step
     // of a driver, its requests or partitions.
     std::uint64_t count = 0;
     std::uint64_t regions = 0;  // Bit n: region n acknowledged the write during this step.
 
     // For kAsked.
-    base::NodeId asked = {};
+    NodeId asked = {};
     Choice choice = Choice::kHomeLeader;
     std::optional<std::uint64_t> age_us = {};  // As in Reply.
 

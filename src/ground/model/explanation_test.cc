@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
-#include "base/format.h"
 
 namespace distkv::model {
 namespace {
@@ -32,8 +31,8 @@ TEST(Explanation, GoldenBytes) {
                                     {7},
                                     {10, 20},
                                     1,
-                                    time::Hlc{16},
-                                    base::Error{Errc::kRetry, "no"},
+                                    Hlc{16},
+                                    Error{Errc::kRetry, "no"},
                                     9,
                                     6,
                                     {3},
@@ -56,7 +55,7 @@ TEST(Explanation, OfPartsThatRunSideBySideTheLastStays) {
     Explanation all;
     all.add_part(attempt_of({0, 10}, {1, 2}));
     Explanation retried;
-    retried.add(Step{.span = {10, 11}, .error = base::Error{Errc::kRedirect, ""}});
+    retried.add(Step{.span = {10, 11}, .error = Error{Errc::kRedirect, ""}});
     retried.add(attempt_of({11, 20}, {11, 12}));
     all.add_part(retried);
     all.add_part(attempt_of({11, 25}, {13, 14}));

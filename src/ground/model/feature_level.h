@@ -9,7 +9,7 @@
 // level yet. Otherwise add a level.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::model {
 

@@ -1,9 +1,6 @@
 // What the tests that pin the bytes of requests and of replies have in common.
 #pragma once
 
-#include <cstddef>
-
-#include "base/bytes.h"
 #include "model/request.h"
 
 namespace distkv::model {

@@ -7,11 +7,7 @@
 // A hidden key is in the slot of its name. So the operation that uses it names the client's name.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::model {
 
@@ -69,9 +65,9 @@ inline constexpr ByteView kHiddenPrefix =
 }
 
 // The kInvalid for a client that names a hidden key.
-inline std::unexpected<base::Error> reserved_key() {
-    return base::fail(Errc::kInvalid,
-                      R"(ERR keys that begin with "\xff\xffdistkv:" are reserved; use another)");
+inline std::unexpected<Error> reserved_key() {
+    return fail(Errc::kInvalid,
+                R"(ERR keys that begin with "\xff\xffdistkv:" are reserved; use another)");
 }
 
 }  // namespace distkv::model

@@ -1,7 +1,6 @@
 #include "model/journal.h"
 
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::model {
 

@@ -1,13 +1,7 @@
 // What a feed reads from the journal of one partition. See docs/decisions/0043-the-journal.md.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/context.h"
 #include "model/hidden.h"
 #include "model/key_name.h"
@@ -27,7 +21,7 @@ struct Change {
         bool operator==(const Element&) const = default;
     };
 
-    time::Hlc at;  // All changes of a transaction have the stamp of its decision.
+    Hlc at;  // All changes of a transaction have the stamp of its decision.
     SlotId slot;
     Bytes key = {};    // It may be hidden.
     Bytes event = {};  // Those of Redis's notifications, with blanks between: "set expire".
@@ -42,7 +36,7 @@ struct Change {
     // Only changes from a journal have these three.
     RegionId client_region = {};  // 0 if not known.
     RegionId home = {};           // The region that has stamped it. 0 for a merge.
-    time::Hlc cause = {};         // The latest write that the client's session had made or seen.
+    Hlc cause = {};               // The latest write that the client's session had made or seen.
 
     [[nodiscard]] bool is_flush() const { return flushed_until != SlotId{}; }
     // An active region merges a backlog in many entries, and serves no client meanwhile. So the
@@ -63,7 +57,7 @@ struct JournalQuery {
     std::uint64_t policy_version = 0;
     std::uint64_t epoch = 0;  // See Request::epoch.
     SlotId slot;
-    time::Hlc after;
+    Hlc after;
     std::uint64_t bytes_max = kJournalPageBytesMax;
     bool insists = false;           // The page has its first change, however large that is.
     std::optional<Bytes> key = {};  // If set, the page has only its changes, and flushes.
@@ -74,13 +68,13 @@ struct JournalQuery {
 struct JournalPage {
     // The page has all changes above the query's stamp and up to this one, and no more will come.
     // It is below the query's stamp if the safe time is.
-    time::Hlc until;
+    Hlc until;
     bool has_more = false;             // Else `until` is the safe time.
-    time::Hlc newest = {};             // The last write of the replica.
+    Hlc newest = {};                   // The last write of the replica.
     std::vector<Change> changes = {};  // By stamp, slot and key.
     // Only from an active branch: the stamp of its last entry up to the query's stamp, or 0, and
     // then those of the page's entries. They let a feed notice a journal that has been rewritten.
-    std::vector<time::Hlc> entries = {};
+    std::vector<Hlc> entries = {};
 
     bool operator==(const JournalPage&) const = default;
 };

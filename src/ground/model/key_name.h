@@ -3,10 +3,7 @@
 #pragma once
 
 #include <compare>
-#include <cstdint>
 
-#include "base/bytes.h"
-#include "base/id.h"
 #include "model/origin.h"
 
 namespace distkv::model {
@@ -29,14 +26,14 @@ using SpaceId = base::Id<struct SpaceTag>;
 inline constexpr std::uint64_t kSpaceIdMax = UINT32_MAX;
 inline constexpr std::uint64_t kSharedSpaceIdMax = INT32_MAX;  // Higher ids belong to groups.
 
-constexpr SpaceId space_of(base::GroupId group) {
+constexpr SpaceId space_of(GroupId group) {
     return {kSharedSpaceIdMax + group.value};
 }
 
 // Each group has a second space. A copy of another region's branch goes into whichever is empty,
 // and then replaces the other.
 inline constexpr std::uint64_t kGroupIdMax = (std::uint64_t{1} << 30) - 1;
-constexpr SpaceId second_space_of(base::GroupId group) {
+constexpr SpaceId second_space_of(GroupId group) {
     return {space_of(group).value + kGroupIdMax + 1};
 }
 
@@ -51,3 +48,8 @@ struct KeyName {
 inline constexpr std::uint64_t kKeyspaceIdMax = kSharedSpaceIdMax;
 
 }  // namespace distkv::model
+
+// All modules write this without its namespace.
+namespace distkv {
+using model::SlotId;
+}  // namespace distkv

@@ -1,9 +1,5 @@
 #include "model/level.h"
 
-#include <algorithm>
-#include <array>
-#include <string>
-
 namespace distkv::model {
 
 namespace {
@@ -41,25 +37,24 @@ Result<Level> parse_level(std::string_view name) {
     if (name == "sequential") {
         return Level::kCausal;
     }
-    return base::fail(Errc::kInvalid, "unknown consistency level '" +
-                                          std::string(name.substr(0, 64)) + "'; use " +
-                                          level_names());
+    return fail(Errc::kInvalid, "unknown consistency level '" + std::string(name.substr(0, 64)) +
+                                    "'; use " + level_names());
 }
 
 Result<OnLag> parse_on_lag(std::string_view name) {
     const auto* const found = std::ranges::find(kOnLag, name);
     if (found == kOnLag.end()) {
-        return base::fail(Errc::kInvalid,
-                          "the on-lag policy must be redirect, wait, downgrade or fail, not '" +
-                              std::string(name.substr(0, 64)) + "'");
+        return fail(Errc::kInvalid,
+                    "the on-lag policy must be redirect, wait, downgrade or fail, not '" +
+                        std::string(name.substr(0, 64)) + "'");
     }
     return static_cast<OnLag>(found - kOnLag.begin());
 }
 
 Result<OnPartition> parse_on_partition(std::string_view name) {
     if (name != "cp" && name != "ap") {
-        return base::fail(Errc::kInvalid, "the on-partition policy must be cp or ap, not '" +
-                                              std::string(name.substr(0, 64)) + "'");
+        return fail(Errc::kInvalid, "the on-partition policy must be cp or ap, not '" +
+                                        std::string(name.substr(0, 64)) + "'");
     }
     return name == "cp" ? OnPartition::kConsistent : OnPartition::kAvailable;
 }

@@ -2,14 +2,6 @@
 // is only the vocabulary: the module `consistency` gives it meaning.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/id.h"
-#include "base/result.h"
 #include "model/region_stamps.h"
 #include "time/hlc.h"
 
@@ -73,8 +65,8 @@ Result<OnPartition> parse_on_partition(std::string_view name);
 struct Certificate {
     Level level = Level::kStrong;                // The level reached.
     std::optional<std::uint64_t> age_us = 0;     // Upper bound on its age; nullopt if unknown.
-    time::Hlc at;                                // The latest write that it covers.
-    base::NodeId node;                           // The node that answered; 0 if none yet.
+    Hlc at;                                      // The latest write that it covers.
+    NodeId node;                                 // The node that answered; 0 if none yet.
     std::optional<WriteLevel> write_level = {};  // For a write: who had it when it was answered.
     // The clock of the client's node is this close to true time; nullopt if it has no such bound.
     std::optional<std::uint64_t> epsilon_us = {};

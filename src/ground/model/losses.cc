@@ -1,10 +1,5 @@
 #include "model/losses.h"
 
-#include <algorithm>
-#include <map>
-
-#include "base/format.h"
-
 namespace distkv::model {
 
 namespace {
@@ -12,9 +7,9 @@ namespace {
 constexpr std::string_view kLostCode = "LOST ";
 
 bool concerns(const Losses::Loss& loss, const SessionToken& session) {
-    const time::Hlc at_stake = loss.region != RegionId{} ? session.regions.of(loss.region)
-                               : loss.only_quorum        ? session.unprotected
-                                                         : session.seen;
+    const Hlc at_stake = loss.region != RegionId{} ? session.regions.of(loss.region)
+                         : loss.only_quorum        ? session.unprotected
+                                                   : session.seen;
     return loss.revision > session.checked && at_stake > loss.kept_until;
 }
 
@@ -31,7 +26,7 @@ SessionToken Losses::join(SessionToken one, SessionToken other) const {
     if (!one.regions.empty()) {
         other.regions.join(one.regions);
     }
-    if (one.seen == time::Hlc{}) {
+    if (one.seen == Hlc{}) {
         return other;
     }
     return {.seen = std::max(one.seen, other.seen),
@@ -46,14 +41,14 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
     if (session.checked >= latest) {
         return std::nullopt;
     }
-    std::map<std::string_view, time::Hlc> cuts;
+    std::map<std::string_view, Hlc> cuts;
     bool is_affected = false;
     bool keeps_later_writes = false;
     bool has_failed_over = false;
     RegionStamps regions = session.regions;
     for (const Loss& loss : all) {
         if (concerns(loss, session)) {
-            time::Hlc& cut = cuts.try_emplace(loss.keyspace, loss.kept_until).first->second;
+            Hlc& cut = cuts.try_emplace(loss.keyspace, loss.kept_until).first->second;
             cut = std::min(cut, loss.kept_until);
             is_affected = is_affected || loss.keyspace == keyspace ||
                           (!loss.parent.empty() && loss.parent == keyspace);
@@ -68,7 +63,7 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
         return std::nullopt;
     }
     std::string where;
-    time::Hlc kept;
+    Hlc kept;
     for (const auto& [name, cut] : cuts) {
         where += fmt::format("{}{}' after {}", where.empty() ? "in '" : ", in '", name,
                              to_string(cut.physical()));
@@ -88,11 +83,11 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
         where, has_failed_over ? "in failover" : "with a dropped region");
 }
 
-base::Error lost_in_failover(std::string_view text) {
+Error lost_in_failover(std::string_view text) {
     return {Errc::kSessionLost, std::string(kLostCode) + std::string(text)};
 }
 
-bool is_lost_in_failover(const base::Error& error) {
+bool is_lost_in_failover(const Error& error) {
     return error.code == Errc::kSessionLost;
 }
 

@@ -13,13 +13,6 @@
 // (Request::epoch). So no request is carried out on a loss that was not checked.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "model/session_token.h"
 
 namespace distkv::model {
@@ -28,7 +21,7 @@ struct Losses {
     struct Loss {
         std::uint64_t revision = 0;
         std::string keyspace = {};
-        time::Hlc kept_until;
+        Hlc kept_until;
         bool only_quorum = false;       // Only writes at the level quorum may be lost.
         RegionId region = {};           // If not 0, this region was dropped.
         bool writes_elsewhere = false;  // That region is in another active keyspace.
@@ -51,7 +44,7 @@ struct Losses {
 };
 
 // The kSessionLost that refuses a request with a text of Losses::check().
-base::Error lost_in_failover(std::string_view text);
-[[nodiscard]] bool is_lost_in_failover(const base::Error& error);
+Error lost_in_failover(std::string_view text);
+[[nodiscard]] bool is_lost_in_failover(const Error& error);
 
 }  // namespace distkv::model

@@ -28,9 +28,9 @@ TEST(Losses, ADroppedRegionIsForgottenUnlessAnotherKeyspaceHasIt) {
         EXPECT_EQ(losses.checked_for(session), 9U);
         session.regions.raise({3}, {101});
         EXPECT_TRUE(losses.check(session, "default"));
-        EXPECT_EQ(session.seen, time::Hlc{200});
-        EXPECT_EQ(session.regions.of({2}), time::Hlc{200});
-        EXPECT_EQ(session.regions.of({3}), time::Hlc{writes_elsewhere ? 101U : 0U});
+        EXPECT_EQ(session.seen, Hlc{200});
+        EXPECT_EQ(session.regions.of({2}), Hlc{200});
+        EXPECT_EQ(session.regions.of({3}), Hlc{writes_elsewhere ? 101U : 0U});
         EXPECT_FALSE(losses.check(session, "default"));
     }
 }

@@ -1,10 +1,6 @@
 #include "model/memory_limit.h"
 
-#include <algorithm>
-#include <array>
 #include <charconv>
-#include <string>
-#include <utility>
 
 namespace distkv::model {
 
@@ -34,7 +30,7 @@ Result<Eviction> parse_eviction(std::string_view text) {
         }
         all += (i == 0 ? "" : ", ") + std::string(kPolicyNames[i]);
     }
-    return base::fail(Errc::kInvalid, "argument(s) must be one of the following: " + all);
+    return fail(Errc::kInvalid, "argument(s) must be one of the following: " + all);
 }
 
 Result<std::uint64_t> parse_memory(std::string_view text) {
@@ -51,7 +47,7 @@ Result<std::uint64_t> parse_memory(std::string_view text) {
             return number * bytes;
         }
     }
-    return base::fail(Errc::kInvalid, "argument must be a memory value");
+    return fail(Errc::kInvalid, "argument must be a memory value");
 }
 
 }  // namespace distkv::model

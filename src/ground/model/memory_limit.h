@@ -2,10 +2,7 @@
 // and `maxmemory-policy` (docs/guide/caches.md).
 #pragma once
 
-#include <cstdint>
-#include <string_view>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::model {
 

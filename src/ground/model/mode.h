@@ -5,11 +5,6 @@
 // for one request, and about the keyspace only for what needs all of its partitions.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string_view>
-#include <utility>
-
 #include "model/level.h"
 
 namespace distkv::model {

@@ -1,8 +1,5 @@
 #include "model/op.h"
 
-#include <array>
-#include <utility>
-
 namespace distkv::model {
 
 namespace {

@@ -5,18 +5,8 @@
 // pass it on. An action that answers with an error has done nothing.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
 #include <initializer_list>
-#include <memory>
-#include <optional>
-#include <span>
-#include <string_view>
-#include <variant>
-#include <vector>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "model/origin.h"
 
 namespace distkv::model {
@@ -41,7 +31,7 @@ using Version = Dot;
 
 // The version with which a transaction watches a missing key: no write may be later than `at`, even
 // one that was deleted again. 0@0.0 only requires it to be missing. No key has such a version.
-inline Version absent_since(time::Hlc at) {
+inline Version absent_since(Hlc at) {
     return {.hlc = at, .origin = {}};
 }
 inline bool is_absence(const Version& version) {
@@ -237,7 +227,7 @@ struct OpReply {
     // An error (say, a string where a number was needed) concerns this one action, which then did
     // nothing. The other actions of the request are not affected. The error is kInvalid, and its
     // text is what Redis would send: "ERR ...", "WRONGTYPE ...".
-    std::variant<MaybeBytes, std::int64_t, KeyInfo, base::Error> answer;
+    std::variant<MaybeBytes, std::int64_t, KeyInfo, Error> answer;
     Version version;  // The key's version after the action.
     // For Set and Expire: the condition did not hold. For a Call, see commands/blocking.h.
     bool did_nothing = false;

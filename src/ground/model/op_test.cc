@@ -1,7 +1,5 @@
 #include "model/op.h"
 
-#include <utility>
-
 #include <gtest/gtest.h>
 
 namespace distkv::model {

@@ -1,7 +1,5 @@
 #include "model/origin.h"
 
-#include "base/format.h"
-
 namespace distkv::model {
 
 void Origin::encode(base::Encoder& out) const {
@@ -13,10 +11,8 @@ Result<Origin> Origin::decode(base::Decoder& in) {
     const std::uint64_t region = TRY(in.varint());
     const std::uint64_t incarnation = TRY(in.varint());
     if (region > kRegionIdMax || incarnation > kIncarnationMax) {
-        return base::fail(
-            Errc::kCorrupt,
-            fmt::format("origin {}.{} is beyond region 65535 or incarnation 4294967295", region,
-                        incarnation));
+        return fail(Errc::kCorrupt, "origin {}.{} is beyond region 65535 or incarnation 4294967295",
+                    region, incarnation);
     }
     return Origin{{region}, incarnation};
 }
@@ -27,7 +23,7 @@ void Dot::encode(base::Encoder& out) const {
 }
 
 Result<Dot> Dot::decode(base::Decoder& in) {
-    const time::Hlc hlc = TRY(time::Hlc::decode(in));
+    const Hlc hlc = TRY(Hlc::decode(in));
     return Dot{hlc, TRY(Origin::decode(in))};
 }
 

@@ -6,13 +6,8 @@
 #pragma once
 
 #include <compare>
-#include <cstddef>
-#include <cstdint>
-#include <string>
 
 #include "base/codec.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "time/hlc.h"
 
 namespace distkv::model {
@@ -42,7 +37,7 @@ inline constexpr Origin kLocalOrigin{{0}, 1};
 
 // Identifies one write: no two writes of a partition have the same dot.
 struct Dot {
-    time::Hlc hlc;
+    Hlc hlc;
     Origin origin;
 
     // Newer is greater; between two of one stamp the origin decides.
@@ -56,3 +51,8 @@ std::string to_string(const Origin& origin);  // "2.1": region 2, incarnation 1
 std::string to_string(const Dot& dot);        // "2026-11-20T10:15:00.123456Z+42@2.1"
 
 }  // namespace distkv::model
+
+// All modules write this without its namespace.
+namespace distkv {
+using model::KeyspaceId;
+}  // namespace distkv

@@ -1,7 +1,6 @@
 #include "model/past.h"
 
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::model {
 

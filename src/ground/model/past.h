@@ -7,11 +7,6 @@
 //               since 1970; flag has a value, of 1: bytes
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <vector>
-
-#include "base/result.h"
 #include "model/op.h"
 #include "time/hlc.h"
 
@@ -21,14 +16,14 @@ struct PastQuery {
     KeyspaceId keyspace;
     std::uint64_t policy_version = 0;
     Bytes key;
-    time::Hlc until;  // Versions up to this stamp; 0: up to now.
+    Hlc until;  // Versions up to this stamp; 0: up to now.
     std::uint64_t versions_max = 0;
 
     bool operator==(const PastQuery&) const = default;
 };
 
 struct PastVersion {
-    time::Hlc at;      // When this version began.
+    Hlc at;            // When this version began.
     KeyInfo info;      // Type 0 means that the key was gone.
     MaybeBytes value;  // Only for a string.
 
@@ -36,13 +31,13 @@ struct PastVersion {
 };
 
 struct PastPage {
-    time::Hlc kept_from;   // Nothing is known before this stamp. 0 if there was nothing before.
+    Hlc kept_from;         // Nothing is known before this stamp. 0 if there was nothing before.
     bool goes_on = false;  // There are older versions.
     std::vector<PastVersion> versions;
 
     // The page reflects no write later than this stamp and, if it is empty, no later removal.
-    [[nodiscard]] time::Hlc newest() const {
-        return std::max(kept_from, versions.empty() ? time::Hlc{} : versions.front().at);
+    [[nodiscard]] Hlc newest() const {
+        return std::max(kept_from, versions.empty() ? Hlc{} : versions.front().at);
     }
 
     bool operator==(const PastPage&) const = default;

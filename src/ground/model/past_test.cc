@@ -8,13 +8,12 @@ namespace distkv::model {
 namespace {
 
 const PastQuery kQuery{
-    .keyspace = {1}, .policy_version = 2, .key = "k", .until = time::Hlc{16}, .versions_max = 3};
+    .keyspace = {1}, .policy_version = 2, .key = "k", .until = Hlc{16}, .versions_max = 3};
 
 PastPage page() {
-    PastPage page{.kept_from = time::Hlc{5}, .goes_on = true};
-    page.versions.push_back(
-        {.at = time::Hlc{9}, .info = {.type = 1, .expires_ms = 2}, .value = "v"});
-    page.versions.push_back({.at = time::Hlc{7}});
+    PastPage page{.kept_from = Hlc{5}, .goes_on = true};
+    page.versions.push_back({.at = Hlc{9}, .info = {.type = 1, .expires_ms = 2}, .value = "v"});
+    page.versions.push_back({.at = Hlc{7}});
     return page;
 }
 
@@ -32,8 +31,8 @@ TEST(Past, GoldenBytes) {
 }
 
 TEST(Past, APageHasBeenSeenUpToItsNewestVersion) {
-    EXPECT_EQ(page().newest(), time::Hlc{9});
-    EXPECT_EQ(PastPage{.kept_from = time::Hlc{5}}.newest(), time::Hlc{5});
+    EXPECT_EQ(page().newest(), Hlc{9});
+    EXPECT_EQ(PastPage{.kept_from = Hlc{5}}.newest(), Hlc{5});
 }
 
 TEST(Past, TruncationsAreRefused) {

@@ -2,9 +2,6 @@
 // name only the *parent*. No prefix begins with another one, so each key has one keyspace.
 #pragma once
 
-#include <algorithm>
-#include <vector>
-
 #include "model/hidden.h"
 #include "model/scan.h"
 
@@ -26,10 +23,10 @@ inline constexpr std::uint64_t kChildrenMax = 15;
     return is_copied(key) && kind != Hidden::kIdempotency ? name_in(key) : ByteView();
 }
 
-inline std::unexpected<base::Error> crosses_prefixes() {
-    return base::fail(Errc::kInvalid,
-                      "CROSSPREFIX the keys of a command, script or transaction must be in one "
-                      "keyspace, and a prefix has put one into another; nothing happened");
+inline std::unexpected<Error> crosses_prefixes() {
+    return fail(Errc::kInvalid,
+                "CROSSPREFIX the keys of a command, script or transaction must be in one "
+                "keyspace, and a prefix has put one into another; nothing happened");
 }
 
 // The keys that a keyspace takes.

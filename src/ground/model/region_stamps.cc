@@ -3,8 +3,6 @@
 #include <charconv>
 #include <ranges>
 
-#include "base/format.h"
-
 namespace distkv::model {
 
 void RegionStamps::add_writes(const VersionVector& writes) {
@@ -30,11 +28,10 @@ Result<RegionStamps> RegionStamps::parse(std::string_view text) {
         std::uint16_t region = 0;
         const std::size_t digits = std::from_chars(one.begin(), one.end(), region).ptr - one.data();
         if (region == 0 || !one.substr(digits).starts_with('=')) {
-            return base::fail(
-                Errc::kInvalid,
-                fmt::format("'{:.64}' is no vector; copy one from a certificate, like "
-                            "1=2026-11-20T10:15:00.123456Z+0",
-                            one));
+            return fail(Errc::kInvalid,
+                        "'{:.64}' is no vector; copy one from a certificate, like "
+                        "1=2026-11-20T10:15:00.123456Z+0",
+                        one);
         }
         read.raise({region}, TRY(time::parse_hlc(one.substr(digits + 1))));
     }

@@ -8,7 +8,7 @@ namespace distkv::model {
 
 class RegionStamps {
 public:
-    [[nodiscard]] time::Hlc of(RegionId region) const { return stamps_.of({region, 1}); }
+    [[nodiscard]] Hlc of(RegionId region) const { return stamps_.of({region, 1}); }
     [[nodiscard]] bool empty() const { return stamps_.empty(); }
     [[nodiscard]] RegionStamps without(RegionId region) const {
         RegionStamps rest = *this;
@@ -16,7 +16,7 @@ public:
         return rest;
     }
 
-    void raise(RegionId region, time::Hlc stamp) { stamps_.raise({stamp, {region, 1}}); }
+    void raise(RegionId region, Hlc stamp) { stamps_.raise({stamp, {region, 1}}); }
     void join(const RegionStamps& other) { stamps_.join(other.stamps_); }
     // Adds the writes of active regions, whichever of their origins has made them.
     void add_writes(const VersionVector& writes);

@@ -1,14 +1,9 @@
-#include <string>
-#include <utility>
 
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "model/request.h"
 
 namespace distkv::model {
 
-using base::fail;
 using base::Like;
 namespace limits = base::limits;
 
@@ -17,7 +12,7 @@ std::size_t bytes_max_of(const OpReply& answer) {
     if (const auto* const bytes = std::get_if<MaybeBytes>(&answer.answer)) {
         return kHeadBytesMax + (*bytes ? (*bytes)->size() : 0);
     }
-    if (const auto* const error = std::get_if<base::Error>(&answer.answer)) {
+    if (const auto* const error = std::get_if<Error>(&answer.answer)) {
         return kHeadBytesMax + error->detail.size();
     }
     return kHeadBytesMax;
@@ -36,7 +31,7 @@ void answer_fields(auto& f, Like<KeyInfo> auto& info) {
     f.maybe(info.expires_ms, "expires");
 }
 
-void answer_fields(auto& f, Like<base::Error> auto& error) {
+void answer_fields(auto& f, Like<Error> auto& error) {
     f.choice(error.code, Errc::kFull, "code");
     f.clipped(error.detail, limits::kErrorTextBytesMax, "text");
 }
@@ -57,8 +52,8 @@ void fields(auto& f, Like<Reply> auto& reply) {
     f.version(1);
     bool has_age = reply.age_us.has_value();
     bool has_regions = reply.replicated_to != 0;
-    bool is_transacted = reply.transacted != time::Hlc{};
-    bool is_snapshot = reply.holds_until != time::Hlc{};
+    bool is_transacted = reply.transacted != Hlc{};
+    bool is_snapshot = reply.holds_until != Hlc{};
     bool has_vector = !reply.vector.empty();
     f.bits(reply.watched_changed, has_age, has_regions, is_transacted, is_snapshot, has_vector,
            reply.has_published);
@@ -68,7 +63,7 @@ void fields(auto& f, Like<Reply> auto& reply) {
     }
     if (is_snapshot) {
         f(reply.holds_until);
-        f.check(reply.holds_until != time::Hlc{}, "a timestamp is announced, and it is zero");
+        f.check(reply.holds_until != Hlc{}, "a timestamp is announced, and it is zero");
     }
     if (has_age) {
         f.field(f.present(reply.age_us), "age");
@@ -79,7 +74,7 @@ void fields(auto& f, Like<Reply> auto& reply) {
     }
     if (is_transacted) {
         f(reply.transacted);
-        f.check(reply.transacted != time::Hlc{}, "a timestamp is announced, and it is zero");
+        f.check(reply.transacted != Hlc{}, "a timestamp is announced, and it is zero");
     }
     f(reply.at);
     f.list(reply.answers, limits::kCommandElementsMax, "answer");
@@ -96,8 +91,8 @@ Bytes encode(const Reply& reply) {
 
 Result<Reply> decode_reply(ByteView bytes) {
     if (bytes.size() > limits::kRequestBytesMax) {
-        return fail(Errc::kCorrupt, fmt::format("a reply: {} bytes; at most {} are allowed",
-                                                bytes.size(), limits::kRequestBytesMax));
+        return fail(Errc::kCorrupt, "a reply: {} bytes; at most {} are allowed", bytes.size(),
+                    limits::kRequestBytesMax);
     }
     return base::from_bytes<Reply>(bytes, "a reply");
 }

@@ -1,8 +1,5 @@
 // Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
-#include <cstddef>
-#include <cstdint>
 
-#include "base/check.h"
 #include "model/request.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
-#include "base/limits.h"
 #include "model/golden_test.h"
 #include "model/request.h"
 
@@ -21,7 +20,7 @@ Reply full() {
                         {.answer = std::int64_t{-1}, .version = kDot},
                         {.answer = KeyInfo{.type = 1, .expires_ms = {}}, .version = kDot},
                         {.answer = KeyInfo{.type = 8, .expires_ms = 64}, .version = kDot},
-                        {.answer = base::Error{Errc::kInvalid, "ERR x"}, .version = kDot}},
+                        {.answer = Error{Errc::kInvalid, "ERR x"}, .version = kDot}},
             .at = {3}};
 }
 
@@ -90,10 +89,10 @@ TEST(Reply, AnErrorNamesWhatIsWrong) {
 
 TEST(Reply, ALongTextOfAnErrorIsCut) {
     const Bytes longer(limits::kErrorTextBytesMax + 1, 'e');
-    const Reply reply{.answers = {{.answer = base::Error{Errc::kInvalid, longer}}}, .at = {}};
+    const Reply reply{.answers = {{.answer = Error{Errc::kInvalid, longer}}}, .at = {}};
     const auto decoded = decode_reply(encode(reply));
     ASSERT_TRUE(decoded.has_value());
-    EXPECT_EQ(std::get<base::Error>(decoded->answers[0].answer).detail,
+    EXPECT_EQ(std::get<Error>(decoded->answers[0].answer).detail,
               longer.substr(0, limits::kErrorTextBytesMax));
 }
 

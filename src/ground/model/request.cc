@@ -1,18 +1,11 @@
 #include "model/request.h"
 
-#include <algorithm>
-#include <string>
-#include <utility>
-
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 
 namespace distkv::model {
 
-using base::fail;
 using base::Like;
 namespace limits = base::limits;
 
@@ -40,16 +33,14 @@ std::pair<ByteView, ByteView> bytes_of(const Action& action) {
     return {};
 }
 
-std::unexpected<base::Error> too_large(std::string_view what, std::size_t bytes,
-                                       std::size_t bytes_max) {
-    return fail(Errc::kInvalid,
-                fmt::format("{} of {} bytes; at most {} are allowed", what, bytes, bytes_max));
+std::unexpected<Error> too_large(std::string_view what, std::size_t bytes, std::size_t bytes_max) {
+    return fail(Errc::kInvalid, "{} of {} bytes; at most {} are allowed", what, bytes, bytes_max);
 }
 
 Result<void> check_count(std::string_view what, std::size_t count) {
     if (count > limits::kCommandElementsMax) {
-        return fail(Errc::kInvalid, fmt::format("{} {} in one request; at most {} are allowed",
-                                                count, what, limits::kCommandElementsMax));
+        return fail(Errc::kInvalid, "{} {} in one request; at most {} are allowed", count, what,
+                    limits::kCommandElementsMax);
     }
     return {};
 }
@@ -60,10 +51,8 @@ constexpr std::size_t kPartHeadBytesMax = 64;
 
 }  // namespace
 
-std::unexpected<base::Error> conflict(std::string_view why) {
-    return base::fail(
-        Errc::kInvalid,
-        fmt::format("CONFLICT nothing happened, begin the transaction again: {}", why));
+std::unexpected<Error> conflict(std::string_view why) {
+    return fail(Errc::kInvalid, "CONFLICT nothing happened, begin the transaction again: {}", why);
 }
 
 std::optional<SlotId> Request::slot() const {
@@ -250,9 +239,9 @@ void fields(auto& f, Like<Watched> auto& watched) {
 void context_fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     auto& context = request.context;
     bool has_as_of = context.as_of.has_value();
-    bool has_seen = context.seen != time::Hlc{};
-    bool has_snapshot = context.snapshot != time::Hlc{};
-    bool has_moment = context.moment != time::Hlc{};
+    bool has_seen = context.seen != Hlc{};
+    bool has_snapshot = context.snapshot != Hlc{};
+    bool has_moment = context.moment != Hlc{};
     bool has_elsewhere = !context.elsewhere.empty();
     bool has_previous = request.previous_message.has_value();
     f.bits(has_as_of, has_seen, has_snapshot, has_moment, has_elsewhere, context.wants_vector,
@@ -267,7 +256,7 @@ void context_fields(auto& f, Like<Request> auto& request, Explanation* explanati
     const auto stamp_if = [&f](bool is_there, auto& stamp, const char* name) {
         if (is_there) {
             f.field(stamp, name);
-            f.check(stamp != time::Hlc{}, "a timestamp is announced, and it is zero");
+            f.check(stamp != Hlc{}, "a timestamp is announced, and it is zero");
         }
     };
     stamp_if(has_seen, context.seen, "seen");
@@ -337,8 +326,8 @@ Bytes encode(const Request& request) {
 
 Result<Request> decode_request(ByteView bytes, Explanation* explanation) {
     if (bytes.size() > limits::kRequestBytesMax) {
-        return fail(Errc::kCorrupt, fmt::format("a request: {} bytes; at most {} are allowed",
-                                                bytes.size(), limits::kRequestBytesMax));
+        return fail(Errc::kCorrupt, "a request: {} bytes; at most {} are allowed", bytes.size(),
+                    limits::kRequestBytesMax);
     }
     return base::from_bytes<Request>(bytes, "a request", base::fields_with(explanation));
 }

@@ -5,10 +5,6 @@
 // request calls check() first, because only there can a violation be reported to the client.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "base/codec.h"
 #include "model/context.h"
 #include "model/entry_header.h"
@@ -32,13 +28,13 @@ struct Watched {
 // stamp, and an origin if the key existed.
 struct Replay {
     std::uint64_t seed = 0;
-    time::Hlc as_of;           // The operations run with this time.
+    Hlc as_of;                 // The operations run with this time.
     std::uint64_t digest = 0;  // Of their answers.
     bool operator==(const Replay&) const = default;
 };
 
 // The kInvalid of an interactive transaction that has changed nothing, and may be tried again.
-std::unexpected<base::Error> conflict(std::string_view why);
+std::unexpected<Error> conflict(std::string_view why);
 
 struct Request {
     Context context;
@@ -76,9 +72,9 @@ struct Request {
 // The outcome of one operation, among several that are answered independently.
 struct Done {
     OpReply reply;
-    time::Hlc at;                         // When it happened, or as of when it was read.
+    Hlc at;                               // When it happened, or as of when it was read.
     std::optional<std::uint64_t> age_us;  // See Reply::age_us.
-    time::Hlc transacted = {};            // See Reply::transacted.
+    Hlc transacted = {};                  // See Reply::transacted.
     // Only in a pipeline: the operation has not run, and is left for the caller's next round.
     bool is_left = false;
     // It is left because the pipeline was refused as one transaction. See Context::goes_in_stages.
@@ -92,16 +88,16 @@ inline bool is_left(const Result<Done>& done) {
 struct Reply {
     bool watched_changed = false;  // If true, nothing happened and there are no answers.
     std::vector<OpReply> answers;  // One for each operation that has run.
-    time::Hlc at;                  // When it happened, or as of when it was read.
+    Hlc at;                        // When it happened, or as of when it was read.
     // The reply shows all writes acknowledged this long ago. Set by a branch; the home may set 0.
     std::optional<std::uint64_t> age_us;
     // For a write: bit n is set if region n, not the home, had it when it was acknowledged.
     std::uint64_t replicated_to = 0;
     // A session that has seen this stamp sees all of each transaction that wrote these keys.
     // Their versions do not say so: a transaction's rows are stamped before its entries.
-    time::Hlc transacted = {};
+    Hlc transacted = {};
     // For a snapshot: the answers are the same as of any moment from `at` to this one.
-    time::Hlc holds_until = {};
+    Hlc holds_until = {};
     // Only if an active branch is asked for it: all writes that the reply may rest on.
     RegionStamps vector = {};
     bool has_published = false;  // See Request::previous_message. Its messages have the stamp `at`.

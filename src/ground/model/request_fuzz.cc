@@ -1,11 +1,6 @@
 // Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
 #include "model/request.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
 #include "model/golden_test.h"
 
 namespace distkv::model {
@@ -62,7 +61,7 @@ std::vector<Golden> golden_actions() {
 }
 
 TEST(Request, GoldenBytesOfItsHead) {
-    Request past{.context = {.keyspace = {1}, .as_of = time::Hlc{16}}};
+    Request past{.context = {.keyspace = {1}, .as_of = Hlc{16}}};
     const Bytes then("\x01\x01\x00\x00\x01\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 23);
     EXPECT_EQ(encode(past), then);
     EXPECT_EQ(decode_request(then).value(), past);

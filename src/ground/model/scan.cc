@@ -1,7 +1,6 @@
 #include "model/scan.h"
 
 #include "base/fields.h"
-#include "base/limits.h"
 #include "model/prefixes.h"
 
 namespace distkv::model {
@@ -33,7 +32,7 @@ Result<ScanPlace> place_of_cursor(std::uint64_t cursor) {
     const ScanPlace place = ScanPlace::at({body / kScanPositions % kSlots},
                                           child << kChildShift | body % kScanPositions);
     if (cursor_of(place) != cursor) {
-        return base::fail(Errc::kInvalid, "ERR invalid cursor");
+        return fail(Errc::kInvalid, "ERR invalid cursor");
     }
     return place;
 }

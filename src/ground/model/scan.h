@@ -19,12 +19,6 @@
 //               evicted
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "model/context.h"
 #include "model/hidden.h"
 #include "model/key_name.h"
@@ -102,7 +96,7 @@ struct ScanPage {
     std::uint64_t keys_there = 0;   // Expired ones count until they are reaped.
     std::optional<ScanPlace> next;  // nullopt at the end of the partition.
     std::vector<ScannedKey> keys;
-    time::Hlc at;  // The page shows no write later than this. 0 if not known.
+    Hlc at;  // The page shows no write later than this. 0 if not known.
     Usage usage = {};
     bool operator==(const ScanPage&) const = default;
 };
@@ -110,7 +104,7 @@ struct ScanPage {
 // The counts of a whole keyspace.
 struct KeyCount {
     std::uint64_t keys = 0;  // Expired ones count until they are reaped.
-    time::Hlc at;            // See ScanPage::at.
+    Hlc at;                  // See ScanPage::at.
     Usage usage = {};
 };
 

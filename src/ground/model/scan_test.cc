@@ -18,7 +18,7 @@ TEST(Scan, GoldenBytesOfAPage) {
     EXPECT_EQ(decode_scan(encode(kScan)).value(), kScan);
     EXPECT_EQ(decode_scan_page(encode(kPage)).value(), kPage);
     ScanPage seen = kPage;
-    seen.at = time::Hlc{9};
+    seen.at = Hlc{9};
     seen.usage = {.expiring = 2, .bytes = 3, .evicted = 4};
     EXPECT_EQ(encode(seen),
               Bytes("\x01\xac\x02\x01\x05\x01\x01k\x01\x09\0\0\0\0\0\0\0\x02\x03\x04", 20));

@@ -3,19 +3,17 @@
 // text of it.
 #pragma once
 
-#include <cstdint>
-
 #include "model/region_stamps.h"
 #include "time/hlc.h"
 
 namespace distkv::model {
 
 struct SessionToken {
-    time::Hlc seen;              // The client has seen everything up to this stamp.
-    std::uint64_t checked = 0;   // The last loss that it was checked against (losses.h).
-    time::Hlc unprotected = {};  // Its last write that did not wait for the standbys.
-    time::Hlc snapshot = {};     // Its snapshots have shown rows up to this stamp.
-    RegionStamps regions = {};   // What each region of active keyspaces has shown it.
+    Hlc seen;                   // The client has seen everything up to this stamp.
+    std::uint64_t checked = 0;  // The last loss that it was checked against (losses.h).
+    Hlc unprotected = {};       // Its last write that did not wait for the standbys.
+    Hlc snapshot = {};          // Its snapshots have shown rows up to this stamp.
+    RegionStamps regions = {};  // What each region of active keyspaces has shown it.
 
     bool operator==(const SessionToken&) const = default;
 };

@@ -1,9 +1,5 @@
 #include "model/shared_settings.h"
 
-#include <utility>
-
-#include "base/format.h"
-
 namespace distkv::model {
 
 Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
@@ -11,13 +7,12 @@ Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
     for (const auto& [name, text, only, before] : changes) {
         const bool is_there = next.texts.contains(name);
         if (only == (is_there ? SettingChange::Only::kIfAbsent : SettingChange::Only::kIfPresent)) {
-            return base::fail(Errc::kNotFound,
-                              "the setting '" + name.substr(0, 64) +
-                                  (is_there ? "' already exists" : "' does not exist"));
+            return fail(Errc::kNotFound, "the setting '" + name.substr(0, 64) +
+                                             (is_there ? "' already exists" : "' does not exist"));
         }
         if (only == SettingChange::Only::kIfUnchanged && next.text_of(name) != before) {
-            return base::fail(Errc::kNotFound,
-                              "the setting '" + name.substr(0, 64) + "' has changed meanwhile");
+            return fail(Errc::kNotFound,
+                        "the setting '" + name.substr(0, 64) + "' has changed meanwhile");
         }
         if (text) {
             next.texts[name] = *text;
@@ -26,9 +21,8 @@ Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
         }
     }
     if (!next.fit()) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("a cluster shares at most {} settings of {} bytes in all",
-                                      kSharedSettingsMax, kSharedBytesMax));
+        return fail(Errc::kInvalid, "a cluster shares at most {} settings of {} bytes in all",
+                    kSharedSettingsMax, kSharedBytesMax);
     }
     *this = std::move(next);
     return {};

@@ -2,14 +2,7 @@
 // They are few and change seldom.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <optional>
-#include <span>
-#include <string>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::model {
 

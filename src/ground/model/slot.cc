@@ -1,8 +1,5 @@
 #include "model/slot.h"
 
-#include <array>
-#include <cstddef>
-
 #include "model/hidden.h"
 
 namespace distkv::model {

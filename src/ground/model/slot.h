@@ -9,11 +9,7 @@
 #pragma once
 
 #include <bit>
-#include <cstdint>
 
-#include "base/bytes.h"
-#include "base/check.h"
-#include "base/id.h"
 #include "model/key_name.h"
 
 namespace distkv::model {

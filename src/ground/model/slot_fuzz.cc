@@ -2,9 +2,6 @@
 // CRC16 agrees with the bitwise definition.
 #include "model/slot.h"
 
-#include <cstddef>
-#include <cstdint>
-
 namespace {
 
 using distkv::base::ByteView;

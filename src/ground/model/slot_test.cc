@@ -1,7 +1,5 @@
 #include "model/slot.h"
 
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

@@ -1,19 +1,14 @@
 #include "model/version_vector.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
-
 namespace distkv::model {
 
-time::Hlc VersionVector::of_several(const Origin& origin) const {
+Hlc VersionVector::of_several(const Origin& origin) const {
     const auto found = std::ranges::lower_bound(entries(), origin, {}, &Entry::origin);
-    return found != entries().end() && found->origin == origin ? found->stamp : time::Hlc{};
+    return found != entries().end() && found->origin == origin ? found->stamp : Hlc{};
 }
 
-time::Hlc VersionVector::newest() const {
-    time::Hlc newest;
+Hlc VersionVector::newest() const {
+    Hlc newest;
     for (const auto& [origin, stamp] : entries()) {
         newest = std::max(newest, stamp);
     }
@@ -35,7 +30,7 @@ Causality VersionVector::compared_to(const VersionVector& other) const {
 }
 
 void VersionVector::raise(const Dot& dot) {
-    if (dot.hlc == time::Hlc{}) {
+    if (dot.hlc == Hlc{}) {
         return;
     }
     if (several_.empty() && (empty() || one_.origin == dot.origin)) {
@@ -91,12 +86,11 @@ Result<VersionVector> VersionVector::decode(base::Decoder& in) {
     const std::uint64_t count = TRY(in.varint());
     for (std::uint64_t i = 0; i < count; ++i) {
         const Origin origin = TRY(Origin::decode(in));
-        const time::Hlc stamp = TRY(time::Hlc::decode(in));
+        const Hlc stamp = TRY(Hlc::decode(in));
         const bool ascends = vector.empty() || vector.entries().back().origin < origin;
-        if (!ascends || stamp == time::Hlc{}) {
-            return base::fail(
-                Errc::kCorrupt,
-                "a version vector whose origins do not ascend, or with a zero timestamp");
+        if (!ascends || stamp == Hlc{}) {
+            return fail(Errc::kCorrupt,
+                        "a version vector whose origins do not ascend, or with a zero timestamp");
         }
         vector.raise({stamp, origin});
     }

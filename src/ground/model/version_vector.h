@@ -2,12 +2,7 @@
 // there has not been seen at all.
 #pragma once
 
-#include <span>
-#include <string>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/origin.h"
 
 namespace distkv::model {
@@ -18,17 +13,15 @@ class VersionVector {
 public:
     struct Entry {
         Origin origin;
-        time::Hlc stamp;  // Never zero.
+        Hlc stamp;  // Never zero.
 
         bool operator==(const Entry&) const = default;
     };
 
     VersionVector() = default;
 
-    [[nodiscard]] time::Hlc of(const Origin& origin) const {
-        return !several_.empty()       ? of_several(origin)
-               : one_.origin == origin ? one_.stamp
-                                       : time::Hlc{};
+    [[nodiscard]] Hlc of(const Origin& origin) const {
+        return !several_.empty() ? of_several(origin) : one_.origin == origin ? one_.stamp : Hlc{};
     }
     [[nodiscard]] bool covers(const Dot& dot) const { return dot.hlc <= of(dot.origin); }
     [[nodiscard]] bool covers(const VersionVector& other) const;
@@ -36,7 +29,7 @@ public:
     // How this one stands to the other.
     [[nodiscard]] Causality compared_to(const VersionVector& other) const;
 
-    [[nodiscard]] time::Hlc newest() const;  // The maximum over all origins; 0 if empty.
+    [[nodiscard]] Hlc newest() const;  // The maximum over all origins; 0 if empty.
 
     void raise(const Dot& dot);  // Never lowers.
     void join(const VersionVector& other);
@@ -46,7 +39,7 @@ public:
     [[nodiscard]] bool empty() const { return entries().empty(); }
     // Origins ascend.
     [[nodiscard]] std::span<const Entry> entries() const {
-        return several_.empty() ? std::span(&one_, one_.stamp == time::Hlc{} ? 0 : 1)
+        return several_.empty() ? std::span(&one_, one_.stamp == Hlc{} ? 0 : 1)
                                 : std::span(several_);
     }
 
@@ -58,7 +51,7 @@ public:
     static Result<VersionVector> decode(base::Decoder& in);
 
 private:
-    [[nodiscard]] time::Hlc of_several(const Origin& origin) const;
+    [[nodiscard]] Hlc of_several(const Origin& origin) const;
 
     // Nearly all vectors have one origin or none, and need no allocation then.
     Entry one_;                   // All zero unless there is exactly one.

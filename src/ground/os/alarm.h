@@ -2,10 +2,6 @@
 // census counts only what node code has started.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <utility>
-
 #include "time/instant.h"
 #include "world/timer_queue.h"
 
@@ -19,14 +15,14 @@ public:
     Alarm(Alarms& alarms, std::function<void()> action)
         : alarms_(alarms), action_(std::move(action)) {}
 
-    void set(time::MonoTime due) {
+    void set(MonoTime due) {
         disarm();
         alarms_.arm(*this, due);
     }
     void clear() { disarm(); }
 
     // The action may destroy its alarm.
-    static void fire_due(Alarms& alarms, time::MonoTime now) {
+    static void fire_due(Alarms& alarms, MonoTime now) {
         while (world::Timer* due = alarms.take_due(now)) {
             const auto action = static_cast<Alarm*>(due)->action_;
             action();

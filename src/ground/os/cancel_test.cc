@@ -12,7 +12,6 @@ namespace distkv::os::test {
 namespace {
 
 using world::OpenMode;
-using world::World;
 
 // Spawns the task, lets it block, cancels it, and checks that nothing is left.
 Task<void> cancel_in_the_middle(World& world, Task<void> stuck) {

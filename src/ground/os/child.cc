@@ -4,26 +4,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
 #include <climits>
 #include <csignal>
 #include <ctime>
-#include <utility>
 
-#include "base/check.h"
 #include "os/run_program.h"
 
 namespace distkv::os {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
 // May return false before the timeout.
-bool is_readable(const Fd& fd, time::Duration patience) {
+bool is_readable(const Fd& fd, Duration patience) {
     pollfd ready{.fd = fd.get(), .events = POLLIN, .revents = 0};
     // poll() takes a negative timeout to mean for ever.
     const auto ms = std::clamp<std::int64_t>((patience + 999us) / 1ms, 0, INT_MAX);
@@ -46,8 +39,8 @@ Child::~Child() {
     kill();
 }
 
-Result<std::string> Child::hear(time::Duration patience) {
-    const time::MonoTime end = mono_now() + patience;
+Result<std::string> Child::hear(Duration patience) {
+    const MonoTime end = mono_now() + patience;
     for (bool last_look = false;;) {
         const std::size_t newline = heard_.find('\n');
         if (newline != std::string::npos) {
@@ -58,8 +51,8 @@ Result<std::string> Child::hear(time::Duration patience) {
         if (last_look) {
             return fail(Errc::kRetry, "a child process does not answer");
         }
-        const time::Duration left = end - mono_now();
-        last_look = left <= time::Duration{};
+        const Duration left = end - mono_now();
+        last_look = left <= Duration{};
         if (!is_readable(output_, left)) {
             continue;
         }
@@ -83,10 +76,10 @@ void Child::kill() {
     pid_ = -1;
 }
 
-time::MonoTime mono_now() {
+MonoTime mono_now() {
     timespec now{};
     CHECK(::clock_gettime(CLOCK_MONOTONIC, &now) == 0);
-    return time::MonoTime(std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
+    return MonoTime(std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
 }
 
 }  // namespace distkv::os

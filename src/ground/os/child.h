@@ -4,10 +4,6 @@
 
 #include <sys/types.h>
 
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "os/fd.h"
 #include "time/instant.h"
 
@@ -25,7 +21,7 @@ public:
     ~Child();
 
     // Reads a line. Fails with kRetry on a timeout, and with kNotFound if the child has exited.
-    Result<std::string> hear(time::Duration patience);
+    Result<std::string> hear(Duration patience);
 
     // Kills the child at once, and waits until it has exited.
     void kill();
@@ -41,6 +37,6 @@ private:
 };
 
 // Reads CLOCK_MONOTONIC. A reactor's mono_now() differs: it also counts time in suspend.
-time::MonoTime mono_now();
+MonoTime mono_now();
 
 }  // namespace distkv::os

@@ -8,10 +8,8 @@
 namespace distkv::os {
 namespace {
 
-using namespace std::chrono_literals;
-
 // Far beyond what any of the waits need, also under a sanitizer on a busy machine.
-constexpr time::Duration kTestTimeout = 20s;
+constexpr Duration kTestTimeout = 20s;
 
 Child started(const std::vector<std::string>& words) {
     return Child::start(words).value();
@@ -59,7 +57,7 @@ TEST(Child, AProgramThatDoesNotExistIsNamed) {
 
 TEST(Child, TheTimeoutEndsTheWait) {
     Child child = speaking_twice("", "later\n");
-    const time::MonoTime begun = mono_now();
+    const MonoTime begun = mono_now();
     EXPECT_EQ(child.hear(20ms).error().code, Errc::kRetry);
     EXPECT_GE(mono_now() - begun, 20ms);
     EXPECT_EQ(child.hear(0ms).error().code, Errc::kRetry);
@@ -76,7 +74,7 @@ TEST(Child, HalfALineIsKept) {
 
 TEST(Child, WhatItSaidAlreadyNeedsNoWait) {
     Child echo = started({"echo", "one"});
-    const time::MonoTime end = mono_now() + kTestTimeout;
+    const MonoTime end = mono_now() + kTestTimeout;
     auto heard = echo.hear(0ms);
     while (!heard && mono_now() < end) {
         EXPECT_EQ(heard.error().code, Errc::kRetry);

@@ -6,7 +6,6 @@
 
 #include <cerrno>
 #include <cstring>
-#include <optional>
 
 #include "os/child.h"
 #include "os/errno_text.h"
@@ -24,12 +23,12 @@ constexpr std::size_t kChronycBytesMax = 4096;
 Result<Bytes> read_start(const std::string& path, std::size_t size) {
     const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file) {
-        return base::fail(Errc::kNotFound, errno_text("no " + path, errno));
+        return fail(Errc::kNotFound, errno_text("no " + path, errno));
     }
     Bytes bytes(size, '\0');
     const ssize_t got = ::pread(file.get(), bytes.data(), bytes.size(), 0);
     if (got < 0) {
-        return base::fail(Errc::kCorrupt, errno_text("cannot read " + path, errno));
+        return fail(Errc::kCorrupt, errno_text("cannot read " + path, errno));
     }
     bytes.resize(static_cast<std::size_t>(got));
     return bytes;
@@ -48,11 +47,11 @@ Result<time::ClockBoundReading> read_clockbound(const std::string& path) {
             return second;
         }
     }
-    return base::fail(Errc::kRetry, path + " is being written all the time");
+    return fail(Errc::kRetry, path + " is being written all the time");
 }
 
 Result<time::ChronyReading> ask_chrony(const ClockSourceOptions& options) {
-    const time::MonoTime asked = mono_now();
+    const MonoTime asked = mono_now();
     const std::string line = TRY(run_program({.words = {options.chronyc, "-c", "tracking"},
                                               .limit = options.chronyc_limit,
                                               .output_bytes_max = kChronycBytesMax}));
@@ -63,7 +62,7 @@ Result<time::KernelReading> ask_kernel(const std::string& timesyncd_folder) {
     timex about{};
     const int state = ::ntp_adjtime(&about);
     if (state < 0) {
-        return base::fail(Errc::kNotFound, errno_text("ntp_adjtime", errno));
+        return fail(Errc::kNotFound, errno_text("ntp_adjtime", errno));
     }
     struct stat folder{};
     return time::KernelReading{

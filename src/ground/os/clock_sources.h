@@ -1,8 +1,6 @@
 // Reads what this machine knows about the error of its wall clock; time/clock_sources.h judges it.
 #pragma once
 
-#include <string>
-
 #include "time/clock_sources.h"
 
 namespace distkv::os {
@@ -10,7 +8,7 @@ namespace distkv::os {
 struct ClockSourceOptions {
     std::string clockbound_segment = "/var/run/clockbound/shm0";
     std::string chronyc = "chronyc";  // A program on the path, or a path.
-    time::Duration chronyc_limit = std::chrono::seconds(2);
+    Duration chronyc_limit = std::chrono::seconds(2);
     std::string timesyncd_folder = "/run/systemd/timesync";  // Exists while the daemon runs.
     std::string vmclock_device = "/dev/vmclock0";
 };

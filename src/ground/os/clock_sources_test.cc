@@ -62,7 +62,7 @@ TEST_F(ClockSources, TheClockBoundSegmentIsRead) {
     const auto readings = read_clock_sources(options);
     ASSERT_TRUE(readings.clockbound) << readings.clockbound.error().detail;
     EXPECT_EQ(readings.clockbound->bound, 250us);
-    EXPECT_EQ(readings.clockbound->as_of, time::MonoTime(100s + 5ns));
+    EXPECT_EQ(readings.clockbound->as_of, MonoTime(100s + 5ns));
 }
 
 TEST_F(ClockSources, ASegmentThatIsNeverFinishedIsNotWaitedForForEver) {
@@ -79,7 +79,7 @@ TEST_F(ClockSources, ChronyIsAsked) {
     const auto readings = read_clock_sources(options);
     ASSERT_TRUE(readings.chrony) << readings.chrony.error().detail;
     EXPECT_EQ(readings.chrony->stratum, 4U);
-    EXPECT_GT(readings.chrony->read_at, time::MonoTime());
+    EXPECT_GT(readings.chrony->read_at, MonoTime());
 }
 
 TEST_F(ClockSources, AChronyThatFailsSaysWhy) {

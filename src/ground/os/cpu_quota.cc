@@ -1,9 +1,6 @@
 #include "os/cpu_quota.h"
 
-#include <algorithm>
-#include <cstdint>
 #include <fstream>
-#include <string>
 
 namespace distkv::os {
 

@@ -1,8 +1,9 @@
 // The limit on CPU time that a container or a systemd unit sets through control groups.
 #pragma once
 
-#include <cstddef>
 #include <filesystem>
+
+#include "base/prelude.h"
 
 namespace distkv::os {
 

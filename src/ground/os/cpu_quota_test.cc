@@ -3,8 +3,6 @@
 #include <unistd.h>
 
 #include <fstream>
-#include <map>
-#include <string>
 
 #include <gtest/gtest.h>
 

@@ -11,13 +11,13 @@ namespace distkv::os {
 Result<void> send_datagram(const std::string& path, std::string_view datagram) {
     sockaddr_un to{.sun_family = AF_UNIX, .sun_path = {}};
     if (path.copy(to.sun_path, sizeof to.sun_path) == sizeof to.sun_path) {
-        return base::fail(Errc::kInvalid, errno_text(path, ENAMETOOLONG));
+        return fail(Errc::kInvalid, errno_text(path, ENAMETOOLONG));
     }
     const Fd from(::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!from || ::sendto(from.get(), datagram.data(), datagram.size(), MSG_NOSIGNAL,
                           reinterpret_cast<const sockaddr*>(&to), sizeof to) < 0) {
         const int error = errno;
-        return base::fail(Errc::kRetry, errno_text("cannot send to " + path, error));
+        return fail(Errc::kRetry, errno_text("cannot send to " + path, error));
     }
     return {};
 }

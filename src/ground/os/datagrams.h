@@ -1,10 +1,7 @@
 // Sends datagrams to a Unix socket, such as that of the journal or of syslog, and never waits.
 #pragma once
 
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::os {
 

@@ -1,11 +1,5 @@
 #include "os/disk.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "os/off_reactor.h"
 
 namespace distkv::os {
@@ -13,15 +7,15 @@ namespace {
 
 Result<void> check_chunk(std::size_t size) {
     if (size > base::limits::kFileChunkBytesMax) {
-        return base::fail(Errc::kInvalid, fmt::format("{} bytes at once; at most {} are allowed",
-                                                      size, base::limits::kFileChunkBytesMax));
+        return fail(Errc::kInvalid, "{} bytes at once; at most {} are allowed", size,
+                    base::limits::kFileChunkBytesMax);
     }
     return {};
 }
 
 class OsFile final : public world::File {
 public:
-    OsFile(world::World& world, Mailbox& home, FileThreads& threads, SharedFile file)
+    OsFile(World& world, Mailbox& home, FileThreads& threads, SharedFile file)
         : world_(world), home_(home), threads_(threads), file_(std::move(file)) {}
 
     // close() may block too, so it runs on the io thread, behind any cancelled operations.
@@ -113,7 +107,7 @@ private:
         return off_reactor(world_, home_, threads_.io, std::move(work));
     }
 
-    world::World& world_;
+    World& world_;
     Mailbox& home_;
     FileThreads& threads_;
     SharedFile file_;
@@ -125,7 +119,7 @@ private:
 
 Result<int> Disk::directory_for(const std::string& path) const {
     if (directory_ == nullptr) {
-        return base::fail(Errc::kInvalid, "this node has no data directory");
+        return fail(Errc::kInvalid, "this node has no data directory");
     }
     if (!path.empty()) {
         TRY(world::check_path(path));

@@ -2,10 +2,6 @@
 // syncs have a thread of their own, so that reads do not queue up behind a slow one.
 #pragma once
 
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "os/file_calls.h"
 #include "os/mailbox.h"
 #include "os/worker.h"
@@ -24,7 +20,7 @@ struct FileThreads {
 class Disk final : public world::Disk {
 public:
     // `directory` may be null: a node without a disk, every path is then kInvalid.
-    Disk(world::World& world, Mailbox& home, FileThreads& threads, const DataDirectory* directory)
+    Disk(World& world, Mailbox& home, FileThreads& threads, const DataDirectory* directory)
         : world_(world), home_(home), threads_(threads), directory_(directory) {}
 
     Task<Result<std::unique_ptr<world::File>>> open(std::string path,
@@ -40,7 +36,7 @@ public:
 private:
     Result<int> directory_for(const std::string& path) const;
 
-    world::World& world_;
+    World& world_;
     Mailbox& home_;
     FileThreads& threads_;
     const DataDirectory* directory_;

@@ -15,7 +15,6 @@ namespace distkv::os::test {
 namespace {
 
 using world::OpenMode;
-using world::World;
 
 NodeOptions with_disk(const std::string& directory) {
     NodeOptions options = quiet_options(1);

@@ -5,13 +5,8 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
-#include <memory>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -32,8 +27,8 @@ Result<Addresses> look_up(const Endpoint& endpoint, int flags) {
     const std::string port = std::to_string(endpoint.port);
     const char* host = endpoint.host.empty() ? nullptr : endpoint.host.c_str();
     if (const int failed = ::getaddrinfo(host, port.c_str(), &wanted, &found); failed != 0) {
-        return base::fail(Errc::kRetry, fmt::format("cannot resolve {}: {}", to_string(endpoint),
-                                                    ::gai_strerror(failed)));
+        return fail(Errc::kRetry, "cannot resolve {}: {}", to_string(endpoint),
+                    ::gai_strerror(failed));
     }
     return Addresses(found);
 }
@@ -91,7 +86,7 @@ Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint) {
 Result<Fd> listen_at(const Endpoint& endpoint) {
     const auto addresses = resolve(endpoint);
     if (!addresses) {
-        return base::fail(Errc::kInvalid, addresses.error().detail);
+        return fail(Errc::kInvalid, addresses.error().detail);
     }
     return listen_at(addresses->front());
 }
@@ -100,8 +95,7 @@ Result<Fd> listen_at(const SocketAddress& address) {
     const int family = as_sockaddr(address)->sa_family;
     Fd socket(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const auto failed = [&address] {
-        return base::fail(Errc::kInvalid,
-                          errno_text("cannot listen at " + to_string(address), errno));
+        return fail(Errc::kInvalid, errno_text("cannot listen at " + to_string(address), errno));
     };
     if (!socket) {
         return failed();
@@ -119,7 +113,7 @@ Result<std::uint16_t> port_of(const Fd& listener) {
     sockaddr_storage bound{};
     socklen_t size = sizeof bound;
     if (::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&bound), &size) != 0) {
-        return base::fail(Errc::kInvalid, errno_text("getsockname", errno));
+        return fail(Errc::kInvalid, errno_text("getsockname", errno));
     }
     if (bound.ss_family == AF_UNIX) {
         return std::uint16_t{0};
@@ -159,12 +153,12 @@ Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options) 
     const int family = as_sockaddr(to)->sa_family;
     Fd socket(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!socket) {
-        return base::fail(Errc::kRetry, errno_text("socket", errno));
+        return fail(Errc::kRetry, errno_text("socket", errno));
     }
     prepare_socket(socket, options);
     const auto size = static_cast<socklen_t>(to.bytes.size());
     if (::connect(socket.get(), as_sockaddr(to), size) != 0 && errno != EINPROGRESS) {
-        return base::fail(Errc::kRetry, errno_text("connect", errno));
+        return fail(Errc::kRetry, errno_text("connect", errno));
     }
     return socket;
 }
@@ -174,7 +168,7 @@ Result<void> finish_connect(const Fd& socket) {
     socklen_t size = sizeof error;
     CHECK(::getsockopt(socket.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0);
     if (error != 0) {
-        return base::fail(Errc::kRetry, errno_text("connect", error));
+        return fail(Errc::kRetry, errno_text("connect", error));
     }
     return {};
 }

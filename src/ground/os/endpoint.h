@@ -1,11 +1,6 @@
 // Resolves endpoints, and makes sockets that listen on them or connect to them.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "os/fd.h"
 #include "world/endpoint.h"
 

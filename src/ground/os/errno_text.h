@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cerrno>
-#include <string>
-#include <string_view>
 #include <system_error>
+
+#include "base/prelude.h"
 
 namespace distkv::os {
 

@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-#include <utility>
+#include "base/prelude.h"
 
 namespace distkv::os {
 

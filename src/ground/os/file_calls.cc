@@ -6,14 +6,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
 #include <filesystem>
-#include <memory>
-#include <string_view>
 
-#include "base/format.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -23,8 +18,8 @@ constexpr mode_t kFileMode = 0600;
 constexpr mode_t kFolderMode = 0700;
 
 // `otherwise` is the code for an errno that has no specific one.
-std::unexpected<base::Error> failed(std::string_view what, const std::string& path, int error,
-                                    Errc otherwise) {
+std::unexpected<Error> failed(std::string_view what, const std::string& path, int error,
+                              Errc otherwise) {
     Errc code = otherwise;
     if (error == ENOSPC || error == EDQUOT) {
         code = Errc::kFull;
@@ -33,7 +28,7 @@ std::unexpected<base::Error> failed(std::string_view what, const std::string& pa
     } else if (error == EMFILE || error == ENFILE) {
         code = Errc::kRetry;
     }
-    return base::fail(code, errno_text("cannot " + std::string(what) + " " + path, error));
+    return fail(code, errno_text("cannot " + std::string(what) + " " + path, error));
 }
 
 // The kernel caches a file in pieces as large as the write that made them, and a sync goes through
@@ -72,13 +67,13 @@ Result<void> make_folders_for(int directory, const std::string& path) {
 }
 
 // After any error but lack of space, the contents of the disk are unknown.
-std::unexpected<base::Error> write_failed(OpenFile& file, std::string_view what, int error) {
+std::unexpected<Error> write_failed(OpenFile& file, std::string_view what, int error) {
     const bool full = error == ENOSPC || error == EDQUOT || error == EFBIG;
     if (!full) {
         file.broken = true;
     }
-    return base::fail(full ? Errc::kFull : Errc::kUnknown,
-                      errno_text("cannot " + std::string(what) + " " + file.path, error));
+    return fail(full ? Errc::kFull : Errc::kUnknown,
+                errno_text("cannot " + std::string(what) + " " + file.path, error));
 }
 
 }  // namespace
@@ -94,7 +89,7 @@ Result<DataDirectory> DataDirectory::open(const std::string& path) {
         return failed("open the data directory", path, errno, Errc::kInvalid);
     }
     if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
-        return base::fail(Errc::kRetry, "the data directory " + path + " is in use by a process");
+        return fail(Errc::kRetry, "the data directory " + path + " is in use by a process");
     }
     return DataDirectory(std::move(fd));
 }
@@ -120,7 +115,7 @@ Result<SharedFile> open_file(int directory, const std::string& path, world::Open
         return failed("look at", path, errno, Errc::kInvalid);
     }
     if (!S_ISREG(about.st_mode)) {
-        return base::fail(Errc::kInvalid, path + " is not a regular file");
+        return fail(Errc::kInvalid, path + " is not a regular file");
     }
     return std::make_shared<OpenFile>(std::move(fd), path,
                                       static_cast<std::uint64_t>(about.st_size));
@@ -169,9 +164,8 @@ Result<Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t
         return got;
     });
     if (error != 0) {
-        return base::fail(
-            Errc::kCorrupt,
-            errno_text(fmt::format("cannot read {} at {}", file.path, offset), error));
+        return fail(Errc::kCorrupt,
+                    errno_text(fmt::format("cannot read {} at {}", file.path, offset), error));
     }
     return data;
 }
@@ -191,11 +185,11 @@ Result<void> sync_file(OpenFile& file) {
     if (!file.broken && ::fdatasync(file.fd.get()) != 0) {
         const int error = errno;
         file.broken = true;
-        return base::fail(Errc::kUnknown, errno_text("cannot sync " + file.path, error));
+        return fail(Errc::kUnknown, errno_text("cannot sync " + file.path, error));
     }
     if (file.broken) {
-        return base::fail(Errc::kUnknown,
-                          "cannot sync " + file.path + ": an earlier write or sync of it failed");
+        return fail(Errc::kUnknown,
+                    "cannot sync " + file.path + ": an earlier write or sync of it failed");
     }
     return {};
 }
@@ -203,8 +197,8 @@ Result<void> sync_file(OpenFile& file) {
 Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, ByteView data,
                                 std::size_t zeros) {
     if (file.refusing) {
-        return base::fail(Errc::kRetry, "not written to " + file.path +
-                                            ": a write that was to come before it failed");
+        return fail(Errc::kRetry,
+                    "not written to " + file.path + ": a write that was to come before it failed");
     }
     file.refusing = true;
     TRY(write_bytes(file, offset, data));
@@ -234,7 +228,7 @@ Result<void> sync_folder(int directory, const std::string& path) {
         return failed("open folder", path, errno, Errc::kInvalid);
     }
     if (::fsync(fd.get()) != 0) {
-        return base::fail(Errc::kUnknown, errno_text("cannot sync folder " + path, errno));
+        return fail(Errc::kUnknown, errno_text("cannot sync folder " + path, errno));
     }
     return {};
 }

@@ -2,13 +2,7 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
-#include <memory>
-#include <string>
-#include <vector>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "os/fd.h"
 #include "world/disk.h"
 

@@ -1,8 +1,5 @@
 #include "os/log_sink.h"
 
-#include <chrono>
-#include <utility>
-
 #include "time/hlc.h"
 
 namespace distkv::os {
@@ -13,7 +10,7 @@ base::Log::Sink stamped_sink(const world::Address& who, base::Log::Sink lines) {
     }
     return [name = to_string(who), lines = std::move(lines)](std::string_view line) {
         const auto now = std::chrono::system_clock::now().time_since_epoch();
-        std::string text = time::to_string(time::WallTime(std::chrono::nanoseconds(now)));
+        std::string text = time::to_string(WallTime(std::chrono::nanoseconds(now)));
         text.append(" ").append(name).append(" ").append(line);
         lines(text);
     };

@@ -3,11 +3,7 @@
 #include <sys/eventfd.h>
 
 #include <cerrno>
-#include <memory>
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -15,7 +11,7 @@ namespace distkv::os {
 Result<std::unique_ptr<Mailbox>> Mailbox::make() {
     Fd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!event) {
-        return base::fail(Errc::kRetry, errno_text("eventfd", errno));
+        return fail(Errc::kRetry, errno_text("eventfd", errno));
     }
     return std::make_unique<Mailbox>(std::move(event));
 }

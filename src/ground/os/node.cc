@@ -4,13 +4,8 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 
-#include <algorithm>
 #include <csignal>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "base/rng.h"
 #include "os/cpu_quota.h"
 #include "os/log_sink.h"
@@ -44,9 +39,8 @@ std::size_t usable_cores() {
 
 Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
     if (options.reactors == 0 || options.reactors > base::limits::kReactorsMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("{} reactors: expected 1 to {}", options.reactors,
-                                      base::limits::kReactorsMax));
+        return fail(Errc::kInvalid, "{} reactors: expected 1 to {}", options.reactors,
+                    base::limits::kReactorsMax);
     }
     std::unique_ptr<Node> node(new Node(std::move(options)));
     TRY(node->prepare());
@@ -104,7 +98,7 @@ Result<void> Node::add_reactor(base::ReactorId id, std::uint64_t seed, std::uint
     const world::Address me{.node = options_.node, .reactor = id};
     Fd listener = TRY(listener_for(id));
     auto reactor = std::make_unique<Reactor>(
-        world::World::Parts{
+        World::Parts{
             .node = options_.node,
             .seed = seed,
             .log = options_.log_dial != nullptr
@@ -140,8 +134,7 @@ std::unique_ptr<Network> Node::network_for(Reactor& reactor, base::ReactorId id,
                                            std::uint64_t incarnation, Fd listener) {
     auto resolve_off_reactor = [this, &reactor](Endpoint endpoint, auto answer) {
         resolver_->push([&reactor, endpoint = std::move(endpoint), answer = std::move(answer)] {
-            reactor.mailbox().post(
-                [found = resolve(endpoint), answer](world::World&) { answer(found); });
+            reactor.mailbox().post([found = resolve(endpoint), answer](World&) { answer(found); });
         });
     };
     return std::make_unique<Network>(Peering{.world = reactor,
@@ -188,9 +181,9 @@ void Node::set_tls_exceptions(const TlsExceptions& exceptions) {
     }
 }
 
-std::optional<time::WallTime> Node::certificates_expire() const {
-    constexpr time::WallTime kNever = time::WallTime::max();
-    const time::WallTime first =
+std::optional<WallTime> Node::certificates_expire() const {
+    constexpr WallTime kNever = WallTime::max();
+    const WallTime first =
         std::min(tls_ ? tls_->expires() : kNever, client_tls_ ? client_tls_->expires() : kNever);
     return first == kNever ? std::nullopt : std::optional(first);
 }
@@ -209,13 +202,13 @@ void Node::start(Main main) {
 
 void Node::stop() {
     for (const auto& mailbox : siblings_.mailboxes) {
-        mailbox->post([](world::World& there) { static_cast<Reactor&>(there).begin_stop(); });
+        mailbox->post([](World& there) { static_cast<Reactor&>(there).begin_stop(); });
     }
 }
 
 void Node::kill() {
     for (const auto& mailbox : siblings_.mailboxes) {
-        mailbox->post([](world::World& there) {
+        mailbox->post([](World& there) {
             // The second request cancels, and no task runs between the two.
             static_cast<Reactor&>(there).begin_stop();
             static_cast<Reactor&>(there).begin_stop();

@@ -8,16 +8,9 @@
 //     kill()  cancels them where they wait, without asking (any thread)
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <memory>
-#include <optional>
-#include <string>
 #include <thread>
-#include <vector>
 
 #include "base/log.h"
-#include "base/result.h"
 #include "os/endpoint.h"
 #include "os/peers/peering.h"
 #include "os/reactor.h"
@@ -28,7 +21,7 @@
 namespace distkv::os {
 
 struct NodeOptions {
-    base::NodeId node;
+    NodeId node;
     base::ClusterId cluster;
     std::size_t reactors = 1;
 
@@ -43,10 +36,10 @@ struct NodeOptions {
     StreamOptions streams;
 
     // An offset that is added to the machine's wall clock; called on each reading.
-    std::function<time::Duration()> wall_ahead;
+    std::function<Duration()> wall_ahead;
 
     std::optional<std::uint64_t> seed;  // If unset, the system's randomness supplies it.
-    time::Duration grace = 10s;
+    Duration grace = 10s;
 
     // SIGTERM and SIGINT stop the node, and so does SIGHUP unless on_hangup is set. This blocks
     // them in the calling thread and its children, so the process must have no other threads yet.
@@ -83,7 +76,7 @@ public:
     void set_tls_exceptions(const TlsExceptions& exceptions);
     bool take_revocation() { return tls_ != nullptr && tls_->take_revocation(); }
     // Any thread. Returns when the first of its certificates expires; nullopt without any.
-    [[nodiscard]] std::optional<time::WallTime> certificates_expire() const;
+    [[nodiscard]] std::optional<WallTime> certificates_expire() const;
 
     void start(Main main);
     void stop();

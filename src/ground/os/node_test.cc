@@ -13,8 +13,6 @@
 namespace distkv::os::test {
 namespace {
 
-using world::World;
-
 Task<void> for_ever(World& world) {
     for (;;) {
         co_await world.sleep_for(1h);
@@ -32,13 +30,13 @@ TEST(Node, StopsPolitely) {
 }
 
 TEST(Node, ItsClockCanBeAheadOfTheMachines) {
-    time::WallTime now;
+    WallTime now;
     const auto look = [&now](World& world) -> Task<void> {
         now = world.wall_now();
         co_return;
     };
     run_node(quiet_options(1), look);
-    const time::WallTime before = now;
+    const WallTime before = now;
     NodeOptions ahead = quiet_options(1);
     ahead.wall_ahead = [] { return 1h; };
     run_node(std::move(ahead), look);

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <type_traits>
-#include <utility>
 
 #include "os/mailbox.h"
 #include "os/worker.h"
@@ -11,15 +10,15 @@
 namespace distkv::os {
 
 // `home` is the mailbox of a reactor and outlives the worker.
-inline void run_blocking(Mailbox& home, Worker& worker, world::World::BlockingWork work) {
+inline void run_blocking(Mailbox& home, Worker& worker, World::BlockingWork work) {
     worker.push([&home, work = std::move(work)]() mutable { home.post(work()); });
 }
 
 template <class Work, class T = std::invoke_result_t<Work>>
-Task<T> off_reactor(world::World& here, Mailbox& home, Worker& worker, Work work) {
+Task<T> off_reactor(World& here, Mailbox& home, Worker& worker, Work work) {
     co_return co_await world::off_reactor_through(
         here,
-        [&home, &worker](world::World::BlockingWork blocking) {
+        [&home, &worker](World::BlockingWork blocking) {
             run_blocking(home, worker, std::move(blocking));
         },
         std::move(work));

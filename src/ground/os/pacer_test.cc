@@ -5,10 +5,8 @@
 namespace distkv::os {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Pacer, RestsOnlyWhileTheReactorHasOtherWork) {
-    const time::MonoTime start{};
+    const MonoTime start{};
     Pacer pacer;
     pacer.note_spare(start + 60ms, start + 100ms);
     EXPECT_EQ(pacer.rest_after(1ms), 9ms);

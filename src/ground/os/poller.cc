@@ -1,13 +1,9 @@
 #include "os/poller.h"
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
-#include <chrono>
 #include <climits>
 #include <ctime>
 
-#include "base/check.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -22,7 +18,7 @@ constexpr int kEventsMax = 16;
 Result<Poller> Poller::make() {
     Fd epoll(::epoll_create1(EPOLL_CLOEXEC));
     if (!epoll) {
-        return base::fail(Errc::kRetry, errno_text("epoll_create1", errno));
+        return fail(Errc::kRetry, errno_text("epoll_create1", errno));
     }
     return Poller(std::move(epoll));
 }
@@ -32,7 +28,7 @@ Result<void> Poller::add(int fd, PollHandler& handler) {
     event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
     event.data.ptr = &handler;
     if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) != 0) {
-        return base::fail(Errc::kRetry, errno_text("epoll_ctl", errno));
+        return fail(Errc::kRetry, errno_text("epoll_ctl", errno));
     }
     return {};
 }
@@ -46,7 +42,7 @@ void Poller::remove(int fd, PollHandler& handler) {
     }
 }
 
-int Poller::wait_nanos(std::span<epoll_event> events, std::optional<time::Duration> timeout) {
+int Poller::wait_nanos(std::span<epoll_event> events, std::optional<Duration> timeout) {
     timespec limit{};
     if (timeout) {
         const auto nanos = std::max<std::int64_t>(timeout->count(), 0);
@@ -62,8 +58,7 @@ int Poller::wait_nanos(std::span<epoll_event> events, std::optional<time::Durati
     return count;
 }
 
-int Poller::wait_millis(std::span<epoll_event> events,
-                        std::optional<time::Duration> timeout) const {
+int Poller::wait_millis(std::span<epoll_event> events, std::optional<Duration> timeout) const {
     // Round up, or a reactor would spin until the timer is due.
     const auto millis =
         timeout ? std::chrono::ceil<std::chrono::milliseconds>(*timeout).count() : -1;
@@ -71,7 +66,7 @@ int Poller::wait_millis(std::span<epoll_event> events,
     return ::epoll_wait(epoll_.get(), events.data(), kEventsMax, static_cast<int>(most));
 }
 
-void Poller::wait(std::optional<time::Duration> timeout) {
+void Poller::wait(std::optional<Duration> timeout) {
     std::array<epoll_event, kEventsMax> events;
     const int count = wait_precisely_ ? wait_nanos(events, timeout) : wait_millis(events, timeout);
     CHECK(count >= 0 || errno == EINTR);

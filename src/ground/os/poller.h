@@ -7,11 +7,6 @@
 
 #include <sys/epoll.h>
 
-#include <cstdint>
-#include <optional>
-#include <span>
-
-#include "base/result.h"
 #include "os/fd.h"
 #include "time/instant.h"
 
@@ -40,13 +35,13 @@ public:
     void remove(int fd, PollHandler& handler);
 
     // Waits for at most `timeout` (for ever when there is none), then tells the handlers.
-    void wait(std::optional<time::Duration> timeout);
+    void wait(std::optional<Duration> timeout);
 
 private:
     explicit Poller(Fd epoll) : epoll_(std::move(epoll)) {}
 
-    int wait_nanos(std::span<epoll_event> events, std::optional<time::Duration> timeout);
-    int wait_millis(std::span<epoll_event> events, std::optional<time::Duration> timeout) const;
+    int wait_nanos(std::span<epoll_event> events, std::optional<Duration> timeout);
+    int wait_millis(std::span<epoll_event> events, std::optional<Duration> timeout) const;
 
     Fd epoll_;
     bool wait_precisely_ = true;

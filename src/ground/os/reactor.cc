@@ -1,9 +1,7 @@
 #include "os/reactor.h"
 
 #include <ctime>
-#include <utility>
 
-#include "base/check.h"
 #include "os/off_reactor.h"
 
 namespace distkv::os {
@@ -14,11 +12,11 @@ constexpr int kTasksPerPass = 256;
 
 // A busy reactor polls its sockets this often. A system call in every pass would cost more than the
 // pass, and this delay is shorter than a wake-up.
-constexpr time::Duration kPollEvery = 20us;
+constexpr Duration kPollEvery = 20us;
 
-constexpr time::Duration kStepsOfPassMax = 4ms;
+constexpr Duration kStepsOfPassMax = 4ms;
 
-time::Duration read_clock(clockid_t clock) {
+Duration read_clock(clockid_t clock) {
     timespec now{};
     CHECK(::clock_gettime(clock, &now) == 0);
     return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
@@ -29,7 +27,7 @@ time::Duration read_clock(clockid_t clock) {
 void Siblings::main_ended() {
     if (mains_running.fetch_sub(1) == 1) {
         for (const auto& mailbox : mailboxes) {
-            mailbox->post([](world::World&) {});
+            mailbox->post([](World&) {});
         }
     }
 }
@@ -100,21 +98,21 @@ void Reactor::queue_step(world::Timer& step, world::Share share) {
 // Work with half of the reactor runs for as long as the pass has, and for one step at least.
 void Reactor::run_steps() {
     if (!half_steps_.empty()) {
-        time::Duration left = std::min(mono_now() - now_, kStepsOfPassMax);
+        Duration left = std::min(mono_now() - now_, kStepsOfPassMax);
         do {
             left -= run_step(half_steps_);
-        } while (left > time::Duration::zero() && !half_steps_.empty());
+        } while (left > Duration::zero() && !half_steps_.empty());
     }
     if (!tenth_steps_.empty() && next_tenth_step_ <= now_) {
-        const time::Duration took = run_step(tenth_steps_);
+        const Duration took = run_step(tenth_steps_);
         next_tenth_step_ = mono_now() + pacer_.rest_after(took);
     }
 }
 
-time::Duration Reactor::run_step(world::WaitList& steps) {
-    const time::MonoTime began = mono_now();
+Duration Reactor::run_step(world::WaitList& steps) {
+    const MonoTime began = mono_now();
     scheduler().run_now(steps.front());
-    const time::MonoTime ended = mono_now();
+    const MonoTime ended = mono_now();
     pacer_.note_spare(began, ended);
     spare_ += ended - began;
     return ended - began;
@@ -127,7 +125,7 @@ void Reactor::run_tasks() {
 
 void Reactor::sleep_until_something_happens() {
     now_ = mono_now();
-    std::optional<time::MonoTime> due = scheduler().next_due();
+    std::optional<MonoTime> due = scheduler().next_due();
     if (const auto alarm = alarms_.next_due(); alarm && (!due || *alarm < *due)) {
         due = alarm;
     }
@@ -138,7 +136,7 @@ void Reactor::sleep_until_something_happens() {
         network_->has_more() || streams_->has_more() || !mailbox().may_sleep()) {
         if (now_ - polled_ >= kPollEvery) {
             polled_ = now_;
-            poller_.wait(time::Duration(0));
+            poller_.wait(Duration(0));
         }
         return;
     }
@@ -158,13 +156,13 @@ void Reactor::begin_stop() {
     grace_.set(mono_now() + identity_.grace);
 }
 
-time::MonoTime Reactor::mono_now() {
+MonoTime Reactor::mono_now() {
     // Leases and permissions must also run out while the machine is suspended.
-    return time::MonoTime(read_clock(CLOCK_BOOTTIME));
+    return MonoTime(read_clock(CLOCK_BOOTTIME));
 }
 
-time::WallTime Reactor::wall_now() {
-    const time::WallTime now(read_clock(CLOCK_REALTIME));
+WallTime Reactor::wall_now() {
+    const WallTime now(read_clock(CLOCK_REALTIME));
     return identity_.wall_ahead ? now + identity_.wall_ahead() : now;
 }
 

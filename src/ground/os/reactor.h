@@ -4,9 +4,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
-#include <memory>
-#include <vector>
 
 #include "os/alarm.h"
 #include "os/disk.h"
@@ -19,7 +16,7 @@
 
 namespace distkv::os {
 
-using Main = std::function<Task<void>(world::World&)>;
+using Main = std::function<Task<void>(World&)>;
 
 // What the reactors of a node have in common, apart from their threads.
 struct Siblings {
@@ -32,11 +29,11 @@ struct Siblings {
     void main_ended();
 };
 
-class Reactor final : public world::World, private world::Reactors {
+class Reactor final : public World, private world::Reactors {
 public:
     struct Identity {
-        time::Duration grace;  // The time from a request to stop until tasks are cancelled.
-        std::function<time::Duration()> wall_ahead;  // See NodeOptions.
+        Duration grace;  // The time from a request to stop until tasks are cancelled.
+        std::function<Duration()> wall_ahead;  // See NodeOptions.
     };
 
     Reactor(Parts parts, Identity identity, Siblings& siblings, Poller poller);
@@ -57,10 +54,10 @@ public:
     // Call on this reactor's thread. A second call skips the grace period.
     void begin_stop();
 
-    time::MonoTime mono_now() override;
-    time::WallTime wall_now() override;
-    time::MonoTime pass_began() override { return now_; }
-    time::Duration spare_time() override { return spare_; }
+    MonoTime mono_now() override;
+    WallTime wall_now() override;
+    MonoTime pass_began() override { return now_; }
+    Duration spare_time() override { return spare_; }
     world::Network& network() override { return *network_; }
     world::Streams& streams() override { return *streams_; }
     world::Disk& disk() override { return *disk_; }
@@ -77,7 +74,7 @@ private:
 
     void pass();
     void run_steps();
-    time::Duration run_step(world::WaitList& steps);
+    Duration run_step(world::WaitList& steps);
     void run_tasks();
     void sleep_until_something_happens();
 
@@ -87,12 +84,12 @@ private:
     Alarms alarms_;
     Alarm grace_;
     bool has_begun_stop_ = false;
-    time::MonoTime now_;  // When this pass began.
-    time::MonoTime polled_;
-    time::Duration spare_{};
+    MonoTime now_;  // When this pass began.
+    MonoTime polled_;
+    Duration spare_{};
     world::WaitList half_steps_;
     world::WaitList tenth_steps_;
-    time::MonoTime next_tenth_step_{};
+    MonoTime next_tenth_step_{};
     Pacer pacer_;
     world::Scope scope_;
     std::unique_ptr<Network> network_;

@@ -5,9 +5,6 @@
 // the kernel had nothing. Epoll then reports once (see poller.h).
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-
 #include "world/exclusive.h"
 #include "world/signal.h"
 

@@ -6,13 +6,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
-#include <chrono>
 #include <csignal>
 
-#include "base/check.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -52,7 +48,7 @@ bool read_all(const Fd& from, const Program& program, std::string& output) {
 Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
-        return base::fail(Errc::kRetry, errno_text("pipe", errno));
+        return fail(Errc::kRetry, errno_text("pipe", errno));
     }
     Spawned child{.pid = -1, .output = Fd(ends[0])};
     const Fd write_end(ends[1]);
@@ -83,7 +79,7 @@ Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors)
     ::posix_spawn_file_actions_destroy(&files);
     ::posix_spawnattr_destroy(&attributes);
     if (error != 0) {
-        return base::fail(Errc::kNotFound, errno_text("cannot run " + words[0], error));
+        return fail(Errc::kNotFound, errno_text("cannot run " + words[0], error));
     }
     return child;
 }
@@ -100,12 +96,12 @@ Result<std::string> run_program(const Program& program) {
         CHECK(errno == EINTR);
     }
     if (!ended) {
-        return base::fail(Errc::kRetry, program.words[0] + " timed out");
+        return fail(Errc::kRetry, program.words[0] + " timed out");
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        return base::fail(Errc::kNotFound,
-                          program.words[0] + " failed: " +
-                              output.substr(0, std::min(kComplaintBytesMax, output.find('\n'))));
+        return fail(Errc::kNotFound,
+                    program.words[0] + " failed: " +
+                        output.substr(0, std::min(kComplaintBytesMax, output.find('\n'))));
     }
     return output;
 }

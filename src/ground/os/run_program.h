@@ -3,12 +3,6 @@
 
 #include <sys/types.h>
 
-#include <cstddef>
-#include <cstdint>
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "os/fd.h"
 #include "time/instant.h"
 
@@ -27,7 +21,7 @@ Result<Spawned> spawn(const std::vector<std::string>& words, ErrorStream errors)
 
 struct Program {
     std::vector<std::string> words;  // The program, looked up on the path, and its arguments.
-    time::Duration limit;            // The program is killed after this time.
+    Duration limit;                  // The program is killed after this time.
     std::size_t output_bytes_max;    // The rest is dropped.
 };
 

@@ -2,8 +2,7 @@
 // destroyed first: a node that stops listening still finishes what it has begun.
 #pragma once
 
-#include <cstddef>
-#include <set>
+#include "base/prelude.h"
 
 namespace distkv::os {
 

@@ -4,9 +4,7 @@
 
 #include <cerrno>
 #include <csignal>
-#include <utility>
 
-#include "base/check.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -37,7 +35,7 @@ Result<std::unique_ptr<StopSignals>> StopSignals::watch(Poller& poller,
     const sigset_t set = stop_signals();
     Fd signals(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
     if (!signals) {
-        return base::fail(Errc::kRetry, errno_text("signalfd", errno));
+        return fail(Errc::kRetry, errno_text("signalfd", errno));
     }
     const int fd = signals.get();
     auto watching = std::make_unique<StopSignals>(poller, std::move(signals), std::move(action));

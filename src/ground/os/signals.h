@@ -2,10 +2,6 @@
 // process, so block_stop_signals() comes before the first thread starts.
 #pragma once
 
-#include <functional>
-#include <memory>
-
-#include "base/result.h"
 #include "os/fd.h"
 #include "os/poller.h"
 

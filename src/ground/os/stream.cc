@@ -2,12 +2,8 @@
 
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -87,7 +83,7 @@ Result<std::optional<Bytes>> Stream::try_read(std::size_t bytes_max) {
         return broken("recv", errno);
     }
     if (!broken_.empty()) {
-        return base::fail(Errc::kUnknown, broken_);
+        return fail(Errc::kUnknown, broken_);
     }
     if (got == 0) {
         return Bytes();
@@ -115,7 +111,7 @@ Task<Result<void>> Stream::write(Bytes bytes) {
 
 Result<std::size_t> Stream::try_write(ByteView bytes) {
     if (!broken_.empty()) {
-        return base::fail(Errc::kUnknown, broken_);
+        return fail(Errc::kUnknown, broken_);
     }
     ssize_t sent = 0;
     do {
@@ -134,7 +130,7 @@ Task<Result<void>> Stream::finish() {
     CHECK(!std::exchange(finished_, true), "finished twice");
     const world::Exclusive::Use use(writing_.only);
     if (!broken_.empty()) {
-        co_return base::fail(Errc::kUnknown, broken_);
+        co_return fail(Errc::kUnknown, broken_);
     }
     if (!MUTANT(stream_forgets_half_close) && ::shutdown(socket_.get(), SHUT_WR) != 0) {
         co_return broken("shutdown", errno);
@@ -142,9 +138,9 @@ Task<Result<void>> Stream::finish() {
     co_return Result<void>();
 }
 
-std::unexpected<base::Error> Stream::broken(const char* call, int error) {
+std::unexpected<Error> Stream::broken(const char* call, int error) {
     broken_ = errno_text(call, error);
-    return base::fail(Errc::kUnknown, broken_);
+    return fail(Errc::kUnknown, broken_);
 }
 
 }  // namespace distkv::os

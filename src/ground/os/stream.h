@@ -4,12 +4,6 @@
 // answers one send; epoll_wait is shared with all others. docs/decisions/0003-epoll.md has figures.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/limits.h"
 #include "os/alarm.h"
 #include "os/endpoint.h"
 #include "os/fd.h"
@@ -33,13 +27,13 @@ struct StreamOptions {
     // TLS handshakes under way, of each listener. A hostile one holds about 50 KiB. When there are
     // too many, the oldest is ended once it has had the least time: three far round trips.
     std::size_t handshakes_max = 256;
-    time::Duration handshake_time_min = std::chrono::seconds(1);
-    time::Duration handshake_time_max = std::chrono::seconds(10);
+    Duration handshake_time_min = std::chrono::seconds(1);
+    Duration handshake_time_max = std::chrono::seconds(10);
 };
 
 // What all streams of one reactor share. Owned by Streams, which outlives them.
 struct Streaming {
-    world::World& world;
+    World& world;
     Poller& poller;
     Alarms& alarms;
     StreamOptions options;
@@ -82,7 +76,7 @@ private:
     void on_ready(Ready ready) override;
     Result<std::optional<Bytes>> try_read(std::size_t bytes_max);
     Result<std::size_t> try_write(ByteView bytes);
-    std::unexpected<base::Error> broken(const char* call, int error);
+    std::unexpected<Error> broken(const char* call, int error);
 
     Streaming& streaming_;
     Fd socket_;

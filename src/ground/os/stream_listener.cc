@@ -3,18 +3,14 @@
 #include <sys/socket.h>
 
 #include <cerrno>
-#include <string>
-#include <utility>
 
 #include "os/errno_text.h"
 
 namespace distkv::os {
 namespace {
 
-using namespace std::chrono_literals;
-
 // Retry delay when out of descriptors. Clients wait in the backlog.
-constexpr time::Duration kAcceptPause = 100ms;
+constexpr Duration kAcceptPause = 100ms;
 
 }  // namespace
 
@@ -88,7 +84,7 @@ void StreamListener::cannot_accept(int error) {
     if (error == EAGAIN || error == EWOULDBLOCK) {
         accepting_.ready = false;
     } else if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
-        const time::MonoTime now = streaming_.world.mono_now();
+        const MonoTime now = streaming_.world.mono_now();
         if (const auto left_out = streaming_.lines.admit(now)) {
             streaming_.world.log().error(
                 "accept_failed", {{"why", errno_text("accept", error)}, {"left_out", *left_out}});

@@ -1,9 +1,6 @@
 // Accepts one connection for each call. The others wait in the kernel's backlog.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-
 #include "os/alarm.h"
 #include "os/stream.h"
 #include "world/dealer.h"

@@ -1,14 +1,12 @@
 #include "os/streams.h"
 
-#include <utility>
-
 #include "os/off_reactor.h"
 #include "os/stream_listener.h"
 #include "os/tls/tls_stream.h"
 
 namespace distkv::os {
 
-Streams::Streams(world::World& world, Poller& poller, Alarms& alarms, Resolving resolving,
+Streams::Streams(World& world, Poller& poller, Alarms& alarms, Resolving resolving,
                  StreamOptions options, Contexts tls)
     : streaming_{.world = world,
                  .poller = poller,
@@ -24,7 +22,7 @@ Result<bool> Streams::take_scheme(std::string& endpoint) const {
         return false;
     }
     if (streaming_.client_tls == nullptr) {
-        return base::fail(Errc::kInvalid, "TLS for clients is not set up");
+        return fail(Errc::kInvalid, "TLS for clients is not set up");
     }
     endpoint.erase(0, kScheme.size());
     return true;
@@ -46,7 +44,7 @@ Task<Result<std::unique_ptr<world::Listener>>> Streams::listen(std::string endpo
     const bool has_tls = CO_TRY(take_scheme(endpoint));
     const auto addresses = co_await addresses_of(endpoint);
     if (!addresses) {
-        co_return base::fail(Errc::kInvalid, addresses.error().detail);
+        co_return fail(Errc::kInvalid, addresses.error().detail);
     }
     std::unique_ptr<world::Listener> listener;
     if (streaming_.world.is_first_reactor()) {
@@ -76,8 +74,7 @@ Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoi
     }
     auto addresses = CO_TRY(co_await addresses_of(endpoint));
     // A name may resolve to several addresses, and not all of them may have a listener.
-    Result<std::unique_ptr<world::Stream>> stream =
-        base::fail(Errc::kRetry, "the name has no address");
+    Result<std::unique_ptr<world::Stream>> stream = fail(Errc::kRetry, "the name has no address");
     for (SocketAddress& address : addresses) {
         stream = co_await connect_to(std::move(address));
         if (stream) {

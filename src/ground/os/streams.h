@@ -2,10 +2,6 @@
 // An endpoint "tls://host:port" has TLS on top (tls/tls_stream.h).
 #pragma once
 
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "os/mailbox.h"
 #include "os/stream.h"
 #include "os/worker.h"
@@ -25,7 +21,7 @@ public:
         const TlsContext* clients;
     };
 
-    Streams(world::World& world, Poller& poller, Alarms& alarms, Resolving resolving,
+    Streams(World& world, Poller& poller, Alarms& alarms, Resolving resolving,
             StreamOptions options, Contexts tls);
 
     Task<Result<std::unique_ptr<world::Listener>>> listen(std::string endpoint) override;

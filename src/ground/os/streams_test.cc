@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "os/errno_text.h"
 #include "os/testbed_test.h"
 #include "world/deadline.h"
@@ -14,7 +13,6 @@
 namespace distkv::os::test {
 namespace {
 
-using world::World;
 using world::conformance::Meeting;
 using world::conformance::StreamCase;
 

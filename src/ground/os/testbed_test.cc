@@ -7,11 +7,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <iterator>
-
-#include "base/check.h"
 
 namespace distkv::os::test {
 
@@ -95,13 +92,13 @@ void run_node(NodeOptions options, const Main& main) {
     node->join();
 }
 
-Task<void> until_stopped(world::World& world) {
+Task<void> until_stopped(World& world) {
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
     }
 }
 
-Task<void> echo_until_stopped(world::World& world) {
+Task<void> echo_until_stopped(World& world) {
     const auto echo = [&world]() -> Task<void> {
         for (;;) {
             const world::Frame frame = co_await world.network().receive();
@@ -124,7 +121,7 @@ void run_beside_echo(const Main& main, NodeOptions one, NodeOptions two) {
     a->join();
 }
 
-Task<void> expect_no_connection(world::World& world, world::Address to) {
+Task<void> expect_no_connection(World& world, world::Address to) {
     EXPECT_TRUE(world.network().send(to, "secret"));
     EXPECT_TRUE(co_await eventually(
         world, [&] { return network_of(world).counters().connect_failures > 3; }));

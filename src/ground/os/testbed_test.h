@@ -4,12 +4,7 @@
 
 #include <atomic>
 #include <filesystem>
-#include <functional>
-#include <memory>
 #include <mutex>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -21,7 +16,7 @@ namespace distkv::os::test {
 inline constexpr base::ClusterId kCluster{42};
 
 // Much longer than any wait needs, even under a sanitizer on a busy machine.
-inline constexpr time::Duration kTestTimeout = 20s;
+inline constexpr Duration kTestTimeout = 20s;
 
 class Lines {
 public:
@@ -64,27 +59,27 @@ using world::conformance::eventually;
 // The same for a thread that has no world.
 bool wait_until(const std::function<bool()>& condition);
 
-inline Network& network_of(world::World& world) {
+inline Network& network_of(World& world) {
     return static_cast<Network&>(world.network());
 }
-inline std::uint64_t marked(world::World& world, world::Mark mark) {
+inline std::uint64_t marked(World& world, world::Mark mark) {
     return world.marks()[static_cast<std::size_t>(mark)];
 }
 
 // Runs a node until its main function ends.
 void run_node(NodeOptions options, const Main& main);
 
-Task<void> until_stopped(world::World& world);
+Task<void> until_stopped(World& world);
 
 // Sends each frame back, until the node is asked to stop.
-Task<void> echo_until_stopped(world::World& world);
+Task<void> echo_until_stopped(World& world);
 
 // Runs `main` on node 1 until it ends, while node 2 echoes.
 void run_beside_echo(const Main& main, NodeOptions one = quiet_options(1),
                      NodeOptions two = quiet_options(2));
 
 // Expects that the calls of this node to `to` keep failing.
-Task<void> expect_no_connection(world::World& world, world::Address to);
+Task<void> expect_no_connection(World& world, world::Address to);
 
 std::size_t open_descriptors();
 

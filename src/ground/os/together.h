@@ -4,7 +4,8 @@
 #pragma once
 
 #include <mutex>
-#include <set>
+
+#include "base/prelude.h"
 
 namespace distkv::os {
 

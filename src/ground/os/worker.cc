@@ -1,7 +1,5 @@
 #include "os/worker.h"
 
-#include <utility>
-
 namespace distkv::os {
 
 Worker::~Worker() {

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <condition_variable>
-#include <deque>
-#include <functional>
 #include <mutex>
 #include <thread>
+
+#include "base/prelude.h"
 
 namespace distkv::os {
 

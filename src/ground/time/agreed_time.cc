@@ -1,9 +1,5 @@
 #include "time/agreed_time.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "time/hlc_clock.h"
 #include "time/skew_guard.h"
 

@@ -17,10 +17,6 @@
 // Clocks that share one error go undetected while the nodes that knew better are silent.
 #pragma once
 
-#include <optional>
-#include <vector>
-
-#include "base/id.h"
 #include "time/offset.h"
 
 namespace distkv::time {
@@ -33,7 +29,7 @@ enum class Standing : std::uint8_t {
 };
 
 struct ToldClock {
-    base::NodeId node;
+    NodeId node;
     OffsetInterval wall;  // The node's wall minus ours.
     // The time that the node goes by, minus its own wall. In kAsks, that time is its last ceiling.
     Duration goes_by{};

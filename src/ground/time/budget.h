@@ -4,7 +4,6 @@
 // It travels as a duration, never as a point in time: clocks of two machines cannot be compared.
 #pragma once
 
-#include "base/result.h"
 #include "time/drift.h"
 
 namespace distkv::time {

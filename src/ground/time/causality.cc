@@ -1,14 +1,9 @@
 #include "time/causality.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
 #include <tuple>
 
 namespace distkv::time {
 namespace {
-
-using base::fail;
 
 constexpr std::size_t kEventsMax = 100'000;
 
@@ -33,7 +28,7 @@ Result<Graph> graph_of(const std::vector<TracedEvent>& events) {
     graph.causes.resize(events.size());
     graph.effects.resize(events.size());
     graph.parents_missing.resize(events.size());
-    std::map<std::tuple<base::NodeId, Hlc, EventId>, std::size_t> by_node;
+    std::map<std::tuple<NodeId, Hlc, EventId>, std::size_t> by_node;
     for (std::size_t i = 0; i < events.size(); ++i) {
         if (!graph.index_of.emplace(events[i].id, i).second) {
             return fail(Errc::kInvalid,

@@ -8,10 +8,6 @@
 // child's, a clock or a program is wrong: the child is flagged.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
-#include "base/result.h"
 #include "time/hlc.h"
 
 namespace distkv::time {

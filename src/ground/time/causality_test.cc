@@ -1,7 +1,5 @@
 #include "time/causality.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
@@ -12,7 +10,7 @@ namespace {
 
 TracedEvent event(std::uint64_t id, std::uint64_t node, std::uint64_t word,
                   std::vector<EventId> parents = {}) {
-    return {EventId{id}, Stamp{Hlc{word}, base::NodeId{node}}, std::move(parents)};
+    return {EventId{id}, Stamp{Hlc{word}, NodeId{node}}, std::move(parents)};
 }
 
 std::vector<std::uint64_t> ids(const std::vector<TracedEvent>& events) {

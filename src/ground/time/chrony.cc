@@ -1,17 +1,12 @@
 #include "time/chrony.h"
 
-#include <array>
 #include <cmath>
-#include <vector>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "time/saturate.h"
 
 namespace distkv::time {
 namespace {
-
-using base::fail;
 
 constexpr std::size_t kFields = 14;
 constexpr std::size_t kLineBytesMax = 1024;
@@ -80,8 +75,8 @@ Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime read_at) 
     }
     const std::vector<std::string_view> field = split(csv_line);
     if (field.size() != kFields) {
-        return fail(Errc::kCorrupt, fmt::format("chronyc tracking: {} fields instead of 14: '{}'",
-                                                field.size(), csv_line.substr(0, 80)));
+        return fail(Errc::kCorrupt, "chronyc tracking: {} fields instead of 14: '{}'", field.size(),
+                    csv_line.substr(0, 80));
     }
     ChronyReading reading;
     reading.read_at = read_at;

@@ -8,11 +8,6 @@
 // update interval (seconds), leap status.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::time {

@@ -1,7 +1,5 @@
 #include "time/chrony.h"
 
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "time/error_of.h"

@@ -1,14 +1,9 @@
 #include "time/clock_sources.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::time {
 namespace {
-
-using base::fail;
 
 // How the judgement of one source fails.
 constexpr Errc kSilent = Errc::kNotFound;

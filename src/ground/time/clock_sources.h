@@ -16,12 +16,6 @@
 // monotonic drift and go on.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "time/chrony.h"
 #include "time/clockbound.h"
 #include "time/drift.h"
@@ -41,9 +35,9 @@ struct KernelReading {
 
 // A source that could not be read carries the reason: "no /var/run/clockbound/shm0".
 struct ClockReadings {
-    Result<ClockBoundReading> clockbound = base::fail(Errc::kNotFound, "was not looked for");
-    Result<ChronyReading> chrony = base::fail(Errc::kNotFound, "was not looked for");
-    Result<KernelReading> kernel = base::fail(Errc::kNotFound, "was not looked for");
+    Result<ClockBoundReading> clockbound = fail(Errc::kNotFound, "was not looked for");
+    Result<ChronyReading> chrony = fail(Errc::kNotFound, "was not looked for");
+    Result<KernelReading> kernel = fail(Errc::kNotFound, "was not looked for");
     // The current marker of a VMClock device. If it differs from the segment's marker, the virtual
     // machine has been moved since.
     std::optional<std::uint64_t> disruption_marker;

@@ -2,12 +2,6 @@
 // with a bound that is negative or over the limit.
 #include "time/clock_sources.h"
 
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const std::string_view text(reinterpret_cast<const char*>(data), size);

@@ -40,7 +40,7 @@ Result<Epsilon> judge(const ClockReadings& readings, const EpsilonOptions& optio
 
 void expect_refused(const ClockReadings& readings, const EpsilonOptions& options,
                     std::string_view because) {
-    const base::Error error = error_of(judge(readings, options));
+    const Error error = error_of(judge(readings, options));
     EXPECT_EQ(error.code, Errc::kRetry);
     EXPECT_NE(error.detail.find(because), std::string::npos) << error.detail;
 }
@@ -49,9 +49,9 @@ TEST(ClockSources, OrderOfPreference) {
     ClockReadings readings{.clockbound = bound_reading(), .chrony = chrony_reading()};
     const EpsilonOptions options{.declared = 100ms};
     EXPECT_EQ(judge(readings, options).value().source, ClockSource::kClockBound);
-    readings.clockbound = base::fail(Errc::kNotFound, "no segment");
+    readings.clockbound = fail(Errc::kNotFound, "no segment");
     EXPECT_EQ(judge(readings, options).value().source, ClockSource::kChrony);
-    readings.chrony = base::fail(Errc::kNotFound, "no chronyc");
+    readings.chrony = fail(Errc::kNotFound, "no chronyc");
     EXPECT_EQ(judge(readings, options).value().source, ClockSource::kDeclared);
     EXPECT_EQ(judge(readings, options).value().at(kNow + 1h).value(), 100ms);
     expect_refused(readings, {}, "no chronyc");
@@ -111,7 +111,7 @@ TEST(ClockSources, EvidenceAgainstTheClockEndsTheSearch) {
     readings.clockbound->bound = 300ms;
     expect_refused(readings, options, "more than the limit of 250ms");
     // Chrony overrules the operator's declaration in the same way.
-    readings.clockbound = base::fail(Errc::kNotFound, "no segment");
+    readings.clockbound = fail(Errc::kNotFound, "no segment");
     readings.chrony->leap = LeapStatus::kNotSynchronised;
     expect_refused(readings, options, "not synchronised");
     readings.chrony = chrony_reading();

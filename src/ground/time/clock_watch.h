@@ -10,8 +10,6 @@
 // together: mono, wall, mono again, and repeat if the two monos are far apart.
 #pragma once
 
-#include <optional>
-
 #include "time/drift.h"
 
 namespace distkv::time {

@@ -1,12 +1,9 @@
 #include "time/clockbound.h"
 
 #include "base/codec.h"
-#include "base/format.h"
 
 namespace distkv::time {
 namespace {
-
-using base::fail;
 
 // As the two 32-bit words of the published layout; some writers store the bytes in the printed
 // order, others the words in the machine's. Version and size tell the rest, so both are accepted.
@@ -23,8 +20,8 @@ Result<MonoTime> timespec(base::Decoder& in, std::string_view name) {
     const auto seconds = static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()));
     const auto nanos = static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()));
     if (seconds < 0 || seconds > kSecondsMax || nanos < 0 || nanos >= kNanosPerSecond) {
-        return fail(Errc::kCorrupt, fmt::format("clockbound segment: {} is no time: {}s {}ns", name,
-                                                seconds, nanos));
+        return fail(Errc::kCorrupt, "clockbound segment: {} is no time: {}s {}ns", name, seconds,
+                    nanos);
     }
     return MonoTime(Duration(seconds * kNanosPerSecond + nanos));
 }
@@ -44,8 +41,8 @@ Result<std::uint16_t> header(base::Decoder& in, std::size_t segment_bytes) {
     }
     if (declared_bytes < kClockBoundSegmentBytes || segment_bytes < kClockBoundSegmentBytes) {
         return fail(Errc::kCorrupt,
-                    fmt::format("clockbound segment: {} bytes declared, {} there; version 2 has 80",
-                                declared_bytes, segment_bytes));
+                    "clockbound segment: {} bytes declared, {} there; version 2 has 80",
+                    declared_bytes, segment_bytes);
     }
     if (generation == 0) {
         return fail(Errc::kRetry, "clockbound segment: the daemon has not written it yet");

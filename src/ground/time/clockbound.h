@@ -17,11 +17,6 @@
 // and retries if it was odd or has changed. Only this parser knows the offset of the generation.
 #pragma once
 
-#include <cstdint>
-#include <string_view>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "time/drift.h"
 
 namespace distkv::time {

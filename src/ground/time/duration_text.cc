@@ -1,7 +1,5 @@
 #include "time/duration_text.h"
 
-#include <array>
-#include <cstdint>
 #include <cstdio>
 
 #include "base/digits.h"
@@ -68,8 +66,8 @@ std::string to_text(Duration duration) {
 
 Result<Duration> parse_duration(std::string_view text) {
     const auto wrong = [&] {
-        return base::fail(Errc::kInvalid, "'" + std::string(text.substr(0, 40)) +
-                                              "' is not a duration like 250ms, 1.5s or 10m");
+        return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 40)) +
+                                        "' is not a duration like 250ms, 1.5s or 10m");
     };
     __extension__ using Wide = __int128;
     Wide digits = 0;

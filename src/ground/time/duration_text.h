@@ -2,10 +2,6 @@
 // and command lines write them.
 #pragma once
 
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::time {

@@ -1,13 +1,13 @@
 // For tests: returns the error of a Result, or a placeholder if it unexpectedly succeeded.
 #pragma once
 
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::time {
 
 template <class T>
-base::Error error_of(const Result<T>& result) {
-    return result ? base::Error{Errc::kUnknown, "there is no error"} : result.error();
+Error error_of(const Result<T>& result) {
+    return result ? Error{Errc::kUnknown, "there is no error"} : result.error();
 }
 
 }  // namespace distkv::time

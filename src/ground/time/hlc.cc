@@ -1,15 +1,10 @@
 #include "time/hlc.h"
 
-#include <optional>
-
 #include "base/digits.h"
-#include "base/format.h"
 #include "time/saturate.h"
 
 namespace distkv::time {
 namespace {
-
-using base::fail;
 
 constexpr std::string_view kShape = "dddd-dd-ddTdd:dd:dd.ddddddZ";  // d stands for a digit.
 constexpr std::string_view kNodePrefix = "@node";

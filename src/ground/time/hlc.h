@@ -11,13 +11,8 @@
 #pragma once
 
 #include <compare>
-#include <cstdint>
-#include <string>
-#include <string_view>
 
 #include "base/codec.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::time {
@@ -66,7 +61,7 @@ inline constexpr Hlc kHlcMax{UINT64_MAX};
 // A stamp with the node that made it: a total order, since two nodes may make the same word.
 struct Stamp {
     Hlc hlc;
-    base::NodeId node;
+    NodeId node;
 
     auto operator<=>(const Stamp&) const = default;
 };
@@ -82,3 +77,8 @@ std::string to_string(const Stamp& stamp);
 Result<Hlc> parse_hlc(std::string_view text);
 
 }  // namespace distkv::time
+
+// All modules write this without its namespace.
+namespace distkv {
+using time::Hlc;
+}  // namespace distkv

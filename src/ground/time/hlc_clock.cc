@@ -1,9 +1,5 @@
 #include "time/hlc_clock.h"
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
-
 namespace distkv::time {
 namespace {
 
@@ -44,31 +40,28 @@ Result<Hlc> HlcClock::under_ceiling(Hlc next, Hlc above) {
         return last_ = next;
     }
     if (above == kHlcMax || (ceiling_ == kHlcMax && above.word + 1 >= ceiling_.word)) {
-        return base::fail(Errc::kInvalid,
-                          "no timestamp is left: the last one, of the year 2112, was handed out");
+        return fail(Errc::kInvalid,
+                    "no timestamp is left: the last one, of the year 2112, was handed out");
     }
     const Hlc room{ceiling_.word - std::min(ceiling_.word, kRoomUnderCeiling)};
     const Hlc clamped = std::max(Hlc{above.word + 1}, room);
     if (clamped >= ceiling_) {
-        return base::fail(Errc::kRetry,
-                          "no timestamp is left below the clock's saved upper bound " +
-                              to_string(ceiling_) + "; it must be raised first");
+        return fail(Errc::kRetry, "no timestamp is left below the clock's saved upper bound " +
+                                      to_string(ceiling_) + "; it must be raised first");
     }
     return last_ = clamped;
 }
 
 Result<Hlc> HlcClock::above_ceiling(WallTime wall, Hlc remote) {
     if (remote == kHlcMax) {
-        return base::fail(
-            Errc::kInvalid,
-            "the last timestamp there is cannot be received: nothing could come after it");
+        return fail(Errc::kInvalid,
+                    "the last timestamp there is cannot be received: nothing could come after it");
     }
     turned_away_ = std::max(turned_away_, remote);
-    return base::fail(
-        Errc::kRetry,
-        fmt::format(
-            "timestamp {} is not below the clock's saved upper bound {}; raise it first, to {}",
-            to_string(remote), to_string(ceiling_), to_string(wanted_ceiling(wall))));
+    return fail(Errc::kRetry,
+
+                "timestamp {} is not below the clock's saved upper bound {}; raise it first, to {}",
+                to_string(remote), to_string(ceiling_), to_string(wanted_ceiling(wall)));
 }
 
 }  // namespace distkv::time

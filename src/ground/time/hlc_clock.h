@@ -22,8 +22,6 @@
 // receive() believes any stamp; its caller must apply the limits of skew_guard.h first.
 #pragma once
 
-#include <algorithm>
-
 #include "time/hlc.h"
 
 namespace distkv::time {

@@ -1,10 +1,7 @@
 #include "time/hlc_clock.h"
 
-#include <vector>
-
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "time/error_of.h"
 
@@ -74,7 +71,7 @@ TEST(HlcClock, RunsOutJustBelowTheCeiling) {
     EXPECT_EQ(clock.now(kStart).value(), Hlc{1});
     EXPECT_EQ(clock.now(kStart).value(), Hlc{2});
     EXPECT_EQ(clock.now(kStart).value(), Hlc{3});
-    const base::Error error = error_of(clock.now(kStart));
+    const Error error = error_of(clock.now(kStart));
     EXPECT_EQ(error.code, Errc::kRetry);
     EXPECT_NE(error.detail.find("upper bound"), std::string::npos);
     EXPECT_EQ(clock.last(), Hlc{3});
@@ -84,7 +81,7 @@ TEST(HlcClock, RemoteAtTheCeilingWaitsForIt) {
     HlcClock clock = clock_at(kStart);
     const Hlc remote = clock.ceiling();
     const Hlc last = clock.last();
-    const base::Error error = error_of(clock.receive(kStart, remote));
+    const Error error = error_of(clock.receive(kStart, remote));
     EXPECT_EQ(error.code, Errc::kRetry);
     EXPECT_NE(error.detail.find(to_string(clock.wanted_ceiling(kStart))), std::string::npos);
     EXPECT_EQ(clock.last(), last);

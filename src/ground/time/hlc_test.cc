@@ -46,9 +46,9 @@ TEST(Hlc, AheadBySaturates) {
 }
 
 TEST(Hlc, NodeBreaksTies) {
-    const Stamp a{Hlc{10}, base::NodeId{1}};
-    const Stamp b{Hlc{10}, base::NodeId{2}};
-    const Stamp c{Hlc{11}, base::NodeId{1}};
+    const Stamp a{Hlc{10}, NodeId{1}};
+    const Stamp b{Hlc{10}, NodeId{2}};
+    const Stamp c{Hlc{11}, NodeId{1}};
     EXPECT_LT(a, b);
     EXPECT_LT(b, c);
 }
@@ -68,7 +68,7 @@ TEST(Hlc, GoldenText) {
     // 2026-11-20T10:15:00Z is 1795169700 seconds after 1970.
     const Hlc hlc{(std::uint64_t{1795169700} * 1'000'000 + 123456) << 12U | 42U};
     EXPECT_EQ(to_string(hlc), "2026-11-20T10:15:00.123456Z+42");
-    EXPECT_EQ(to_string(Stamp{hlc, base::NodeId{7}}), "2026-11-20T10:15:00.123456Z+42@node7");
+    EXPECT_EQ(to_string(Stamp{hlc, NodeId{7}}), "2026-11-20T10:15:00.123456Z+42@node7");
     EXPECT_EQ(to_string(Hlc{}), "1970-01-01T00:00:00.000000Z+0");
     EXPECT_EQ(to_string(kHlcMax), "2112-09-17T23:53:47.370495Z+4095");
     EXPECT_EQ(to_string(wall_at(-1)), "1969-12-31T23:59:59.999999Z");

@@ -1,9 +1,5 @@
 // Whatever parses as a stamp is written back as the very same text.
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
 
-#include "base/check.h"
 #include "time/duration_text.h"
 #include "time/hlc.h"
 

@@ -3,16 +3,13 @@
 // reading may go back.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::time {
 
-using namespace std::chrono_literals;  // 5ms, 30s: the vocabulary of every module above.
-
 using Duration = std::chrono::nanoseconds;
 
-// Tags only: they have no now(). Clocks come in through world::World.
+// Tags only: they have no now(). Clocks come in through World.
 struct MonoTag {};
 struct WallTag {};
 
@@ -34,3 +31,10 @@ constexpr double to_seconds(Duration d) {
 }
 
 }  // namespace distkv::time
+
+// All modules write these without their namespace.
+namespace distkv {
+using time::Duration;
+using time::MonoTime;
+using time::WallTime;
+}  // namespace distkv

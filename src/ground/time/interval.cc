@@ -1,7 +1,5 @@
 #include "time/interval.h"
 
-#include "base/check.h"
-
 namespace distkv::time {
 
 void OverlapGauge::end() {

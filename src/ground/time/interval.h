@@ -2,9 +2,6 @@
 // order get a definite answer or "unknown", never a guess (TrueTime; Corbett et al., 2012).
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-
 #include "time/saturate.h"
 
 namespace distkv::time {

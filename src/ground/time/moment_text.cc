@@ -1,17 +1,11 @@
 #include "time/moment_text.h"
 
-#include <algorithm>
 #include <charconv>
-#include <chrono>
-#include <string>
 
 #include "time/duration_text.h"
 
 namespace distkv::time {
 namespace {
-
-using base::fail;
-using namespace std::chrono_literals;
 
 constexpr std::string_view kMomentShape = "2026-11-20T10:15:00.080Z";
 

@@ -1,9 +1,6 @@
 // Moments as people write them.
 #pragma once
 
-#include <string_view>
-
-#include "base/result.h"
 #include "time/hlc.h"
 #include "time/instant.h"
 

@@ -5,8 +5,6 @@
 namespace distkv::time {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr WallTime kToday(1'766'225'724s);  // 2025-12-20T10:15:24Z
 
 TEST(MomentText, ReadsWhatPeopleSay) {

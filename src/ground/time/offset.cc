@@ -1,9 +1,5 @@
 #include "time/offset.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
-
 namespace distkv::time {
 namespace {
 

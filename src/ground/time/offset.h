@@ -35,9 +35,6 @@
 // other. Then at most one can be true, so only the newest is kept and the event is counted.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "time/drift.h"
 
 namespace distkv::time {

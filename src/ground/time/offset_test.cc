@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 
 namespace distkv::time {

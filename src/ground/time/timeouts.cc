@@ -1,7 +1,5 @@
 #include "time/timeouts.h"
 
-#include <algorithm>
-
 #include "time/saturate.h"
 
 namespace distkv::time {

@@ -2,9 +2,6 @@
 // what light allows.
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "time/instant.h"
 
 namespace distkv::time {

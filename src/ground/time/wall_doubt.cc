@@ -1,9 +1,5 @@
 #include "time/wall_doubt.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
-
 namespace distkv::time {
 
 void WallDoubt::jumped(Duration by) {

@@ -10,7 +10,6 @@
 // A wall that was wrong when the node started is not seen: there is nothing to compare it with.
 #pragma once
 
-#include "base/check.h"
 #include "time/instant.h"
 
 namespace distkv::time {

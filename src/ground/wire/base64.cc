@@ -1,7 +1,5 @@
 #include "wire/base64.h"
 
-#include <cstdint>
-
 namespace distkv::wire {
 
 namespace {

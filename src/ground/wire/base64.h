@@ -1,10 +1,7 @@
 // Bytes as text: RFC 4648, with padding.
 #pragma once
 
-#include <optional>
-#include <string>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

@@ -1,10 +1,7 @@
 // Digests, for secrets that must be recognised but not readable.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <string>
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

@@ -3,9 +3,7 @@
 #include <bit>
 #include <cstring>
 
-#include "base/check.h"
 #include "base/crc32c.h"
-#include "base/format.h"
 
 namespace distkv::wire {
 namespace {
@@ -61,7 +59,7 @@ std::uint32_t FrameDecoder::sum() const {
     return sum_of(buffer_.data(), {buffer_.data() + kFrameHeaderBytes, word_at(0)});
 }
 
-base::Error FrameDecoder::damage() const {
+Error FrameDecoder::damage() const {
     const std::size_t length = word_at(0);
     const std::string what = "a frame of " + std::to_string(length) + " bytes";
     if (length > payload_bytes_max_) {

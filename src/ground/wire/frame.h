@@ -13,16 +13,8 @@
 // the connection is of no more use.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
 #include <cstring>
-#include <optional>
-#include <span>
 
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "base/result.h"
 #include "wire/receive_buffer.h"
 
 namespace distkv::wire {
@@ -82,7 +74,7 @@ public:
         buffer_.take(kFrameHeaderBytes + length);
         return Found::kFrame;
     }
-    [[nodiscard]] base::Error damage() const;
+    [[nodiscard]] Error damage() const;
 
     // Bytes held that belong to no frame handed out yet.
     [[nodiscard]] std::size_t pending() const { return buffer_.size(); }

@@ -2,11 +2,6 @@
 // and they must encode to the bytes that they came from.
 #include "wire/frame.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
 #include "wire/hello.h"
 
 namespace {

@@ -1,8 +1,5 @@
 #include "wire/frame.h"
 
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

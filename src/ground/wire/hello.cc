@@ -1,7 +1,6 @@
 #include "wire/hello.h"
 
 #include "base/fields.h"
-#include "base/format.h"
 
 namespace distkv::wire {
 namespace {
@@ -34,26 +33,25 @@ Bytes encode_hello(const Hello& hello) {
 
 Result<Hello> decode_hello(ByteView payload) {
     if (!payload.starts_with(kMagic)) {
-        return base::fail(Errc::kCorrupt, "the connection does not begin with a hello");
+        return fail(Errc::kCorrupt, "the connection does not begin with a hello");
     }
     base::Decoder in(payload.substr(kMagic.size()));
     const auto version = TRY(in.fixed<std::uint8_t>());
     if (version != kPeerProtocolVersion) {
-        return base::fail(Errc::kInvalid, fmt::format("the peer speaks version {}, we speak {}",
-                                                      version, kPeerProtocolVersion));
+        return fail(Errc::kInvalid, "the peer speaks version {}, we speak {}", version,
+                    kPeerProtocolVersion);
     }
     return base::from_bytes<Hello>(in.rest());
 }
 
 Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me) {
     if (theirs.cluster != cluster) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("{} belongs to cluster {}, we to {}", name_of(theirs.from),
-                                      theirs.cluster, cluster));
+        return fail(Errc::kInvalid, "{} belongs to cluster {}, we to {}", name_of(theirs.from),
+                    theirs.cluster, cluster);
     }
     if (theirs.to != me) {
-        return base::fail(Errc::kInvalid, name_of(theirs.from) + " wants " + name_of(theirs.to) +
-                                              ", this is " + name_of(me));
+        return fail(Errc::kInvalid, name_of(theirs.from) + " wants " + name_of(theirs.to) +
+                                        ", this is " + name_of(me));
     }
     return {};
 }

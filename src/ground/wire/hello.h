@@ -11,12 +11,7 @@
 //     * plus 2^32 on the connection for large frames
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 
@@ -26,7 +21,7 @@ inline constexpr std::uint8_t kPeerProtocolVersion = 17;
 inline constexpr std::size_t kHelloBytes = 53;
 
 struct Party {
-    base::NodeId node;
+    NodeId node;
     base::ReactorId reactor;
 
     bool operator==(const Party&) const = default;

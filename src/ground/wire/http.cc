@@ -1,7 +1,5 @@
 #include "wire/http.h"
 
-#include <algorithm>
-
 namespace distkv::wire {
 namespace {
 

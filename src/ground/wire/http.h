@@ -8,12 +8,7 @@
 // All are pure: the owner of a connection feeds in what it reads, and sends what these write.
 #pragma once
 
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

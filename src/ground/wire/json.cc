@@ -1,7 +1,5 @@
 #include "wire/json.h"
 
-#include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <iterator>
@@ -159,7 +157,7 @@ Result<Json> parse_json(std::string_view text) {
         error = boost::json::error::extra_data;
     }
     if (error) {
-        return base::fail(Errc::kInvalid, "invalid JSON: " + error.message());
+        return fail(Errc::kInvalid, "invalid JSON: " + error.message());
     }
     return std::move(parser.handler().stack.back());
 }

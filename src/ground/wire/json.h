@@ -2,15 +2,7 @@
 // which they were added.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <variant>
-#include <vector>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

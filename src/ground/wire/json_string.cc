@@ -1,8 +1,5 @@
 #include "wire/json_string.h"
 
-#include <cstddef>
-#include <string_view>
-
 #include "base/digits.h"
 
 namespace distkv::wire {

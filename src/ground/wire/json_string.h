@@ -1,7 +1,7 @@
 // Encodes any bytes as a JSON string. This is the only place that escapes.
 #pragma once
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

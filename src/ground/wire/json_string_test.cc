@@ -1,7 +1,5 @@
 #include "wire/json_string.h"
 
-#include <string>
-
 #include <gtest/gtest.h>
 
 namespace distkv::wire {

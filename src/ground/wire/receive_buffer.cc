@@ -1,8 +1,6 @@
 #include "wire/receive_buffer.h"
 
-#include <algorithm>
 #include <cstring>
-#include <utility>
 
 namespace distkv::wire {
 namespace {

@@ -6,12 +6,7 @@
 // place until space() or feed(), so views of it live that long.
 #pragma once
 
-#include <cstddef>
-#include <memory>
-#include <span>
-
-#include "base/bytes.h"
-#include "base/check.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

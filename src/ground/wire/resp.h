@@ -5,10 +5,7 @@
 // All are pure: the owner of a connection feeds in what it reads, and sends what these write.
 #pragma once
 
-#include <cstdint>
-#include <span>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

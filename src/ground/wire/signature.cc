@@ -1,11 +1,7 @@
 #include "wire/signature.h"
 
-#include <memory>
-
 #include <openssl/err.h>
 #include <openssl/evp.h>
-
-#include "base/check.h"
 
 namespace distkv::wire {
 

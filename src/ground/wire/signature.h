@@ -1,7 +1,6 @@
 // Ed25519 signatures. A private key is 32 bytes from a secure source of randomness.
 #pragma once
 
-#include "base/bytes.h"
 #include "wire/digest.h"
 
 namespace distkv::wire {

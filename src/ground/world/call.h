@@ -1,10 +1,6 @@
 // Runs a function on another reactor of the same node and waits for what it returns.
 #pragma once
 
-#include <optional>
-#include <utility>
-
-#include "base/result.h"
 #include "world/off_reactor.h"
 #include "world/reactors.h"
 #include "world/signal.h"
@@ -38,8 +34,7 @@ Task<Result<T>> call_with_reply(World& here, base::ReactorId to, Work work) {
     auto sent = [asker = ReplyTo<T>{here.reactor(), answer.number()},
                  work = std::move(work)](World& there) mutable { work(there, asker); };
     if (!here.reactors().post(to, std::move(sent))) {
-        co_return base::fail(Errc::kRetry,
-                             "reactor " + to_string(to) + " has no room for more messages");
+        co_return fail(Errc::kRetry, "reactor " + to_string(to) + " has no room for more messages");
     }
     while (!answer.value) {
         co_await answer.changed.wait();

@@ -8,8 +8,6 @@
 // arrives in order, answers too. Work for this reactor runs at once.
 #pragma once
 
-#include <vector>
-
 #include "world/call.h"
 #include "world/deadline.h"
 #include "world/scope.h"
@@ -93,7 +91,7 @@ public:
                         "counterpart",
                         ReplyTo<T>::await(asker, there, found->run<T>(std::move(work))));
                 } else {
-                    asker.send(there, base::fail(Errc::kRetry, "a reactor is not running"));
+                    asker.send(there, fail(Errc::kRetry, "a reactor is not running"));
                 }
             });
     }
@@ -101,7 +99,7 @@ public:
     // Asks all reactors side by side, this one too. Returns the answers of those that succeed,
     // with this one's first. The others must do so within `timeout`.
     template <class Work, class T = AnswerOf<Work>>
-    Task<std::vector<T>> ask_all(Work work, time::Duration timeout = kAnswersWithin) {
+    Task<std::vector<T>> ask_all(Work work, Duration timeout = kAnswersWithin) {
         std::vector<T> answers;
         Scope asking(world_.scheduler());
         for (base::ReactorId to; to.value < world_.reactor_count(); ++to.value) {
@@ -117,7 +115,7 @@ public:
     }
 
 private:
-    static constexpr time::Duration kAnswersWithin = std::chrono::milliseconds(500);
+    static constexpr Duration kAnswersWithin = std::chrono::milliseconds(500);
     static constexpr char kTag = 0;  // Its address names the class.
 
     static Counterparts* find(World& there, std::uint64_t number) {
@@ -136,7 +134,7 @@ private:
     }
 
     template <class T>
-    Task<void> collect(Task<Result<T>> asked, time::Duration timeout, std::vector<T>& into) {
+    Task<void> collect(Task<Result<T>> asked, Duration timeout, std::vector<T>& into) {
         if (Result<T> answer = co_await with_deadline(
                 world_.scheduler(), world_.mono_now() + timeout, std::move(asked))) {
             into.push_back(*std::move(answer));

@@ -1,10 +1,6 @@
 // Runs a task until a deadline, and cancels it if it has not finished by then.
 #pragma once
 
-#include <string>
-#include <utility>
-
-#include "base/result.h"
 #include "world/scheduler.h"
 #include "world/task.h"
 #include "world/timer_queue.h"
@@ -15,7 +11,7 @@ namespace distkv::world {
 template <class T>
 struct DeadlineRace {
     Scheduler& scheduler;
-    time::MonoTime due;
+    MonoTime due;
     Task<Result<T>> work;
     Timer timer;
 
@@ -30,7 +26,7 @@ struct DeadlineRace {
         timer.disarm();
         if (!work.has_result()) {
             work.drop();
-            return base::fail(Errc::kUnknown, "the deadline passed before an answer");
+            return fail(Errc::kUnknown, "the deadline passed before an answer");
         }
         return work.take();
     }
@@ -40,7 +36,7 @@ struct DeadlineRace {
 // midway, and the caller must find out whether it took effect. If both happen at the same moment,
 // whichever the scheduler resumes first decides.
 template <class T>
-DeadlineRace<T> with_deadline(Scheduler& scheduler, time::MonoTime due, Task<Result<T>> work) {
+DeadlineRace<T> with_deadline(Scheduler& scheduler, MonoTime due, Task<Result<T>> work) {
     return {scheduler, due, std::move(work), {}};
 }
 

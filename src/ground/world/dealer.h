@@ -2,11 +2,6 @@
 // reactor accepts them. The listeners of both worlds use this.
 #pragma once
 
-#include <deque>
-#include <functional>
-#include <optional>
-#include <set>
-
 #include "world/counterparts.h"
 
 namespace distkv::world {

@@ -1,7 +1,5 @@
 #include "world/disk.h"
 
-#include "base/format.h"
-
 namespace distkv::world {
 namespace {
 
@@ -29,8 +27,8 @@ Task<Result<void>> Disk::replace(std::string path, Bytes contents) {
 Task<Result<Bytes>> Disk::read_all(std::string path, std::size_t bytes_max) {
     auto file = CO_TRY(co_await open(path, OpenMode::kExisting));
     if (file->size() > bytes_max) {
-        co_return base::fail(Errc::kInvalid, fmt::format("{} has {} bytes; at most {} are allowed",
-                                                         path, file->size(), bytes_max));
+        co_return fail(Errc::kInvalid, "{} has {} bytes; at most {} are allowed", path,
+                       file->size(), bytes_max);
     }
     co_return co_await file->read(0, file->size());
 }
@@ -41,9 +39,9 @@ Result<void> check_path(std::string_view path) {
         const auto slash = path.find('/');
         const std::string_view part = path.substr(0, slash);
         if (part.empty() || part == "." || part == "..") {
-            return base::fail(Errc::kInvalid, "the path \"" + whole +
-                                                  "\": expected names joined by single '/', "
-                                                  "none empty, \".\" or \"..\"");
+            return fail(Errc::kInvalid, "the path \"" + whole +
+                                            "\": expected names joined by single '/', "
+                                            "none empty, \".\" or \"..\"");
         }
         if (slash == std::string_view::npos) {
             return {};

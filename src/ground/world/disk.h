@@ -14,14 +14,6 @@
 // A cancelled operation may still take place, whole or in part, until the file is closed.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "world/task.h"
 
 namespace distkv::world {

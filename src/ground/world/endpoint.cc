@@ -6,8 +6,8 @@ namespace distkv::world {
 
 Result<Endpoint> parse_endpoint(std::string_view text) {
     const auto bad = [text] {
-        return base::fail(Errc::kInvalid, "the address \"" + std::string(text) +
-                                              "\": expected host:port or [IPv6]:port");
+        return fail(Errc::kInvalid,
+                    "the address \"" + std::string(text) + "\": expected host:port or [IPv6]:port");
     };
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos) {

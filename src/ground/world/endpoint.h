@@ -1,11 +1,7 @@
 // A network address to listen on or connect to, in the form that people write.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::world {
 

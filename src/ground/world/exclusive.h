@@ -1,7 +1,7 @@
 // Checks that only one task at a time uses something. A second one stops the process.
 #pragma once
 
-#include "base/check.h"
+#include "base/prelude.h"
 
 namespace distkv::world {
 

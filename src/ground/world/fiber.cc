@@ -3,7 +3,6 @@
 #include <ucontext.h>
 
 #include <bit>
-#include <cstdint>
 
 #if __has_feature(address_sanitizer)
 #include <sanitizer/common_interface_defs.h>

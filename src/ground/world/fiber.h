@@ -9,10 +9,6 @@
 // then and ever after, and the function must return soon. It does so inside the destructor.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-
 #include "world/task.h"
 
 namespace distkv::world {

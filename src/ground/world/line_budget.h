@@ -6,9 +6,6 @@
 //     }
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "time/instant.h"
 
 namespace distkv::world {
@@ -17,10 +14,10 @@ class LineBudget {
 public:
     // A burst tells what is going on; after that a line a second keeps saying so.
     static constexpr std::uint64_t kBurst = 10;
-    static constexpr time::Duration kRefill = std::chrono::seconds(1);
+    static constexpr Duration kRefill = std::chrono::seconds(1);
 
     // Returns nullopt to drop this line, else how many were dropped since the last one logged.
-    std::optional<std::uint64_t> admit(time::MonoTime now) {
+    std::optional<std::uint64_t> admit(MonoTime now) {
         if (!since_ || now < *since_) {
             since_ = now;
         }
@@ -45,7 +42,7 @@ public:
 private:
     std::uint64_t used_ = 0;
     std::uint64_t left_out_ = 0;
-    std::optional<time::MonoTime> since_;
+    std::optional<MonoTime> since_;
 };
 
 }  // namespace distkv::world

@@ -5,10 +5,8 @@
 namespace distkv::world {
 namespace {
 
-using namespace std::chrono_literals;
-
-time::MonoTime at(time::Duration since_start) {
-    return time::MonoTime(since_start);
+MonoTime at(Duration since_start) {
+    return MonoTime(since_start);
 }
 
 TEST(LineBudget, ABurstThenOneASecondThatSaysWhatWasLeftOut) {
@@ -25,7 +23,7 @@ TEST(LineBudget, ABurstThenOneASecondThatSaysWhatWasLeftOut) {
 
 TEST(LineBudget, SilenceBringsTheBurstBackAndNoMore) {
     LineBudget budget;
-    for (const time::Duration start : {0s, 3600s}) {
+    for (const Duration start : {0s, 3600s}) {
         std::uint64_t admitted = 0;
         for (int i = 0; i < 100; ++i) {
             admitted += budget.admit(at(start)) ? 1 : 0;

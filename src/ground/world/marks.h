@@ -6,10 +6,7 @@
 // can be expected to get there.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::world {
 

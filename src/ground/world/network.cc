@@ -1,9 +1,5 @@
 #include "world/network.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/format.h"
 #include "world/world.h"
 
 namespace distkv::world {
@@ -33,7 +29,7 @@ Result<void> Network::send_within(World& here, base::ReactorId to, Bytes payload
         }
     };
     if (to.value >= here.reactor_count() || !here.reactors().post(to, std::move(deliver))) {
-        return base::fail(Errc::kRetry, "reactor " + to_string(to) + " takes no frames");
+        return fail(Errc::kRetry, "reactor " + to_string(to) + " takes no frames");
     }
     return {};
 }

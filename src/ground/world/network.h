@@ -7,18 +7,7 @@
 #pragma once
 
 #include <compare>
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <string>
-#include <utility>
-#include <vector>
 
-#include "base/bytes.h"
-#include "base/check.h"
-#include "base/id.h"
-#include "base/limits.h"
-#include "base/result.h"
 #include "world/scheduler.h"
 #include "world/task.h"
 
@@ -27,7 +16,7 @@ namespace distkv::world {
 class World;
 
 struct Address {
-    base::NodeId node;
+    NodeId node;
     base::ReactorId reactor;
 
     auto operator<=>(const Address&) const = default;
@@ -36,13 +25,13 @@ struct Address {
 std::string to_string(const Address& address);  // "7.0"
 
 // The reactor that runs what a node has once: the directory, probes and planning.
-constexpr Address control_address(base::NodeId node) {
+constexpr Address control_address(NodeId node) {
     return {node, {0}};
 }
 
 // Returns where a node has its replica of a group, by the directory. The first reactor answers for
 // a node that has none.
-constexpr Address replica_address(const auto& directory, base::GroupId group, base::NodeId node) {
+constexpr Address replica_address(const auto& directory, GroupId group, NodeId node) {
     return {node, directory.reactor_of(group, node).value_or(base::ReactorId())};
 }
 

@@ -5,9 +5,7 @@
 //     const Status done = co_await off_reactor(world, [store] { return store->flush(); });
 #pragma once
 
-#include <optional>
 #include <type_traits>
-#include <utility>
 
 #include "world/reactors.h"
 #include "world/signal.h"

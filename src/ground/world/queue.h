@@ -1,11 +1,6 @@
 // A bounded queue between tasks of one reactor. When it is full, push() waits.
 #pragma once
 
-#include <cstddef>
-#include <deque>
-#include <utility>
-
-#include "base/check.h"
 #include "world/signal.h"
 #include "world/task.h"
 

@@ -3,12 +3,6 @@
 // from one reactor to another arrive in order and are lost only when the node dies.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <map>
-
-#include "base/id.h"
 #include "world/tally.h"
 #include "world/waiter.h"
 

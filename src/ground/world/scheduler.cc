@@ -1,6 +1,5 @@
 #include "world/scheduler.h"
 
-#include "base/check.h"
 #include "world/scope.h"
 
 namespace distkv::world {
@@ -27,7 +26,7 @@ void Scheduler::wake(Waiter& waiter) {
     }
 }
 
-void Scheduler::fire_timers(time::MonoTime now) {
+void Scheduler::fire_timers(MonoTime now) {
     while (Timer* timer = timers_.take_due(now)) {
         wake(*timer);
     }

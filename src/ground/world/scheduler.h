@@ -6,10 +6,6 @@
 //                    └──────────┴───────────┴──► gone             finished, or its Scope ended
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <string_view>
-
 #include "base/rng.h"
 #include "time/instant.h"
 #include "world/task.h"
@@ -32,11 +28,11 @@ public:
     // Moves a waiter from its wait list to the ready queue.
     void wake(Waiter& waiter);
 
-    void arm(Timer& timer, time::MonoTime due) { timers_.arm(timer, due); }
-    [[nodiscard]] std::optional<time::MonoTime> next_due() const { return timers_.next_due(); }
+    void arm(Timer& timer, MonoTime due) { timers_.arm(timer, due); }
+    [[nodiscard]] std::optional<MonoTime> next_due() const { return timers_.next_due(); }
 
     // Wakes every task whose timer is due.
-    void fire_timers(time::MonoTime now);
+    void fire_timers(MonoTime now);
 
     // Ends cancelled scopes, then resumes one ready task. Returns false if none was ready.
     bool run_one();

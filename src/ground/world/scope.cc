@@ -1,7 +1,5 @@
 #include "world/scope.h"
 
-#include <utility>
-
 namespace distkv::world {
 
 Root::Root(Scope& scope, std::string_view name, Task<void> task)

@@ -1,9 +1,6 @@
 // The lifetime of a group of tasks: when the scope ends, none of them is left.
 #pragma once
 
-#include <cstddef>
-#include <string_view>
-
 #include "world/scheduler.h"
 #include "world/task.h"
 #include "world/waiter.h"

@@ -5,12 +5,6 @@
 // simulated planet it is "node-7", and each node has all ports.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <string>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "world/task.h"
 
 namespace distkv::world {

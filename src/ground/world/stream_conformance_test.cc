@@ -1,8 +1,5 @@
 #include "world/stream_conformance_test.h"
 
-#include <array>
-#include <utility>
-
 #include <gtest/gtest.h>
 
 #include "world/deadline.h"
@@ -11,7 +8,7 @@
 namespace distkv::world::conformance {
 namespace {
 
-constexpr time::Duration kMoment = 3ms;
+constexpr Duration kMoment = 3ms;
 constexpr std::size_t kMiB = std::size_t{1} << 20;
 
 // ---- echo
@@ -198,7 +195,7 @@ Task<void> call_cancels(World& world, std::string host, Meeting& meeting) {
     for (int i = 0; i < 20; ++i) {
         // Some deadlines are too short, and some just long enough.
         static_cast<void>(co_await with_deadline(world.scheduler(),
-                                                 world.mono_now() + time::Duration(i * 20us),
+                                                 world.mono_now() + Duration(i * 20us),
                                                  world.streams().connect(there)));
     }
     {

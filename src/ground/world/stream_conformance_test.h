@@ -4,10 +4,6 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
-#include <memory>
-#include <span>
-#include <string>
 
 #include "world/stream.h"
 #include "world/world.h"

@@ -1,13 +1,11 @@
 #include "world/stream_conversation_test.h"
 
-#include <utility>
-
 #include <gtest/gtest.h>
 
 namespace distkv::world::conformance {
 
 Task<bool> eventually(World& world, std::function<bool()> condition) {
-    const time::MonoTime end = world.mono_now() + kTestTimeout;
+    const MonoTime end = world.mono_now() + kTestTimeout;
     while (!condition()) {
         if (world.mono_now() > end) {
             co_return false;

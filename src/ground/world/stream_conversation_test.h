@@ -1,20 +1,12 @@
 // Helpers for the cases of stream_conformance_test.cc.
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <string>
-
 #include "world/stream_conformance_test.h"
 
 namespace distkv::world::conformance {
 
-using namespace std::chrono_literals;
-
 // Much longer than any case needs, even under a sanitizer on a busy machine.
-constexpr time::Duration kTestTimeout = 60s;
+constexpr Duration kTestTimeout = 60s;
 
 // Polls the condition every millisecond. Returns false if it does not come true in time.
 Task<bool> eventually(World& world, std::function<bool()> condition);

@@ -1,9 +1,5 @@
 #include "world/switchboard.h"
 
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::world {
 
 namespace {

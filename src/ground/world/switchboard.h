@@ -2,10 +2,6 @@
 // its actor. The switchboard receives all frames and hands each to that actor.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <functional>
-
 #include "world/network.h"
 #include "world/task.h"
 #include "world/world.h"

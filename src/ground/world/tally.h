@@ -3,10 +3,8 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
-#include <map>
-#include <memory>
-#include <string>
+
+#include "base/prelude.h"
 
 namespace distkv::world {
 

@@ -22,10 +22,8 @@
 
 #include <coroutine>
 #include <expected>
-#include <optional>
-#include <utility>
 
-#include "base/check.h"
+#include "base/prelude.h"
 
 namespace distkv::world {
 

@@ -1,13 +1,7 @@
 // Tasks, scopes, signals, queues and deadlines under a scheduler whose time the tests move by hand.
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
-#include "base/result.h"
 #include "world/deadline.h"
 #include "world/fiber.h"
 #include "world/queue.h"
@@ -17,17 +11,15 @@
 namespace distkv::world {
 namespace {
 
-using namespace std::chrono_literals;
-
 // A scheduler and its clock.
 struct Bench {
     Scheduler scheduler;
-    time::MonoTime now{};
+    MonoTime now{};
     int objects_alive = 0;
 
     struct Sleep {
         Bench& bench;
-        time::Duration span;
+        Duration span;
         Timer timer{};
 
         static bool await_ready() { return false; }
@@ -38,7 +30,7 @@ struct Bench {
         }
         static void await_resume() {}
     };
-    Sleep sleep(time::Duration span) { return {*this, span, {}}; }
+    Sleep sleep(Duration span) { return {*this, span, {}}; }
 
     // Resumes one task, and advances time if none is ready. Returns false if nothing is left to do.
     bool step() {
@@ -74,7 +66,7 @@ Task<Result<int>> half(Bench& bench, int number) {
     const Held held(bench);
     co_await bench.sleep(1ms);
     if (number % 2 != 0) {
-        co_return base::fail(Errc::kInvalid, std::to_string(number) + " is odd");
+        co_return fail(Errc::kInvalid, std::to_string(number) + " is odd");
     }
     co_return number / 2;
 }
@@ -163,7 +155,7 @@ Task<void> busy_consumer(Bench& bench, Queue<int>& queue, Signal& signal) {
     const Held held(bench);
     for (int i = 0; i < 3; ++i) {
         const int item = co_await queue.pop();
-        const time::MonoTime due = bench.now + time::Duration(2ms) * (item % 3);
+        const MonoTime due = bench.now + Duration(2ms) * (item % 3);
         static_cast<void>(co_await with_deadline(bench.scheduler, due, quarter(bench, 4 * item)));
         co_await signal.wait();
     }

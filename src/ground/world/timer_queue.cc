@@ -1,8 +1,5 @@
 #include "world/timer_queue.h"
 
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::world {
 
 void Timer::disarm() {
@@ -20,7 +17,7 @@ TimerQueue::~TimerQueue() {
     }
 }
 
-void TimerQueue::arm(Timer& timer, time::MonoTime due) {
+void TimerQueue::arm(Timer& timer, MonoTime due) {
     CHECK(timer.queue_ == nullptr);
     timer.queue_ = this;
     heap_.push_back({});
@@ -39,14 +36,14 @@ void TimerQueue::disarm(Timer& timer) {
     remove(timer.place_);
 }
 
-std::optional<time::MonoTime> TimerQueue::next_due() const {
+std::optional<MonoTime> TimerQueue::next_due() const {
     if (heap_.empty()) {
         return std::nullopt;
     }
     return heap_.front().due;
 }
 
-Timer* TimerQueue::take_due(time::MonoTime now) {
+Timer* TimerQueue::take_due(MonoTime now) {
     while (!heap_.empty() && heap_.front().due <= now) {
         Timer* timer = heap_.front().timer;
         remove(0);

@@ -2,11 +2,6 @@
 // in which every timer knows its place, so that cancelling one is O(log n) and leaves nothing.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "time/instant.h"
 #include "world/waiter.h"
 
@@ -37,18 +32,18 @@ public:
     TimerQueue(const TimerQueue&) = delete;
     TimerQueue& operator=(const TimerQueue&) = delete;
 
-    void arm(Timer& timer, time::MonoTime due);
+    void arm(Timer& timer, MonoTime due);
     void disarm(Timer& timer);
 
-    [[nodiscard]] std::optional<time::MonoTime> next_due() const;
+    [[nodiscard]] std::optional<MonoTime> next_due() const;
     [[nodiscard]] std::size_t size() const { return heap_.size(); }
 
     // Removes and returns the first timer that is due at `now`, or null if there is none.
-    Timer* take_due(time::MonoTime now);
+    Timer* take_due(MonoTime now);
 
 private:
     struct Entry {
-        time::MonoTime due;
+        MonoTime due;
         std::uint64_t sequence;
         Timer* timer;
 

@@ -1,9 +1,5 @@
 #include "world/timer_queue.h"
 
-#include <map>
-#include <memory>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
@@ -17,14 +13,14 @@ TEST(TimerQueue, AgreesWithAModel) {
     for (int round = 0; round < 50; ++round) {
         TimerQueue queue;
         std::vector<std::unique_ptr<Timer>> timers;
-        std::map<std::pair<time::MonoTime, int>, Timer*> model;  // By due time, then by arming.
-        time::MonoTime now{};
+        std::map<std::pair<MonoTime, int>, Timer*> model;  // By due time, then by arming.
+        MonoTime now{};
         int armed = 0;
         for (int step = 0; step < 400; ++step) {
             const auto choice = rng.below(4);
             if (choice <= 1) {
                 timers.push_back(std::make_unique<Timer>());
-                const time::MonoTime due = now + time::Duration(rng.between(0, 20));
+                const MonoTime due = now + Duration(rng.between(0, 20));
                 queue.arm(*timers.back(), due);
                 model[{due, armed++}] = timers.back().get();
             } else if (choice == 2 && !model.empty()) {
@@ -33,7 +29,7 @@ TEST(TimerQueue, AgreesWithAModel) {
                 victim->second->disarm();
                 model.erase(victim);
             } else {
-                now += time::Duration(rng.between(0, 5));
+                now += Duration(rng.between(0, 5));
                 while (!model.empty() && model.begin()->first.first <= now) {
                     ASSERT_EQ(queue.take_due(now), model.begin()->second);
                     model.erase(model.begin());
@@ -53,7 +49,7 @@ TEST(TimerQueue, ADestroyedTimerIsGone) {
     TimerQueue queue;
     {
         Timer timer;
-        queue.arm(timer, time::MonoTime(time::Duration(5)));
+        queue.arm(timer, MonoTime(Duration(5)));
         EXPECT_EQ(queue.size(), 1U);
     }
     EXPECT_EQ(queue.size(), 0U);

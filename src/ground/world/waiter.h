@@ -4,7 +4,8 @@
 #pragma once
 
 #include <coroutine>
-#include <cstdint>
+
+#include "base/prelude.h"
 
 namespace distkv::world {
 

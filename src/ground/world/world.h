@@ -3,9 +3,6 @@
 // (src/ground/os) and the simulated planet's (src/lab/sim). Node code never asks which.
 #pragma once
 
-#include <functional>
-
-#include "base/id.h"
 #include "base/log.h"
 #include "base/rng.h"
 #include "time/instant.h"
@@ -30,7 +27,7 @@ enum class Share : std::uint8_t {
 class World {
 public:
     struct Parts {
-        base::NodeId node;
+        NodeId node;
         std::uint64_t seed;
         base::Log log;
         bool disorder = false;  // See Scheduler.
@@ -42,14 +39,14 @@ public:
     World(const World&) = delete;
     World& operator=(const World&) = delete;
 
-    [[nodiscard]] virtual time::MonoTime mono_now() = 0;
-    [[nodiscard]] virtual time::WallTime wall_now() = 0;
+    [[nodiscard]] virtual MonoTime mono_now() = 0;
+    [[nodiscard]] virtual WallTime wall_now() = 0;
     // The earliest time at which the running work could have begun: the reactor reads the clock
     // before it looks for work. The call is free. Waiting times are counted from here.
-    [[nodiscard]] virtual time::MonoTime pass_began() { return mono_now(); }
+    [[nodiscard]] virtual MonoTime pass_began() { return mono_now(); }
     // How long this reactor has slept so far, or done work that could wait. Simulated work takes no
     // time, so a simulated reactor is never busy.
-    [[nodiscard]] virtual time::Duration spare_time() { return mono_now().time_since_epoch(); }
+    [[nodiscard]] virtual Duration spare_time() { return mono_now().time_since_epoch(); }
     [[nodiscard]] virtual Network& network() = 0;
     [[nodiscard]] virtual Streams& streams() = 0;
     [[nodiscard]] virtual Disk& disk() = 0;
@@ -62,7 +59,7 @@ public:
     // The same for long computations that strangers can ask for. They never delay the store.
     virtual void start_computing(BlockingWork work) { start_blocking(std::move(work)); }
 
-    [[nodiscard]] base::NodeId node() const { return node_; }
+    [[nodiscard]] NodeId node() const { return node_; }
     [[nodiscard]] base::ReactorId reactor() const { return reactor_; }
     [[nodiscard]] bool is_first_reactor() const { return reactor_ == kFirstReactor; }
     [[nodiscard]] std::size_t reactor_count() const { return reactor_count_; }
@@ -78,7 +75,7 @@ public:
 
     struct Sleep {
         Scheduler& scheduler;
-        time::MonoTime due;
+        MonoTime due;
         Timer timer;
 
         static bool await_ready() { return false; }
@@ -89,16 +86,16 @@ public:
         }
         static void await_resume() {}
     };
-    [[nodiscard]] Sleep sleep_until(time::MonoTime due) { return {scheduler_, due, {}}; }
-    [[nodiscard]] Sleep sleep_for(time::Duration span) { return sleep_until(mono_now() + span); }
+    [[nodiscard]] Sleep sleep_until(MonoTime due) { return {scheduler_, due, {}}; }
+    [[nodiscard]] Sleep sleep_for(Duration span) { return sleep_until(mono_now() + span); }
 
     // For periodic work. Waking a thread and sending a packet are most of what an idle node does.
     // Loops that wake at the next multiple of their period wake together, and share their packets.
-    [[nodiscard]] time::MonoTime next_multiple(time::Duration period) {
-        const time::MonoTime now = mono_now();
+    [[nodiscard]] MonoTime next_multiple(Duration period) {
+        const MonoTime now = mono_now();
         return now + (period - now.time_since_epoch() % period);
     }
-    [[nodiscard]] Sleep sleep_aligned(time::Duration period) {
+    [[nodiscard]] Sleep sleep_aligned(Duration period) {
         return sleep_until(next_multiple(period));
     }
 
@@ -137,7 +134,7 @@ private:
         scheduler_.arm(step, mono_now() + std::chrono::microseconds(100));
     }
 
-    base::NodeId node_;
+    NodeId node_;
     base::ReactorId reactor_;
     std::size_t reactor_count_;
     base::Rng rng_;
@@ -151,3 +148,8 @@ private:
 };
 
 }  // namespace distkv::world
+
+// All modules write this without its namespace.
+namespace distkv {
+using world::World;
+}  // namespace distkv

@@ -1,14 +1,5 @@
 #include "history/appends.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-#include <string_view>
-#include <utility>
-
-#include "base/format.h"
-#include "base/result.h"
-
 namespace distkv::history {
 
 namespace {
@@ -141,9 +132,7 @@ private:
         std::vector<std::pair<std::size_t, std::uint64_t>> readers;  // With the length they saw.
     };
 
-    static Result<void> wrong(std::string what) {
-        return base::fail(Errc::kCorrupt, std::move(what));
-    }
+    static Result<void> wrong(std::string what) { return fail(Errc::kCorrupt, std::move(what)); }
 
     Result<void> take_answers(std::size_t txn) {
         std::map<std::uint64_t, std::uint64_t> lengths;  // After its earlier steps.

@@ -12,10 +12,7 @@
 // A lost write is a cycle of time and rw. Half a transaction is one of wr and rw.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
+#include "base/prelude.h"
 
 namespace distkv::history {
 

@@ -1,7 +1,5 @@
 #include "history/appends.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 namespace distkv::history {

@@ -1,12 +1,5 @@
 #include "history/levels.h"
 
-#include <algorithm>
-#include <map>
-#include <string_view>
-#include <utility>
-
-#include "base/format.h"
-
 namespace distkv::history {
 
 namespace {

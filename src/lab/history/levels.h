@@ -17,10 +17,7 @@
 // session knew before, but need not show what another part shows.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
+#include "base/prelude.h"
 
 namespace distkv::history {
 

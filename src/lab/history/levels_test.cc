@@ -1,6 +1,5 @@
 #include "history/levels.h"
 
-#include <algorithm>
 #include <iterator>
 
 #include <gtest/gtest.h>

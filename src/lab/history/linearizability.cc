@@ -1,13 +1,5 @@
 #include "history/linearizability.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
-
 namespace distkv::history {
 namespace {
 

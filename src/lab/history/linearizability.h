@@ -10,10 +10,7 @@
 // undecided, which proves nothing.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
+#include "base/prelude.h"
 
 namespace distkv::history {
 

@@ -1,13 +1,11 @@
 #include "history/linearizability.h"
 
-#include <algorithm>
 #include <fstream>
 #include <numeric>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 
 namespace distkv::history {

@@ -1,10 +1,5 @@
 #include "load/client.h"
 
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::load {
 
 namespace {
@@ -58,8 +53,8 @@ Link& Client::link_to(std::size_t endpoint) {
 }
 
 // In an open loop an operation is due at its time. In a closed loop one is always due.
-bool Client::is_due(time::MonoTime now) const {
-    const time::MonoTime due = pace_ ? pace_->due() : now;
+bool Client::is_due(MonoTime now) const {
+    const MonoTime due = pace_ ? pace_->due() : now;
     return begun_ && !stage_.exhausted && due <= now && due < stage_.end;
 }
 
@@ -67,7 +62,7 @@ bool Client::finished() const {
     return free_.size() == places_.size() && !is_due(stage_.end);
 }
 
-void Client::go_on(time::MonoTime now) {
+void Client::go_on(MonoTime now) {
     const bool waits = options_.in_batches && !pace_ && free_.size() < places_.size();
     while (!waits && !free_.empty() && is_due(now)) {
         const auto operation = stage_.workload.next();
@@ -116,7 +111,7 @@ void Client::ask_again() {
     }
 }
 
-void Client::answered(const Answer& answer, time::MonoTime now) {
+void Client::answered(const Answer& answer, MonoTime now) {
     Place& place = places_[answer.ticket];
     CHECK(place.taken);
     const Action action = place.operation.action;
@@ -144,7 +139,7 @@ void Client::answered(const Answer& answer, time::MonoTime now) {
 }
 
 void Client::lost(const Link& link) {
-    const time::MonoTime now = stage_.world.mono_now();
+    const MonoTime now = stage_.world.mono_now();
     for (Ticket ticket = 0; ticket < places_.size(); ++ticket) {
         const Place& place = places_[ticket];
         if (place.taken && place.link == &link) {
@@ -168,7 +163,7 @@ void Client::finish(Ticket ticket) {
     }
 }
 
-void Client::give_up(time::MonoTime now) {
+void Client::give_up(MonoTime now) {
     for (Ticket ticket = 0; ticket < places_.size(); ++ticket) {
         const Place& place = places_[ticket];
         if (place.taken) {

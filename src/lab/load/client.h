@@ -3,11 +3,6 @@
 // loop, operations are due at fixed times, and wait if there is no room.
 #pragma once
 
-#include <cstddef>
-#include <memory>
-#include <optional>
-#include <vector>
-
 #include "load/link.h"
 #include "load/pace.h"
 #include "load/stage.h"
@@ -31,26 +26,26 @@ public:
     [[nodiscard]] bool finished() const;
 
     // Stops waiting. Operations that are in flight or overdue count as unknown or as unsent.
-    void give_up(time::MonoTime now);
+    void give_up(MonoTime now);
 
     // For Link.
-    void answered(const Answer& answer, time::MonoTime now);
-    void go_on(time::MonoTime now);  // Starts as many operations as there is room for.
-    void ask_again();                // Sends the operations that wait for a connection.
+    void answered(const Answer& answer, MonoTime now);
+    void go_on(MonoTime now);  // Starts as many operations as there is room for.
+    void ask_again();          // Sends the operations that wait for a connection.
     void lost(const Link& link);
 
 private:
     // An operation in flight.
     struct Place {
         Operation operation;
-        time::MonoTime due;
+        MonoTime due;
         const Link* link = nullptr;  // Where it was sent. Null while it waits for a connection.
         bool taken = false;
         bool has_read = false;  // Of kReadModifyWrite: the write is next.
         int redirects = 0;
     };
 
-    [[nodiscard]] bool is_due(time::MonoTime now) const;
+    [[nodiscard]] bool is_due(MonoTime now) const;
     Link& link_to(std::size_t endpoint);
     void ask(Ticket ticket);
     void finish(Ticket ticket);

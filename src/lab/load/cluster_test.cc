@@ -7,8 +7,6 @@
 namespace distkv::load {
 namespace {
 
-using world::World;
-
 // The port of the leader of the lower and of the upper half of the slots, as they stand now.
 struct Leaders {
     int lower = 7001;
@@ -56,9 +54,7 @@ TEST(Cluster, LeadersAreAskedAndMovedIsFollowed) {
         EXPECT_GT(second.heard.size(), 1000U);
 
         // They change places in the middle: nothing fails, and soon nobody is redirected.
-        options.watch = [&](const Tally&, time::Duration) {
-            std::swap(leaders.lower, leaders.upper);
-        };
+        options.watch = [&](const Tally&, Duration) { std::swap(leaders.lower, leaders.upper); };
         options.length = 1900ms;
         outcome = (co_await run(world, options)).value();
         EXPECT_EQ(outcome.tally.errors() + outcome.tally.unknown(), 0U);
@@ -95,7 +91,7 @@ TEST(Cluster, ALeaderThatIsGoneIsReplacedByTheNext) {
         RunOptions options = options_for("set");
         options.cluster = true;
         options.length = 4s;
-        options.watch = [&](const Tally&, time::Duration) { leaders.upper = 7002; };
+        options.watch = [&](const Tally&, Duration) { leaders.upper = 7002; };
         const Outcome outcome = (co_await run(world, options)).value();
         EXPECT_EQ(outcome.tally.errors() + outcome.tally.unknown() + outcome.tally.unsent(), 0U);
         EXPECT_GT(second.heard.size(), 100U);

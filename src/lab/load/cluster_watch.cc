@@ -1,23 +1,16 @@
 #include "load/cluster_watch.h"
 
-#include <string>
-#include <utility>
-
 #include "world/deadline.h"
 
 namespace distkv::load {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kSlotsTimeout = 2s;
-constexpr time::Duration kLearnEvery = 1s;
+constexpr Duration kSlotsTimeout = 2s;
+constexpr Duration kLearnEvery = 1s;
 constexpr std::size_t kSlotsBytesMax = std::size_t{64} << 10;
 
-Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string endpoint,
-                                            Bytes login) {
+Task<Result<wire::RespValue>> ask_for_slots(World& world, std::string endpoint, Bytes login) {
     const auto stream = CO_TRY(co_await world.streams().connect(std::move(endpoint)));
     CO_TRY(co_await stream->write(login + "*2\r\n$7\r\nCLUSTER\r\n$5\r\nSLOTS\r\n"));
     wire::RespReplyDecoder decoder;
@@ -37,7 +30,7 @@ Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string end
 
 }  // namespace
 
-Task<Result<void>> learn_slots(world::World& world, Routes& routes, Bytes login) {
+Task<Result<void>> learn_slots(World& world, Routes& routes, Bytes login) {
     std::string trouble;
     for (std::size_t i = 0; i < routes.endpoints(); ++i) {
         const std::string endpoint = routes.endpoint(i);
@@ -53,7 +46,7 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes, Bytes login)
     co_return fail(Errc::kRetry, trouble);
 }
 
-Task<void> keep_learning_slots(world::World& world, Routes& routes, Bytes login) {
+Task<void> keep_learning_slots(World& world, Routes& routes, Bytes login) {
     for (;;) {
         co_await world.sleep_for(kLearnEvery);
         // On failure the old routes stay.

@@ -3,12 +3,7 @@
 // above all the timing, is the same for all protocols.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <optional>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::load {
 

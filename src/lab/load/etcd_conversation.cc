@@ -1,8 +1,5 @@
 #include "load/etcd_conversation.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "load/etcd_message.h"
 
 namespace distkv::load {

@@ -2,8 +2,6 @@
 // in flight on one connection, and they are answered in any order.
 #pragma once
 
-#include <cstddef>
-
 #include "load/conversation.h"
 #include "load/grpc_client.h"
 

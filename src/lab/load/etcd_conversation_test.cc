@@ -1,8 +1,5 @@
 #include "load/etcd_conversation.h"
 
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "load/etcd_message.h"

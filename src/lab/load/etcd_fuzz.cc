@@ -1,11 +1,6 @@
 // What a server may say to a client of etcd. The first byte says how the rest is split. Whatever
 // comes, only requests that were made get an answer, and each at most once.
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <set>
 
-#include "base/check.h"
 #include "load/etcd_conversation.h"
 
 namespace {

@@ -1,22 +1,17 @@
 #include "load/etcd_leader.h"
 
-#include <utility>
-
 #include "load/etcd_message.h"
 #include "load/grpc_client.h"
 #include "world/deadline.h"
 
 namespace distkv::load {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kEtcdTimeout = 2s;
+constexpr Duration kEtcdTimeout = 2s;
 constexpr std::size_t kStatusBytesMax = std::size_t{64} << 10;
 
-Task<Result<bool>> ask(world::World& world, std::string endpoint) {
+Task<Result<bool>> ask(World& world, std::string endpoint) {
     const auto stream = CO_TRY(co_await world.streams().connect(std::move(endpoint)));
     GrpcClient grpc;
     Bytes out;
@@ -39,8 +34,7 @@ Task<Result<bool>> ask(world::World& world, std::string endpoint) {
 
 }  // namespace
 
-Task<Result<std::string>> find_etcd_leader(world::World& world,
-                                           std::vector<std::string> endpoints) {
+Task<Result<std::string>> find_etcd_leader(World& world, std::vector<std::string> endpoints) {
     std::string trouble = "no etcd endpoint is the leader; list all endpoints of the cluster";
     for (const std::string& endpoint : endpoints) {
         const auto leads = co_await world::with_deadline(

@@ -2,16 +2,12 @@
 // fifth more CPU (docs/decisions/0016-load.md). So a load that is fair to etcd goes to the leader.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "world/task.h"
 #include "world/world.h"
 
 namespace distkv::load {
 
 // Fails with kRetry if no endpoint says that it leads.
-Task<Result<std::string>> find_etcd_leader(world::World& world, std::vector<std::string> endpoints);
+Task<Result<std::string>> find_etcd_leader(World& world, std::vector<std::string> endpoints);
 
 }  // namespace distkv::load

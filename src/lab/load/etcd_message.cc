@@ -1,12 +1,8 @@
 #include "load/etcd_message.h"
 
-#include <utility>
-
 #include "base/codec.h"
 
 namespace distkv::load {
-
-using base::fail;
 
 namespace {
 

@@ -7,10 +7,7 @@
 //     StatusResponse  1: header (2: who answers), 4: who leads
 #pragma once
 
-#include <cstddef>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::load {
 

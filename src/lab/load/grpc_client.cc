@@ -1,12 +1,8 @@
 #include "load/grpc_client.h"
 
-#include <array>
 #include <charconv>
-#include <utility>
 
 #include <nghttp2/nghttp2.h>
-
-#include "base/check.h"
 
 namespace distkv::load {
 

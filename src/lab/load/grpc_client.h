@@ -3,15 +3,7 @@
 // in flight, and the server answers them in any order.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <string_view>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 struct nghttp2_session;  // NOLINT(readability-identifier-naming): theirs.
 
@@ -58,7 +50,7 @@ private:
     nghttp2_session* session_ = nullptr;
     std::map<std::int32_t, Call> calls_;  // By stream.
     std::deque<GrpcReply> replies_;
-    std::optional<base::Error> error_;
+    std::optional<Error> error_;
 };
 
 }  // namespace distkv::load

@@ -1,6 +1,5 @@
 #include "load/latencies.h"
 
-#include <algorithm>
 #include <bit>
 #include <cmath>
 
@@ -13,7 +12,7 @@ constexpr std::uint64_t kSteps = std::uint64_t{1} << kStepBits;
 
 }  // namespace
 
-std::size_t Latencies::bucket_of(time::Duration latency) {
+std::size_t Latencies::bucket_of(Duration latency) {
     const auto ns = static_cast<std::uint64_t>(std::max<std::int64_t>(0, latency.count()));
     if (ns < kSteps) {
         return ns;
@@ -22,13 +21,13 @@ std::size_t Latencies::bucket_of(time::Duration latency) {
     return std::min<std::size_t>(kBuckets - 1, (doublings * kSteps) + (ns >> doublings));
 }
 
-time::Duration Latencies::end_of(std::size_t bucket) {
+Duration Latencies::end_of(std::size_t bucket) {
     if (bucket < kSteps) {
-        return time::Duration(bucket);
+        return Duration(bucket);
     }
     const std::uint64_t doublings = (bucket / kSteps) - 1;
     const std::uint64_t step = kSteps + (bucket % kSteps);
-    return time::Duration(((step + 1) << doublings) - 1);
+    return Duration(((step + 1) << doublings) - 1);
 }
 
 void Latencies::add(const Latencies& others) {
@@ -46,7 +45,7 @@ void Latencies::subtract(const Latencies& earlier) {
     }
 }
 
-time::Duration Latencies::at_share(double share) const {
+Duration Latencies::at_share(double share) const {
     const auto wanted = static_cast<std::uint64_t>(std::ceil(share * static_cast<double>(count_)));
     std::uint64_t seen = 0;
     for (std::size_t i = 0; i < kBuckets; ++i) {

@@ -6,17 +6,13 @@
 //             64 .. 95      64 ns to 127 ns, and so on: 32 buckets for each doubling
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
 #include "time/instant.h"
 
 namespace distkv::load {
 
 class Latencies {
 public:
-    void add(time::Duration latency) {
+    void add(Duration latency) {
         ++buckets_[bucket_of(latency)];
         ++count_;
     }
@@ -26,13 +22,13 @@ public:
     [[nodiscard]] std::uint64_t count() const { return count_; }
 
     // The quantile (0.99 for p99), rounded up to the end of its bucket. Zero if there is no value.
-    [[nodiscard]] time::Duration at_share(double share) const;
+    [[nodiscard]] Duration at_share(double share) const;
 
 private:
     static constexpr std::size_t kBuckets = 1280;  // The last one ends after 4.9 hours.
 
-    static std::size_t bucket_of(time::Duration latency);
-    static time::Duration end_of(std::size_t bucket);
+    static std::size_t bucket_of(Duration latency);
+    static Duration end_of(std::size_t bucket);
 
     std::vector<std::uint64_t> buckets_ = std::vector<std::uint64_t>(kBuckets);
     std::uint64_t count_ = 0;

@@ -5,11 +5,9 @@
 namespace distkv::load {
 namespace {
 
-using namespace std::chrono_literals;
-
-Latencies of(const std::vector<time::Duration>& spans) {
+Latencies of(const std::vector<Duration>& spans) {
     Latencies latencies;
-    for (const time::Duration span : spans) {
+    for (const Duration span : spans) {
         latencies.add(span);
     }
     return latencies;
@@ -21,10 +19,9 @@ TEST(Latencies, OfNothingAreNothing) {
 }
 
 TEST(Latencies, AreExactToAThirtySecond) {
-    for (const time::Duration span :
-         {time::Duration(10ns), time::Duration(31ns), time::Duration(32ns), time::Duration(64ns),
-          time::Duration(3us), time::Duration(1ms), time::Duration(7s), time::Duration(1h)}) {
-        const time::Duration said = of({span}).at_share(0.5);
+    for (const Duration span : {Duration(10ns), Duration(31ns), Duration(32ns), Duration(64ns),
+                                Duration(3us), Duration(1ms), Duration(7s), Duration(1h)}) {
+        const Duration said = of({span}).at_share(0.5);
         EXPECT_GE(said, span);
         EXPECT_LE(said, span + span / 32) << span.count();
     }

@@ -1,27 +1,22 @@
 #include "load/link.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "load/client.h"
 #include "world/deadline.h"
 
 namespace distkv::load {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kConnectTimeout = 5s;
-constexpr time::Duration kPauseMin = 10ms;
-constexpr time::Duration kPauseMax = 1s;
+constexpr Duration kConnectTimeout = 5s;
+constexpr Duration kPauseMin = 10ms;
+constexpr Duration kPauseMax = 1s;
 constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
 
 }  // namespace
 
 Task<void> Link::run() {
-    world::World& world = stage_.world;
-    time::Duration pause = kPauseMin;
+    World& world = stage_.world;
+    Duration pause = kPauseMin;
     for (bool first = true;; first = false) {
         auto stream = co_await world::with_deadline(
             world.scheduler(), world.mono_now() + kConnectTimeout,
@@ -73,7 +68,7 @@ Task<bool> Link::converse(world::Stream& stream) {
 }
 
 Result<void> Link::hear(ByteView in) {
-    const time::MonoTime now = stage_.world.mono_now();
+    const MonoTime now = stage_.world.mono_now();
     while (const auto answer = TRY(conversation_->hear(in, out_))) {
         client_.answered(*answer, now);
     }

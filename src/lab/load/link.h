@@ -1,9 +1,6 @@
 // One connection of a client. When it breaks, it connects again, with growing pauses.
 #pragma once
 
-#include <memory>
-#include <string>
-
 #include "load/conversation.h"
 #include "load/stage.h"
 #include "world/stream.h"

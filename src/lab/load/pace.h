@@ -3,9 +3,6 @@
 // a server that stalls for a second is charged for every operation that was due in that second.
 #pragma once
 
-#include <cstdint>
-
-#include "base/check.h"
 #include "time/instant.h"
 
 namespace distkv::load {
@@ -18,7 +15,7 @@ struct PaceOptions {
 
 class Pace {
 public:
-    Pace(time::MonoTime begin, const PaceOptions& options)
+    Pace(MonoTime begin, const PaceOptions& options)
         : begin_(begin),
           number_(static_cast<double>(options.client)),
           clients_(static_cast<double>(options.clients)),
@@ -26,13 +23,13 @@ public:
         CHECK(options.per_second > 0 && options.client < options.clients);
     }
 
-    [[nodiscard]] time::MonoTime due() const {
-        return begin_ + time::Duration(static_cast<std::int64_t>(number_ * interval_ns_));
+    [[nodiscard]] MonoTime due() const {
+        return begin_ + Duration(static_cast<std::int64_t>(number_ * interval_ns_));
     }
     void next() { number_ += clients_; }
 
 private:
-    time::MonoTime begin_;
+    MonoTime begin_;
     double number_;  // Of the next operation, counted over all clients. Exact up to 2^53.
     double clients_;
     double interval_ns_;

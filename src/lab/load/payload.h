@@ -3,10 +3,6 @@
 // compresses must not look better than it is.
 #pragma once
 
-#include <array>
-#include <cstdint>
-
-#include "base/bytes.h"
 #include "base/rng.h"
 
 namespace distkv::load {

@@ -7,8 +7,6 @@
 namespace distkv::load {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Payload, KeysSortAsTheyAreNumbered) {
     EXPECT_EQ(KeyName(0).view(), "key:000000000000");
     EXPECT_EQ(KeyName(1234).view(), "key:000000001234");

@@ -1,9 +1,6 @@
 #include "load/permutation.h"
 
-#include <algorithm>
 #include <bit>
-
-#include "base/check.h"
 
 namespace distkv::load {
 

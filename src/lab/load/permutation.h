@@ -5,7 +5,7 @@
 // ranks and others none.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::load {
 

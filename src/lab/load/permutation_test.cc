@@ -1,8 +1,6 @@
 #include "load/permutation.h"
 
-#include <algorithm>
 #include <cmath>
-#include <vector>
 
 #include <gtest/gtest.h>
 

@@ -1,12 +1,9 @@
 #include "load/recipe.h"
 
-#include <algorithm>
 #include <charconv>
 #include <numeric>
 
 namespace distkv::load {
-
-using base::fail;
 
 namespace {
 
@@ -25,7 +22,7 @@ constexpr Named kNamed[] = {
     {"put", {{0, 100, 0, 0}, Distribution::kUniform}},
 };
 
-std::unexpected<base::Error> no_recipe() {
+std::unexpected<Error> no_recipe() {
     return fail(Errc::kInvalid,
                 "unknown workload; use a, b, c, d, f, get, set, or percentages of read, update, "
                 "insert and modify that add up to 100, such as read=80,update=20");

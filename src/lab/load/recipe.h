@@ -3,13 +3,7 @@
 // no command for that.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::load {
 

@@ -1,7 +1,5 @@
 #include "load/redis_double_test.h"
 
-#include <utility>
-
 #include <gtest/gtest.h>
 
 #include "load/resp_conversation.h"
@@ -9,8 +7,6 @@
 #include "wire/resp/resp_writer.h"
 
 namespace distkv::load {
-
-using world::World;
 
 Task<void> RedisDouble::serve(std::string endpoint) {
     const auto listener = co_await world_.streams().listen(std::move(endpoint));

@@ -2,27 +2,18 @@
 // test wants it to.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "load/run.h"
 #include "wire/resp/resp_request.h"
 #include "world/world.h"
 
 namespace distkv::load {
 
-using namespace std::chrono_literals;
-
 class RedisDouble {
 public:
-    explicit RedisDouble(world::World& world) : world_(world), scope_(world.scheduler()) {}
+    explicit RedisDouble(World& world) : world_(world), scope_(world.scheduler()) {}
 
     // What a batch of requests waits before it is answered.
-    std::function<time::Duration()> rest = [] { return 1ms; };
+    std::function<Duration()> rest = [] { return 1ms; };
     // Answers instead of the store, as bytes on the wire; "": hangs up.
     std::function<std::optional<std::string>(wire::RespArguments)> instead = [](auto) {
         return std::nullopt;
@@ -39,13 +30,13 @@ private:
     Task<void> speak(std::unique_ptr<world::Stream> stream);
     std::string answer(wire::RespArguments request);
 
-    world::World& world_;
+    World& world_;
     world::Scope scope_;
 };
 
 // Runs a story on a planet of one calm node, called "node-1". The servers stand when it begins, at
 // ports 7001 and 7002.
-using Story = std::function<Task<void>(world::World&, RedisDouble&, RedisDouble&)>;
+using Story = std::function<Task<void>(World&, RedisDouble&, RedisDouble&)>;
 void play(const Story& story);
 
 // A run against "node-1:7001" for two seconds, with what the test changes.

@@ -44,8 +44,7 @@ Result<std::optional<Answer>> RespConversation::hear(ByteView& in, Bytes&) {
     auto reply = TRY(replies_.next(in));
     for (; reply && !greetings_.empty(); greetings_.pop_front()) {
         if (reply->type == '-') {
-            return base::fail(Errc::kInvalid,
-                              Bytes(greetings_.front()) + ": " + Bytes(reply->line));
+            return fail(Errc::kInvalid, Bytes(greetings_.front()) + ": " + Bytes(reply->line));
         }
         reply = TRY(replies_.next(in));
     }
@@ -53,7 +52,7 @@ Result<std::optional<Answer>> RespConversation::hear(ByteView& in, Bytes&) {
         return std::nullopt;
     }
     if (asked_.empty()) {
-        return base::fail(Errc::kCorrupt, "a reply arrived without a request");
+        return fail(Errc::kCorrupt, "a reply arrived without a request");
     }
     Answer answer{.ticket = asked_.front(), .kind = Answer::Kind::kDone, .error = {}};
     asked_.pop_front();

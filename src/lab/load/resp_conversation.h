@@ -1,10 +1,6 @@
 // GET and SET over RESP, answered in the order in which they were asked.
 #pragma once
 
-#include <cstddef>
-#include <deque>
-#include <utility>
-
 #include "load/conversation.h"
 #include "wire/resp/resp_skim.h"
 

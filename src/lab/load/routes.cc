@@ -1,8 +1,6 @@
 #include "load/routes.h"
 
-#include <algorithm>
 #include <charconv>
-#include <optional>
 
 #include "model/key_name.h"
 #include "model/slot.h"

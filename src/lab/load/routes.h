@@ -3,12 +3,6 @@
 // `CLUSTER SLOTS` and MOVED name it.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
 #include "wire/resp/resp_reply.h"
 
 namespace distkv::load {

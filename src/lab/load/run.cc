@@ -1,28 +1,21 @@
 #include "load/run.h"
 
-#include <algorithm>
-#include <memory>
-#include <utility>
-
 #include "load/client.h"
 #include "load/cluster_watch.h"
 #include "world/deadline.h"
 
 namespace distkv::load {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kAllConnectTimeout = 10s;
-constexpr time::Duration kAnswerTimeout = 10s;
-constexpr time::Duration kStopTimeout = 1s;
-constexpr time::Duration kWatchEvery = 1s;
+constexpr Duration kAllConnectTimeout = 10s;
+constexpr Duration kAnswerTimeout = 10s;
+constexpr Duration kStopTimeout = 1s;
+constexpr Duration kWatchEvery = 1s;
 
 class Run {
 public:
-    Run(world::World& world, RunOptions options)
+    Run(World& world, RunOptions options)
         : world_(world),
           options_(std::move(options)),
           stage_{.world = world,
@@ -47,26 +40,26 @@ private:
     bool all_have_finished();
 
     // Tests the condition after each change. Returns false if it is still false at `due`.
-    Task<bool> wait_for(time::MonoTime due, std::function<bool()> condition);
+    Task<bool> wait_for(MonoTime due, std::function<bool()> condition);
     Task<Result<void>> change();
     Task<void> pass_on_stop();
 
-    world::World& world_;
+    World& world_;
     RunOptions options_;
     Stage stage_;
     std::vector<std::unique_ptr<Client>> clients_;
     std::size_t finished_ = 0;  // The first so many clients have finished.
-    time::MonoTime begun_;
+    MonoTime begun_;
     world::Scope scope_;  // Runs the connections. It is last, so that they end before the clients.
 };
 
 Task<Result<Outcome>> Run::go() {
     CO_TRY(co_await gather());
-    const time::Duration processor_time = options_.processor_time();
+    const Duration processor_time = options_.processor_time();
     begun_ = world_.mono_now();
     begin_all();
     co_await measure();
-    const time::MonoTime ended = world_.mono_now();
+    const MonoTime ended = world_.mono_now();
     Outcome outcome{.done = stage_.tally.done(),
                     .took = ended - begun_,
                     .processor_time = options_.processor_time() - processor_time};
@@ -124,11 +117,11 @@ void Run::begin_all() {
 }
 
 Task<void> Run::measure() {
-    for (time::MonoTime look = begun_ + kWatchEvery;; look += kWatchEvery) {
+    for (MonoTime look = begun_ + kWatchEvery;; look += kWatchEvery) {
         const bool early = co_await wait_for(std::min(look, stage_.end), [this] {
             return must_end() || (stage_.exhausted && all_have_finished());
         });
-        const time::MonoTime now = world_.mono_now();
+        const MonoTime now = world_.mono_now();
         if (early || now >= stage_.end) {
             co_return;
         }
@@ -155,7 +148,7 @@ bool Run::all_have_finished() {
     return finished_ == clients_.size();
 }
 
-Task<bool> Run::wait_for(time::MonoTime due, std::function<bool()> condition) {
+Task<bool> Run::wait_for(MonoTime due, std::function<bool()> condition) {
     while (!condition()) {
         if (world_.mono_now() >= due) {
             co_return false;
@@ -179,7 +172,7 @@ Task<void> Run::pass_on_stop() {
 
 }  // namespace
 
-Task<Result<Outcome>> run(world::World& world, RunOptions options) {
+Task<Result<Outcome>> run(World& world, RunOptions options) {
     Run run(world, std::move(options));
     co_return co_await run.go();
 }

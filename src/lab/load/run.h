@@ -8,13 +8,6 @@
 //         .length = 10s});
 #pragma once
 
-#include <cstddef>
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "load/stage.h"
 #include "load/tally.h"
 #include "load/workload.h"
@@ -35,26 +28,26 @@ struct RunOptions {
     // Clients that share a connection do not wait for each other. For protocols that answer in any
     // order.
     std::size_t clients_a_connection = 1;
-    double rate = 0;  // Operations a second of all clients; 0: as fast as it goes.
-    std::optional<time::Duration> length;  // None: until the workload has no more operations.
-    bool cluster = false;                  // Sends each key to the leader of its slot.
-    bool strict = false;                   // The first error ends the run.
+    double rate = 0;                 // Operations a second of all clients; 0: as fast as it goes.
+    std::optional<Duration> length;  // None: until the workload has no more operations.
+    bool cluster = false;            // Sends each key to the leader of its slot.
+    bool strict = false;             // The first error ends the run.
 
     // Returns the CPU time of this process so far. A World does not know it.
-    std::function<time::Duration()> processor_time = [] { return time::Duration{}; };
+    std::function<Duration()> processor_time = [] { return Duration{}; };
     // Is called once a second.
-    std::function<void(const Tally&, time::Duration since_begin)> watch = [](auto&, auto) {};
+    std::function<void(const Tally&, Duration since_begin)> watch = [](auto&, auto) {};
 };
 
 struct Outcome {
     Tally tally;
     std::uint64_t done = 0;  // Answered before the end. Later answers count only in the tally.
-    time::Duration took{};
-    time::Duration processor_time{};
+    Duration took{};
+    Duration processor_time{};
     std::string trouble;  // Why a connection failed, if one did.
 };
 
 // Failed operations are only counted. The run fails, with kRetry, if no server can be reached.
-Task<Result<Outcome>> run(world::World& world, RunOptions options);
+Task<Result<Outcome>> run(World& world, RunOptions options);
 
 }  // namespace distkv::load

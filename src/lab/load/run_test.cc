@@ -2,13 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "load/redis_double_test.h"
 
 namespace distkv::load {
 namespace {
-
-using world::World;
 
 // As EXPECT_NEAR, for counts and for spans of time.
 template <class T>
@@ -18,7 +15,7 @@ void expect_near(T value, std::type_identity_t<T> wanted, std::type_identity_t<T
 }
 
 // How long operations of all kinds took, at this share.
-time::Duration at_share(const Outcome& outcome, double share) {
+Duration at_share(const Outcome& outcome, double share) {
     Latencies all;
     for (std::size_t i = 0; i < kActions; ++i) {
         all.add(outcome.tally.of(static_cast<Action>(i)).latencies);
@@ -104,13 +101,13 @@ TEST(Run, ToModifyIsToReadAndThenToWrite) {
 
 // A server that stands still for the second of three seconds, while a thousand operations a second
 // are due.
-time::Duration at_90_percent_beside_a_stall() {
-    time::Duration at{};
+Duration at_90_percent_beside_a_stall() {
+    Duration at{};
     play([&](World& world, RedisDouble& server, RedisDouble&) -> Task<void> {
-        const time::MonoTime begun = world.mono_now();
+        const MonoTime begun = world.mono_now();
         server.rest = [&world, begun] {
-            const time::Duration now = world.mono_now() - begun;
-            return now > 1s && now < 2s ? 2s - now : time::Duration(100us);
+            const Duration now = world.mono_now() - begun;
+            return now > 1s && now < 2s ? 2s - now : Duration(100us);
         };
         RunOptions options = options_for("set");
         options.length = 3s;
@@ -148,7 +145,7 @@ TEST(Run, ToCountFromTheSendingIsNoticed) {
 
 TEST(Run, WhatIsNeverAnsweredCountsWithTheTimeItWaited) {
     play([](World& world, RedisDouble& server, RedisDouble&) -> Task<void> {
-        const time::MonoTime begun = world.mono_now();
+        const MonoTime begun = world.mono_now();
         server.rest = [&] { return world.mono_now() - begun < 1s ? 1ms : 1h; };
         RunOptions options = options_for("set");
         options.rate = 1000;
@@ -247,7 +244,7 @@ TEST(Run, IsWatchedOnceASecond) {
         std::vector<std::uint64_t> seen;
         RunOptions options = options_for("set");
         options.length = 3500ms;
-        options.watch = [&](const Tally& tally, time::Duration since) {
+        options.watch = [&](const Tally& tally, Duration since) {
             seen.push_back(tally.done());
             expect_near(since, seen.size() * 1s, 10ms);
         };

@@ -1,10 +1,6 @@
 // What the clients of one run have in common.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <string>
-
 #include "load/conversation.h"
 #include "load/payload.h"
 #include "load/routes.h"
@@ -17,7 +13,7 @@ namespace distkv::load {
 using MakeConversation = std::function<std::unique_ptr<Conversation>()>;
 
 struct Stage {
-    world::World& world;
+    World& world;
     world::Scope& scope;  // Runs the connections. It ends before the clients do.
     MakeConversation make_conversation;
     Routes routes;
@@ -26,7 +22,7 @@ struct Stage {
     Tally tally{};
 
     // No operation starts that is due at this time or later.
-    time::MonoTime end = time::MonoTime::max();
+    MonoTime end = MonoTime::max();
     bool exhausted = false;  // The workload has no more operations.
 
     std::size_t tried = 0;  // Connections whose first attempt has succeeded or failed.

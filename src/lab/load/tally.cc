@@ -1,7 +1,5 @@
 #include "load/tally.h"
 
-#include <algorithm>
-
 namespace distkv::load {
 namespace {
 
@@ -13,12 +11,12 @@ constexpr ByteView kOtherWords = "(others)";
 
 }  // namespace
 
-void Tally::Kind::waited(time::Duration latency) {
+void Tally::Kind::waited(Duration latency) {
     latencies.add(latency);
     worst = std::max(worst, latency);
 }
 
-void Tally::done(Action action, time::Duration latency) {
+void Tally::done(Action action, Duration latency) {
     ++at(action).done;
     at(action).waited(latency);
 }
@@ -36,12 +34,12 @@ void Tally::error(ByteView said) {
     ++found->second;
 }
 
-void Tally::unknown(Action action, time::Duration waited) {
+void Tally::unknown(Action action, Duration waited) {
     ++unknown_;
     at(action).waited(waited);
 }
 
-void Tally::unsent(Action action, time::Duration waited) {
+void Tally::unsent(Action action, Duration waited) {
     ++unsent_;
     at(action).waited(waited);
 }

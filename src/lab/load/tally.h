@@ -4,13 +4,6 @@
 // Leaving it out would hide the stalls that matter most.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <string>
-
-#include "base/bytes.h"
 #include "load/latencies.h"
 #include "load/recipe.h"
 #include "time/instant.h"
@@ -22,16 +15,16 @@ public:
     struct Kind {
         std::uint64_t done = 0;
         Latencies latencies;  // Errors are left out, because they may be quick.
-        time::Duration worst{};
+        Duration worst{};
 
-        void waited(time::Duration latency);
+        void waited(Duration latency);
     };
 
-    void done(Action action, time::Duration latency);
+    void done(Action action, Duration latency);
     void found_nothing() { ++nothing_; }
     void error(ByteView said);
-    void unknown(Action action, time::Duration waited);  // It was sent, and got no answer.
-    void unsent(Action action, time::Duration waited);   // It was never sent.
+    void unknown(Action action, Duration waited);  // It was sent, and got no answer.
+    void unsent(Action action, Duration waited);   // It was never sent.
 
     [[nodiscard]] const Kind& of(Action action) const {
         return kinds_[static_cast<std::size_t>(action)];

@@ -1,9 +1,5 @@
 #include "load/workload.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-
 namespace distkv::load {
 namespace {
 

@@ -4,10 +4,6 @@
 // Reads and updates choose among the first `keys`. Only kLatest also chooses inserted keys.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <set>
-
 #include "base/rng.h"
 #include "load/permutation.h"
 #include "load/recipe.h"

@@ -1,9 +1,6 @@
 #include "load/workload.h"
 
 #include <cmath>
-#include <map>
-#include <set>
-#include <vector>
 
 #include <gtest/gtest.h>
 

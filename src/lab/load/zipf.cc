@@ -1,9 +1,6 @@
 #include "load/zipf.h"
 
-#include <algorithm>
 #include <cmath>
-
-#include "base/check.h"
 
 namespace distkv::load {
 

@@ -6,8 +6,6 @@
 // that is off by some percent for the first ranks, and begins with a sum over all of them.
 #pragma once
 
-#include <cstdint>
-
 #include "base/rng.h"
 
 namespace distkv::load {

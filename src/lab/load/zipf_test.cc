@@ -1,7 +1,6 @@
 #include "load/zipf.h"
 
 #include <cmath>
-#include <vector>
 
 #include <gtest/gtest.h>
 

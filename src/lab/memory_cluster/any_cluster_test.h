@@ -2,12 +2,6 @@
 // answers of the right kind, and an otherwise empty world.
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <utility>
-
-#include "base/check.h"
 #include "service/cluster.h"
 #include "world/world.h"
 
@@ -16,13 +10,13 @@ namespace distkv::memory_cluster {
 using model::OpReply;
 
 // A world with nothing but a clock, which advances when all tasks wait.
-class EmptyWorld : public world::World {
+class EmptyWorld : public World {
 public:
     EmptyWorld()
         : World({.node = {1}, .seed = 1, .log = base::Log(base::LogLevel::kOff, [](auto) {})}) {}
 
-    time::MonoTime mono_now() override { return now_; }
-    time::WallTime wall_now() override { return time::WallTime(now_.time_since_epoch()); }
+    MonoTime mono_now() override { return now_; }
+    WallTime wall_now() override { return WallTime(now_.time_since_epoch()); }
     world::Network& network() override { nothing(); }
     world::Streams& streams() override { nothing(); }
     world::Disk& disk() override { nothing(); }
@@ -46,7 +40,7 @@ private:
     [[noreturn]] static void nothing() {
         base::check_failed("there is nothing else", "", __FILE__, __LINE__);
     }
-    time::MonoTime now_{std::chrono::hours(1)};
+    MonoTime now_{std::chrono::hours(1)};
 };
 
 class Recorded : public world::Stream {
@@ -105,7 +99,7 @@ struct AnyAnswer {
 
 class AnyCluster : public service::Cluster {
 public:
-    explicit AnyCluster(world::World& world) : world_(world) {}
+    explicit AnyCluster(World& world) : world_(world) {}
 
     Task<Result<model::Reply>> run(model::Context /*context*/, std::vector<model::Op> ops,
                                    std::vector<model::Watched> watched) override {
@@ -116,7 +110,7 @@ public:
             reply.answers.push_back(answer(op));
         }
         if (ops.size() % 7 == 6) {
-            co_return base::fail(Errc::kUnknown, "seven");
+            co_return fail(Errc::kUnknown, "seven");
         }
         co_return reply;
     }
@@ -125,14 +119,14 @@ public:
         std::vector<Result<model::Done>> results;
         for (const model::Op& op : ops) {
             if (refuses(op)) {
-                results.emplace_back(base::fail(Errc::kUnknown, "seven"));
+                results.emplace_back(fail(Errc::kUnknown, "seven"));
             } else {
                 results.emplace_back(model::Done{answer(op), {}, {}});
             }
         }
         co_return results;
     }
-    Task<Result<model::PastPage>> versions(model::Context /*context*/, Bytes key, time::Hlc until,
+    Task<Result<model::PastPage>> versions(model::Context /*context*/, Bytes key, Hlc until,
                                            std::uint64_t versions_max) override {
         model::PastPage page{.kept_from = until, .goes_on = key.size() % 2 == 0};
         page.versions.resize(std::min<std::size_t>(versions_max, key.size()));
@@ -144,38 +138,38 @@ public:
                                     .keys = {{.key = "abc", .type = 1}, {.key = "b", .type = 99}},
                                     .at = {}};
     }
-    Task<Result<time::Hlc>> walk_keys(model::Context /*context*/, TakeKey take) override {
+    Task<Result<Hlc>> walk_keys(model::Context /*context*/, TakeKey take) override {
         CO_TRY(take("abc"));
-        co_return time::Hlc{};
+        co_return Hlc{};
     }
     Task<Result<model::KeyCount>> count_keys(model::Context /*context*/) override {
         co_return model::KeyCount{.keys = 7, .at = {}};
     }
-    Task<Result<time::Hlc>> flush(model::Context /*context*/) override { co_return time::Hlc{}; }
-    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override { return {}; }
+    Task<Result<Hlc>> flush(model::Context /*context*/) override { co_return Hlc{}; }
+    std::vector<model::SlotRange> partitions(KeyspaceId /*keyspace*/) override { return {}; }
     Task<Result<model::EventPage>> listen(model::EventQuery /*query*/) override {
         CHECK(false, "a cluster without partitions was listened to");
     }
     Result<service::Keyspace> find_keyspace(ByteView name) override {
         if (name.size() > 8) {
-            return base::fail(Errc::kNotFound, "no such keyspace");
+            return fail(Errc::kNotFound, "no such keyspace");
         }
         return service::Keyspace{.id = {1}, .name = Bytes(name)};
     }
-    model::MemoryLimit limit_of(model::KeyspaceId /*keyspace*/) override { return {}; }
-    Task<Result<void>> set_limit(model::KeyspaceId /*keyspace*/, service::LimitChange /*change*/,
+    model::MemoryLimit limit_of(KeyspaceId /*keyspace*/) override { return {}; }
+    Task<Result<void>> set_limit(KeyspaceId /*keyspace*/, service::LimitChange /*change*/,
                                  time::Budget /*budget*/) override {
         co_return Result<void>();
     }
-    std::uint64_t copies_certain(model::KeyspaceId /*keyspace*/) override { return 1; }
-    Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId /*keyspace*/) override {
+    std::uint64_t copies_certain(KeyspaceId /*keyspace*/) override { return 1; }
+    Result<std::vector<service::ServedSlots>> topology(KeyspaceId /*keyspace*/) override {
         return std::vector<service::ServedSlots>{
             {.slots = {.from = {0}, .until = {16384}},
              .members = {{.id = {1}, .host = "host", .port = 1}},
              .led = true}};
     }
-    std::optional<service::Member> led_elsewhere(model::KeyspaceId /*keyspace*/,
-                                                 model::SlotId /*slot*/) override {
+    std::optional<service::Member> led_elsewhere(KeyspaceId /*keyspace*/,
+                                                 SlotId /*slot*/) override {
         return std::nullopt;
     }
     service::NodeFacts facts() override { return {.id = {1}, .version = "any", .members = 1}; }
@@ -190,12 +184,12 @@ public:
         static const model::Losses none;
         return none;
     }
-    time::Hlc now() override { return time::Hlc::at(world_.wall_now()); }
-    std::string region_of(base::NodeId /*node*/) override { return "here"; }
+    Hlc now() override { return Hlc::at(world_.wall_now()); }
+    std::string region_of(NodeId /*node*/) override { return "here"; }
     Result<service::Region> find_region(ByteView name) override {
         return name.size() % 2 == 0
                    ? Result<service::Region>(service::Region{.id = {1}, .name = "here"})
-                   : base::fail(Errc::kInvalid, "no such region");
+                   : fail(Errc::kInvalid, "no such region");
     }
     service::Region region_of_client(ByteView /*address*/) override { return {}; }
 
@@ -208,7 +202,7 @@ private:
         reply.version = {{version << 12U}, {{version}, version}};
         return reply;
     }
-    world::World& world_;
+    World& world_;
     model::SharedSettings settings_;
 };
 

@@ -1,8 +1,5 @@
 #include "memory_cluster/memory_cluster.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "commands/evaluate.h"
 #include "commands/request.h"
 #include "commands/workspace.h"
@@ -12,7 +9,6 @@
 
 namespace distkv::memory_cluster {
 
-using model::KeyspaceId;
 using model::Op;
 using model::OpReply;
 using model::Reply;
@@ -31,7 +27,7 @@ constexpr model::RegionId kUs{2};
 
 }  // namespace
 
-MemoryCluster::MemoryCluster(world::World& world) : world_(world), happened_(world.scheduler()) {
+MemoryCluster::MemoryCluster(World& world) : world_(world), happened_(world.scheduler()) {
     keyspaces_[{1}];
     keyspaces_[{2}];
     keyspaces_[{3}];
@@ -42,8 +38,8 @@ MemoryCluster::MemoryCluster(world::World& world) : world_(world), happened_(wor
               {.slots = {.from = {8192}, .until = {16384}}, .members = {one, two}, .led = true}};
 }
 
-time::Hlc MemoryCluster::now() {
-    return std::max(time::Hlc::at(world_.wall_now()), last_);
+Hlc MemoryCluster::now() {
+    return std::max(Hlc::at(world_.wall_now()), last_);
 }
 
 model::Dot MemoryCluster::next_dot() {
@@ -118,7 +114,7 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
         partitions.insert(branch_of(keyspace, each.key));
     }
     if (std::ranges::any_of(partitions, [&](auto each) { return broken.contains(each); })) {
-        return base::fail(Errc::kRetry, "no leader");
+        return fail(Errc::kRetry, "no leader");
     }
     Reply reply{.at = now()};
     for (const model::Watched& each : watched) {
@@ -150,8 +146,8 @@ Task<Result<Reply>> MemoryCluster::run(model::Context context, std::vector<Op> o
     co_return reply;
 }
 
-std::optional<model::ValueView> MemoryCluster::get_now(const model::Context& context,
-                                                       model::SlotId slot, ByteView key) {
+std::optional<model::ValueView> MemoryCluster::get_now(const model::Context& context, SlotId slot,
+                                                       ByteView key) {
     if (consistency::need_of(context).needs_home() && led_elsewhere(context.keyspace, slot)) {
         return std::nullopt;
     }
@@ -200,14 +196,14 @@ Result<bool> MemoryCluster::takes_replica(model::Context& context) const {
         return context.level != model::Level::kStrong;
     }
     if (context.on_lag == model::OnLag::kFail) {
-        return base::fail(Errc::kRedirect, "it has not come here yet");
+        return fail(Errc::kRedirect, "it has not come here yet");
     }
     const bool downgrade = context.on_lag == model::OnLag::kDowngrade;
     context.level = downgrade ? model::Level::kEventual : model::Level::kStrong;
     return downgrade;
 }
 
-void MemoryCluster::certify(const model::Context& context, bool by_replica, time::Hlc at) const {
+void MemoryCluster::certify(const model::Context& context, bool by_replica, Hlc at) const {
     if (context.certificate != nullptr) {
         consistency::add_part(*context.certificate,
                               {.level = by_replica ? context.level : model::Level::kStrong,
@@ -238,7 +234,7 @@ Task<std::vector<Result<model::Done>>> MemoryCluster::run_each(model::Context co
         if (fails) {
             results.emplace_back(std::unexpected(*fails));
         } else if (ops.size() > together_max) {
-            results.emplace_back(base::fail(Errc::kInvalid, "too much at once"));
+            results.emplace_back(fail(Errc::kInvalid, "too much at once"));
         } else if (writer_ = context.client.name;
                    auto reply = carry_out(context.keyspace, {&op, 1}, {})) {
             certify(context, *by_replica, reply->at);
@@ -251,12 +247,12 @@ Task<std::vector<Result<model::Done>>> MemoryCluster::run_each(model::Context co
 }
 
 // Returns only the current version.
-Task<Result<model::PastPage>> MemoryCluster::versions(model::Context context, Bytes key,
-                                                      time::Hlc until, std::uint64_t versions_max) {
+Task<Result<model::PastPage>> MemoryCluster::versions(model::Context context, Bytes key, Hlc until,
+                                                      std::uint64_t versions_max) {
     CHECK(versions_max >= 1);
     const auto seen = CO_TRY(carry_out(
         context.keyspace, std::vector<Op>{{key, model::Look{}}, {key, model::Get{}}}, {}));
-    model::PastPage page{.kept_from = {1}, .goes_on = until != time::Hlc{}};
+    model::PastPage page{.kept_from = {1}, .goes_on = until != Hlc{}};
     page.versions.push_back({.at = seen.answers[0].version.hlc,
                              .info = std::get<model::KeyInfo>(seen.answers[0].answer),
                              .value = {}});
@@ -275,8 +271,8 @@ Task<Result<model::EventPage>> MemoryCluster::listen(model::EventQuery query) {
         if (fails) {
             co_return std::unexpected(*fails);
         }
-        model::EventPage page{.until = std::max(last_, time::Hlc{1}),
-                              .has_gap = query.after == time::Hlc{} || query.after < forgotten};
+        model::EventPage page{.until = std::max(last_, Hlc{1}),
+                              .has_gap = query.after == Hlc{} || query.after < forgotten};
         for (const auto& [keyspace, slot, at, event] : events_) {
             if (!page.has_gap && at > query.after && keyspace == &keyspaces_.at(query.keyspace) &&
                 (slot.value < model::kSlots / 2) == (query.slot.value == 0) &&
@@ -313,7 +309,7 @@ Task<Result<ScanPage>> MemoryCluster::scan(model::Context context, ScanFrom from
         from.cursor = world_.rng().below(std::max<std::size_t>(all.size(), 1));
     }
     if (from.cursor > all.size()) {
-        co_return base::fail(Errc::kInvalid, "ERR invalid cursor");
+        co_return fail(Errc::kInvalid, "ERR invalid cursor");
     }
     const std::size_t end = std::min(all.size(), from.cursor + from.keys_max);
     ScanPage page{.next = end == all.size() ? 0 : end, .keys = {}, .at = now()};
@@ -322,7 +318,7 @@ Task<Result<ScanPage>> MemoryCluster::scan(model::Context context, ScanFrom from
     co_return page;
 }
 
-Task<Result<time::Hlc>> MemoryCluster::walk_keys(model::Context context, TakeKey take) {
+Task<Result<Hlc>> MemoryCluster::walk_keys(model::Context context, TakeKey take) {
     const ScanFrom from{.keys_max = SIZE_MAX};
     ScanPage page = CO_TRY(co_await scan(std::move(context), from));
     for (ScannedKey& each : page.keys) {
@@ -339,7 +335,7 @@ Task<Result<model::KeyCount>> MemoryCluster::count_keys(model::Context context) 
     co_return model::KeyCount{.keys = living(context.keyspace).size(), .at = now()};
 }
 
-Task<Result<time::Hlc>> MemoryCluster::flush(model::Context context) {
+Task<Result<Hlc>> MemoryCluster::flush(model::Context context) {
     co_await world_.sleep_for(round);
     if (fails) {
         co_return std::unexpected(*fails);
@@ -373,12 +369,12 @@ Result<Keyspace> MemoryCluster::find_keyspace(ByteView name) {
     if (name == "other" || name == "db1") {
         return Keyspace{.id = {name == "db1" ? 2U : 3U}, .name = Bytes(name)};
     }
-    return base::fail(Errc::kNotFound, "no such keyspace");
+    return fail(Errc::kNotFound, "no such keyspace");
 }
 
 Result<Region> MemoryCluster::find_region(ByteView name) {
     if (name != "us-east" && name != "eu-west") {
-        return base::fail(Errc::kInvalid, "there is no such region");
+        return fail(Errc::kInvalid, "there is no such region");
     }
     return Region{.id = name == "us-east" ? kUs : model::RegionId{1}, .name = std::string(name)};
 }
@@ -387,7 +383,7 @@ Result<std::vector<ServedSlots>> MemoryCluster::topology(KeyspaceId /*keyspace*/
     return served;
 }
 
-std::optional<Member> MemoryCluster::led_elsewhere(KeyspaceId /*keyspace*/, model::SlotId slot) {
+std::optional<Member> MemoryCluster::led_elsewhere(KeyspaceId /*keyspace*/, SlotId slot) {
     for (const ServedSlots& each : served) {
         if (each.led && each.slots.from <= slot && slot < each.slots.until &&
             each.members.front().id != facts().id) {

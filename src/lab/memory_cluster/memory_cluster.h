@@ -2,11 +2,6 @@
 // default keyspace has sixteen partitions, and others have one. Tests set its delays and failures.
 #pragma once
 
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "crdt/key_state.h"
 #include "model/slot.h"
 #include "service/cluster.h"
@@ -19,50 +14,49 @@ class MemoryCluster : public service::Cluster {
 public:
     static constexpr std::uint64_t kPartitions = 16;
 
-    explicit MemoryCluster(world::World& world);
+    explicit MemoryCluster(World& world);
 
     bool answers_at_once = true;  // Whether a read that a replica can serve waits for nothing.
-    time::Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
-    std::optional<base::Error> fails;                    // The error of each request that waits.
-    std::optional<std::uint64_t> age_us;                 // The age of the replicas' data.
-    bool replicas_lag = false;                           // Other replicas have nothing yet.
-    time::Hlc arrived = time::kHlcMax;  // Sessions that saw later stamps must wait.
-    std::set<std::uint64_t> broken;     // Partitions that answer `kRetry`.
-    std::size_t together_max = 1000;    // The most operations in one request.
-    std::uint64_t requests = 0;         // Counts the requests that waited.
+    Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
+    std::optional<Error> fails;                    // The error of each request that waits.
+    std::optional<std::uint64_t> age_us;           // The age of the replicas' data.
+    bool replicas_lag = false;                     // Other replicas have nothing yet.
+    Hlc arrived = time::kHlcMax;                   // Sessions that saw later stamps must wait.
+    std::set<std::uint64_t> broken;                // Partitions that answer `kRetry`.
+    std::size_t together_max = 1000;               // The most operations in one request.
+    std::uint64_t requests = 0;                    // Counts the requests that waited.
     std::vector<service::ServedSlots> served;
     service::Region clients_are_in;  // The region of all client addresses.
     base::ClusterId own_id{7};
     model::Losses lost;
-    time::Hlc forgotten;  // Events up to this stamp are gone.
+    Hlc forgotten;  // Events up to this stamp are gone.
 
     // Makes a key that string commands refuse.
-    void make_hash(const Bytes& key, model::KeyspaceId keyspace = {1});
+    void make_hash(const Bytes& key, KeyspaceId keyspace = {1});
 
     Task<Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
                                    std::vector<model::Watched> watched) override;
-    std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
+    std::optional<model::ValueView> get_now(const model::Context& context, SlotId slot,
                                             ByteView key) override;
     Task<std::vector<Result<model::Done>>> run_each(model::Context context,
                                                     std::span<const model::Op> ops) override;
-    Task<Result<model::PastPage>> versions(model::Context context, Bytes key, time::Hlc until,
+    Task<Result<model::PastPage>> versions(model::Context context, Bytes key, Hlc until,
                                            std::uint64_t versions_max) override;
     Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from) override;
-    Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    Task<Result<Hlc>> walk_keys(model::Context context, TakeKey take) override;
     Task<Result<model::KeyCount>> count_keys(model::Context context) override;
-    Task<Result<time::Hlc>> flush(model::Context context) override;
-    std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
+    Task<Result<Hlc>> flush(model::Context context) override;
+    std::vector<model::SlotRange> partitions(KeyspaceId keyspace) override;
     Task<Result<model::EventPage>> listen(model::EventQuery query) override;
     Result<service::Keyspace> find_keyspace(ByteView name) override;
-    model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
-    Task<Result<void>> set_limit(model::KeyspaceId keyspace, service::LimitChange change,
+    model::MemoryLimit limit_of(KeyspaceId keyspace) override { return limits_[keyspace]; }
+    Task<Result<void>> set_limit(KeyspaceId keyspace, service::LimitChange change,
                                  time::Budget budget) override;
-    std::uint64_t copies_certain(model::KeyspaceId keyspace) override {
+    std::uint64_t copies_certain(KeyspaceId keyspace) override {
         return keyspace.value == 3 ? 1 : 2;
     }
-    Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
-    std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
-                                                 model::SlotId slot) override;
+    Result<std::vector<service::ServedSlots>> topology(KeyspaceId keyspace) override;
+    std::optional<service::Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) override;
     service::NodeFacts facts() override {
         return {.id = {1}, .version = "test", .members = 3, .databases = {0, 1}};
     }
@@ -73,10 +67,10 @@ public:
         co_return model::ProposalId{1, 7, next_dot().hlc.word};
     }
     base::ClusterId id() override { return own_id; }
-    time::Hlc now() override;
+    Hlc now() override;
     const model::Losses& losses() override { return lost; }
-    std::string region_of(base::NodeId node) override {
-        return node == base::NodeId{} ? "" : node == base::NodeId{1} ? "eu-west" : "us-east";
+    std::string region_of(NodeId node) override {
+        return node == NodeId{} ? "" : node == NodeId{1} ? "eu-west" : "us-east";
     }
     Result<service::Region> find_region(ByteView name) override;
     service::Region region_of_client(ByteView /*address*/) override { return clients_are_in; }
@@ -84,7 +78,7 @@ public:
 private:
     using Keys = std::map<Bytes, crdt::KeyState>;
 
-    static std::uint64_t branch_of(model::KeyspaceId keyspace, const Bytes& key) {
+    static std::uint64_t branch_of(KeyspaceId keyspace, const Bytes& key) {
         return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
     }
     // Returns whether a replica answers. Fails with kRedirect if it lags and no other may answer.
@@ -92,33 +86,32 @@ private:
     // Returns nullopt unless the operations only read, and need not wait.
     std::optional<Result<model::Reply>> from_memory(const model::Context& context,
                                                     std::span<const model::Op> ops);
-    void certify(const model::Context& context, bool by_replica, time::Hlc at) const;
+    void certify(const model::Context& context, bool by_replica, Hlc at) const;
     model::Dot next_dot();
-    Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
+    Result<model::Reply> carry_out(KeyspaceId keyspace, std::span<const model::Op> ops,
                                    std::span<const model::Watched> watched);
-    Result<std::vector<model::OpReply>> run(model::KeyspaceId keyspace,
-                                            std::span<const model::Op> ops);
+    Result<std::vector<model::OpReply>> run(KeyspaceId keyspace, std::span<const model::Op> ops);
     bool is_as_it_was(Keys& keys, const model::Watched& watched);
-    std::vector<service::ScannedKey> living(model::KeyspaceId keyspace);
+    std::vector<service::ScannedKey> living(KeyspaceId keyspace);
 
-    world::World& world_;
-    std::map<model::KeyspaceId, Keys> keyspaces_;
-    std::map<Bytes, time::Hlc> written_;  // When each key was last written.
+    World& world_;
+    std::map<KeyspaceId, Keys> keyspaces_;
+    std::map<Bytes, Hlc> written_;  // When each key was last written.
     model::VersionVector seen_;
-    time::Hlc last_;
+    Hlc last_;
     Bytes got_;  // The last value of get_now().
     model::SharedSettings settings_;
 
     struct Happened {
         const Keys* keyspace;
-        model::SlotId slot;
-        time::Hlc at;
+        SlotId slot;
+        Hlc at;
         model::Event event;
     };
     std::vector<Happened> events_;
     world::Signal happened_;
     Bytes writer_;
-    std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Stored, but not enforced.
+    std::map<KeyspaceId, model::MemoryLimit> limits_;  // Stored, but not enforced.
 };
 
 }  // namespace distkv::memory_cluster

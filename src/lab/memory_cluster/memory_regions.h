@@ -18,7 +18,7 @@ public:
     std::string region = "eu-west";  // Of the node that answers.
 
     std::string here() override { return region; }
-    service::Spread spread_of(model::KeyspaceId /*keyspace*/, ByteView /*key*/,
+    service::Spread spread_of(KeyspaceId /*keyspace*/, ByteView /*key*/,
                               std::uint64_t /*replicated_to*/,
                               model::RegionId /*writer*/) override {
         return spread;

@@ -11,9 +11,6 @@
 namespace distkv::memory_engine {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 Task<std::unique_ptr<Engine>> open_buffered(World& world, MemoryEngineOptions options) {
     auto below = co_await MemoryEngine::open(world, std::move(options));
     co_return write_buffer::add_write_buffer(world, std::move(below).value(),

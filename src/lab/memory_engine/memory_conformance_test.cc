@@ -1,7 +1,6 @@
 // Runs the conformance suite on the memory engine, on a simulated machine that crashes.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/seeds_test.h"
 #include "memory_engine/memory_engine.h"
 #include "sim/planet.h"
@@ -14,8 +13,6 @@ namespace {
 
 using storage::conformance::Ledger;
 using storage::conformance::run_seeds;
-using world::World;
-using namespace std::chrono_literals;
 
 class MemoryStores : public storage::conformance::Stores {
 public:
@@ -55,7 +52,7 @@ public:
         if (left_-- <= 0) {
             return;
         }
-        const auto delay = time::Duration(static_cast<std::int64_t>(rng_.below(8'000'000)));
+        const auto delay = Duration(static_cast<std::int64_t>(rng_.below(8'000'000)));
         const bool in_a_write = rng_.chance(500'000);
         planet_.stage().events.schedule_in(delay, [this, in_a_write] {
             if (in_a_write) {
@@ -69,7 +66,7 @@ public:
 private:
     [[nodiscard]] sim::Node& node() { return planet_.node({1}); }
 
-    void strike_in(time::Duration delay) {
+    void strike_in(Duration delay) {
         planet_.stage().events.schedule_in(delay, [this] {
             node().crash();
             node().start();

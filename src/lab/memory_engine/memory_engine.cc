@@ -1,15 +1,9 @@
 #include "memory_engine/memory_engine.h"
 
-#include <optional>
-#include <utility>
-
-#include "base/check.h"
 #include "memory_engine/memory_journal.h"
 #include "world/off_reactor.h"
 
 namespace distkv::memory_engine {
-
-using base::fail;
 
 namespace {
 
@@ -72,7 +66,7 @@ private:
     std::optional<MemoryTable::Entry> entry_;
 };
 
-MemoryEngine::MemoryEngine(world::World& world, MemoryEngineOptions options)
+MemoryEngine::MemoryEngine(World& world, MemoryEngineOptions options)
     : world_(world),
       options_(std::move(options)),
       rng_(world.rng().next()),

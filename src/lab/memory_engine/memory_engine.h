@@ -17,13 +17,6 @@
 // paths for a slow disk.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <deque>
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "base/rng.h"
 #include "memory_engine/memory_table.h"
 #include "memory_engine/warm_ranges.h"
@@ -53,7 +46,7 @@ struct MemoryEngineOptions {
     std::uint32_t stall_ppm = 0;
 
     // Mean time between automatic flushes, like those of RocksDB's full memtables. Zero: never.
-    time::Duration flush_every{};
+    Duration flush_every{};
 
     // A smaller journal is not worth an image.
     std::size_t journal_bytes_min = std::size_t{64} << 10;
@@ -61,7 +54,7 @@ struct MemoryEngineOptions {
 
 class MemoryEngine : public storage::BulkEngine {
 public:
-    static Task<Result<std::unique_ptr<MemoryEngine>>> open(world::World& world,
+    static Task<Result<std::unique_ptr<MemoryEngine>>> open(World& world,
                                                             MemoryEngineOptions options);
     ~MemoryEngine() override;
 
@@ -94,7 +87,7 @@ private:
         Bytes record;
     };
 
-    MemoryEngine(world::World& world, MemoryEngineOptions options);
+    MemoryEngine(World& world, MemoryEngineOptions options);
 
     [[nodiscard]] std::uint64_t sequence_of(const Snapshot* at) const;
     [[nodiscard]] bool would_block();
@@ -111,7 +104,7 @@ private:
     Task<Result<std::uint64_t>> write_image(std::string file_path, std::uint64_t generation);
     void now_durable(std::uint64_t sequence);
 
-    world::World& world_;
+    World& world_;
     MemoryEngineOptions options_;
     base::Rng rng_;
     MemoryTable table_;

@@ -1,17 +1,9 @@
 // How the memory engine writes: the journal, and the image that replaces it.
-#include <algorithm>
-#include <string>
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "memory_engine/memory_engine.h"
 #include "memory_engine/memory_journal.h"
 
 namespace distkv::memory_engine {
-
-using base::fail;
 
 namespace {
 
@@ -65,7 +57,7 @@ std::string MemoryEngine::journal_path() const {
 Task<void> MemoryEngine::flush_now_and_then() {
     for (;;) {
         const auto twice = static_cast<std::uint64_t>(2 * options_.flush_every.count());
-        co_await world_.sleep_for(time::Duration(static_cast<std::int64_t>(rng_.below(twice))));
+        co_await world_.sleep_for(Duration(static_cast<std::int64_t>(rng_.below(twice))));
         static_cast<void>(co_await flush());
     }
 }

@@ -1,21 +1,15 @@
 // How the memory engine reads back what it wrote.
-#include <algorithm>
-#include <string>
-#include <utility>
 
-#include "base/format.h"
-#include "base/limits.h"
 #include "memory_engine/memory_engine.h"
 #include "memory_engine/memory_journal.h"
 
 namespace distkv::memory_engine {
 
-using base::fail;
 using journal::Record;
 
 class MemoryEngineOpening {
 public:
-    MemoryEngineOpening(world::World& world, MemoryEngineOptions options)
+    MemoryEngineOpening(World& world, MemoryEngineOptions options)
         : world_(world), engine_(new MemoryEngine(world, std::move(options))) {}
 
     Task<Result<std::unique_ptr<MemoryEngine>>> run() {
@@ -47,9 +41,9 @@ private:
         return std::ranges::find(names, name) != names.end();
     }
 
-    static std::unexpected<base::Error> damaged(const std::string& path, std::uint64_t offset,
-                                                const std::string& what) {
-        return fail(Errc::kCorrupt, fmt::format("{}, offset {}: {}", path, offset, what));
+    static std::unexpected<Error> damaged(const std::string& path, std::uint64_t offset,
+                                          const std::string& what) {
+        return fail(Errc::kCorrupt, "{}, offset {}: {}", path, offset, what);
     }
 
     Task<Result<Bytes>> read(std::string path) {
@@ -166,15 +160,15 @@ private:
         }
     }
 
-    world::World& world_;
+    World& world_;
     std::unique_ptr<MemoryEngine> engine_;
 };
 
-Task<Result<std::unique_ptr<MemoryEngine>>> MemoryEngine::open(world::World& world,
+Task<Result<std::unique_ptr<MemoryEngine>>> MemoryEngine::open(World& world,
                                                                MemoryEngineOptions options) {
     MemoryEngineOpening opening(world, std::move(options));
     auto engine = CO_TRY(co_await opening.run());
-    if (engine->options_.flush_every > time::Duration::zero()) {
+    if (engine->options_.flush_every > Duration::zero()) {
         engine->tasks_.spawn("flush", engine->flush_now_and_then());
     }
     co_return std::move(engine);

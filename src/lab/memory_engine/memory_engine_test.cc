@@ -8,9 +8,6 @@
 namespace distkv::memory_engine {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 void on_one_node(const sim::Program& program) {
     EXPECT_TRUE(sim::run_on_one_node(program));
 }

@@ -1,17 +1,14 @@
 #include "memory_engine/memory_journal.h"
 
 #include <cstring>
-#include <utility>
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "base/format.h"
 
 namespace distkv::memory_engine::journal {
 
 using base::Decoder;
 using base::Encoder;
-using base::fail;
 
 namespace {
 
@@ -119,8 +116,8 @@ Result<Record> read_record(ByteView input) {
     const auto crc = TRY(frame.fixed<std::uint32_t>());
     const auto length = TRY(frame.fixed<std::uint64_t>());
     if (length > frame.rest().size()) {
-        return fail(Errc::kCorrupt, fmt::format("a record of {} bytes where {} are left", length,
-                                                frame.rest().size()));
+        return fail(Errc::kCorrupt, "a record of {} bytes where {} are left", length,
+                    frame.rest().size());
     }
     if (base::crc32c(input.substr(sizeof crc, sizeof length + length)) != crc) {
         return fail(Errc::kCorrupt, "a record does not match its checksum");

@@ -17,12 +17,6 @@
 // mark that covers the last flush must not be lost with it.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "storage/batch.h"
 
 namespace distkv::memory_engine::journal {

@@ -1,10 +1,5 @@
 #include "memory_engine/memory_table.h"
 
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::memory_engine {
 
 MemoryTable::Pin::Pin(MemoryTable& table, std::uint64_t sequence)

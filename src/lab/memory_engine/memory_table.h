@@ -7,14 +7,8 @@
 // that sees it, or is dropped. So letting a pin go costs what it alone held, not a sweep.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <forward_list>
-#include <map>
-#include <optional>
-#include <vector>
 
-#include "base/bytes.h"
 #include "storage/batch.h"
 
 namespace distkv::memory_engine {

@@ -2,13 +2,7 @@
 // It holds kRangesMax of them, and evicts the oldest, like a real cache.
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-#include <deque>
-#include <optional>
-#include <utility>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::memory_engine {
 

@@ -1,6 +1,5 @@
 #include "play/client.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "base/digits.h"
@@ -11,7 +10,7 @@ using wire::RespValue;
 
 namespace {
 
-constexpr time::Duration kConnectsWithin = 2s;
+constexpr Duration kConnectsWithin = 2s;
 
 }  // namespace
 
@@ -54,10 +53,10 @@ Task<Result<void>> Client::connect() {
         problem = selected.error().detail;
         link_.hang_up();
     }
-    co_return base::fail(Errc::kRetry, problem);
+    co_return fail(Errc::kRetry, problem);
 }
 
-Task<std::vector<Reply>> Client::ask_all(std::vector<Words> requests, time::Duration patience) {
+Task<std::vector<Reply>> Client::ask_all(std::vector<Words> requests, Duration patience) {
     if (!link_.is_connected()) {
         if (const auto connected = co_await connect(); !connected) {
             co_return std::vector<Reply>(requests.size(), std::unexpected(connected.error()));
@@ -66,12 +65,12 @@ Task<std::vector<Reply>> Client::ask_all(std::vector<Words> requests, time::Dura
     co_return co_await link_.ask_all(std::move(requests), patience);
 }
 
-Task<Reply> Client::ask(std::string line, time::Duration patience) {
+Task<Reply> Client::ask(std::string line, Duration patience) {
     co_return std::move((co_await ask_all({words_of(line)}, patience)).front());
 }
 
-Task<Result<Certified>> Client::read(std::string level, std::string key, time::Duration patience) {
-    const time::Duration began = director_.now();
+Task<Result<Certified>> Client::read(std::string level, std::string key, Duration patience) {
+    const Duration began = director_.now();
     const RespValue reply =
         CO_TRY(co_await ask(fmt::format("WITH {} CERTIFICATE GET {}", level, key), patience));
     CO_TRY(holds_if(reply.items.size() == 2, "no certificate in " + to_string(reply)));

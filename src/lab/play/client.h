@@ -1,10 +1,6 @@
 // A Redis client in one region of the stage.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "play/director.h"
 #include "workloads/support/resp_client.h"
 
@@ -14,7 +10,7 @@ using Words = std::vector<std::string>;
 using Reply = Result<wire::RespValue>;  // See RespClient::ask() for its errors.
 
 // Longer than a node tries, so that the client hears the node's own verdict.
-inline constexpr time::Duration kPatience = 35s;
+inline constexpr Duration kPatience = 35s;
 
 Words words_of(std::string_view line);
 // Reads an integer, or a counter's value. A missing key counts as 0.
@@ -26,7 +22,7 @@ struct Certified {
     std::string level;
     std::string region;
     std::string node;
-    time::Duration took{};
+    Duration took{};
 };
 
 class Client {
@@ -37,11 +33,9 @@ public:
     bool roams = false;  // Whether it turns to another region while its own is dead.
 
     // These connect if they must. A line is split at its blanks.
-    Task<Reply> ask(std::string line, time::Duration patience = kPatience);
-    Task<std::vector<Reply>> ask_all(std::vector<Words> requests,
-                                     time::Duration patience = kPatience);
-    Task<Result<Certified>> read(std::string level, std::string key,
-                                 time::Duration patience = kPatience);
+    Task<Reply> ask(std::string line, Duration patience = kPatience);
+    Task<std::vector<Reply>> ask_all(std::vector<Words> requests, Duration patience = kPatience);
+    Task<Result<Certified>> read(std::string level, std::string key, Duration patience = kPatience);
 
     // Each connection is a session, and has a number of its own.
     [[nodiscard]] std::uint64_t session() const { return session_; }

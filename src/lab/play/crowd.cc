@@ -1,7 +1,5 @@
 #include "play/crowd.h"
 
-#include <algorithm>
-
 namespace distkv::play {
 namespace {
 
@@ -77,7 +75,7 @@ Task<Tally> Crowd::leave() {
 Task<void> Crowd::visit(std::string region) {
     Client client(director_, std::move(region), counters_.keyspace);
     client.roams = true;
-    std::optional<time::Duration> waits_since;
+    std::optional<Duration> waits_since;
     while (!is_leaving_) {
         waits_since = waits_since.value_or(director_.now());
         const Reply reply = co_await ask_once(client);

@@ -2,9 +2,6 @@
 // which writes it contains, so every answer can be judged (history/levels.h).
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "history/levels.h"
 #include "play/client.h"
 #include "play/own.h"
@@ -33,8 +30,8 @@ struct Counters {
 struct Tally {
     std::uint64_t answered = 0;
     std::uint64_t failed = 0;
-    time::Duration longest_wait{};  // Of one client, from a request until its next answer.
-    std::string problem = {};       // That of the last failed request.
+    Duration longest_wait{};   // Of one client, from a request until its next answer.
+    std::string problem = {};  // That of the last failed request.
 
     void add(const Tally& other);
 };

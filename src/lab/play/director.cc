@@ -1,16 +1,14 @@
 #include "play/director.h"
 
-#include <algorithm>
-
 #include "admin/api/keyspaces.h"
 
 namespace distkv::play {
 namespace {
 
-constexpr time::Duration kGiveUpAfter = 2min;
-constexpr time::Duration kLookEvery = 200ms;
-constexpr time::Duration kOperatorWaits = 15s;
-constexpr time::Duration kLoadInstead = 3s;
+constexpr Duration kGiveUpAfter = 2min;
+constexpr Duration kLookEvery = 200ms;
+constexpr Duration kOperatorWaits = 15s;
+constexpr Duration kLoadInstead = 3s;
 
 Task<Result<admin::HttpCallResult>> ask_server(Stage& stage, const Server& server,
                                                admin::HttpQuestion question) {
@@ -70,7 +68,7 @@ Task<Result<admin::HttpCallResult>> Stage::call(admin::HttpQuestion question) {
                             time::Budget::starting(world().mono_now(), kOperatorWaits));
 }
 
-std::string span_text(time::Duration span) {
+std::string span_text(Duration span) {
     const double ms = std::chrono::duration<double, std::milli>(span).count();
     return span >= 2min ? fmt::format("{} min", span / 1min)
            : span >= 1s ? fmt::format("{:.1f} s", ms / 1000)
@@ -78,7 +76,7 @@ std::string span_text(time::Duration span) {
 }
 
 Result<void> holds_if(bool holds, std::string otherwise) {
-    return holds ? Result<void>() : base::fail(Errc::kRetry, std::move(otherwise));
+    return holds ? Result<void>() : fail(Errc::kRetry, std::move(otherwise));
 }
 
 Director::Director(Stage& its_stage)
@@ -122,7 +120,7 @@ Task<Result<void>> Director::with_faults(Task<Result<void>> part) {
 }
 
 Task<Result<void>> Director::until(std::function<Task<Result<void>>()> condition) {
-    for (const time::Duration due = now() + kGiveUpAfter;; co_await world.sleep_for(kLookEvery)) {
+    for (const Duration due = now() + kGiveUpAfter;; co_await world.sleep_for(kLookEvery)) {
         Result<void> outcome = co_await condition();
         if (outcome || now() > due) {
             co_return outcome;

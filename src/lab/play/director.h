@@ -4,23 +4,15 @@
 // only guards against a hang.
 #pragma once
 
-#include <array>
-#include <functional>
-#include <string>
-#include <vector>
-
 #include "admin/calls.h"
-#include "base/format.h"
 #include "play/stage.h"
 
 namespace distkv::play {
 
-using namespace std::chrono_literals;
-
 inline constexpr std::array<std::string_view, 3> kThreeRegions{"us-east", "eu-west", "asia-pac"};
 
 // "82 ms", "3.7 s", "5 min"
-std::string span_text(time::Duration span);
+std::string span_text(Duration span);
 // For until(): a condition, and what to say if it does not hold.
 Result<void> holds_if(bool holds, std::string otherwise);
 
@@ -31,7 +23,7 @@ public:
     Director& operator=(const Director&) = delete;
 
     Stage& stage;
-    world::World& world = stage.world();
+    World& world = stage.world();
     std::vector<std::string> regions;
     // The regions that play these parts in a built-in story: those of kThreeRegions if the stage
     // has them, and else its own, in their order.
@@ -40,7 +32,7 @@ public:
     std::string tokyo;
     admin::Calls admin;  // Asks the next node if one does not answer.
 
-    [[nodiscard]] time::Duration now() const { return world.mono_now() - began_; }
+    [[nodiscard]] Duration now() const { return world.mono_now() - began_; }
     [[nodiscard]] bool has_failed() const { return has_failed_; }
     [[nodiscard]] std::uint64_t new_session() { return ++sessions_; }
 
@@ -71,7 +63,7 @@ private:
     Task<Result<admin::HttpCallResult>> send(admin::HttpQuestion question);
     Task<Result<void>> is_settled();
 
-    time::MonoTime began_ = world.mono_now();
+    MonoTime began_ = world.mono_now();
     std::size_t asked_ = 0;  // The server that the operator asks.
     std::vector<std::string> created_;
     std::uint64_t sessions_ = 0;

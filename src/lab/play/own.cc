@@ -1,8 +1,5 @@
 #include "play/own.h"
 
-#include <algorithm>
-#include <deque>
-
 #include "play/crowd.h"
 
 namespace distkv::play {
@@ -19,7 +16,7 @@ void judge_load(Director& director, const std::string& name, const OwnScenario::
 }
 
 // Returns the time from `at` until all faults end.
-time::Duration until_healed(const OwnScenario& own, decltype(own.faults.begin()) at) {
+Duration until_healed(const OwnScenario& own, decltype(own.faults.begin()) at) {
     const auto heal = std::find_if(at, own.faults.end(), [](const auto& each) {
         return each.second.kind == Fault::Kind::kHeal;
     });
@@ -45,7 +42,7 @@ Task<Result<void>> play_own(Director& director, OwnScenario own) {
     CO_TRY(co_await director.settle());
 
     director.act("The load begins");
-    const time::MonoTime began = director.world.mono_now();
+    const MonoTime began = director.world.mono_now();
     std::deque<Counters> counters;
     std::deque<Crowd> crowds;
     for (const OwnScenario::Keyspace& keyspace : own.keyspaces) {

@@ -1,7 +1,5 @@
 #include "play/scenarios.h"
 
-#include <algorithm>
-
 #include "admin/api/keyspaces.h"
 #include "play/stories/stories.h"
 

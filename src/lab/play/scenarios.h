@@ -2,12 +2,6 @@
 // is written once, in a file of stories/, and plays on any Stage. See docs/guide/scenarios.md.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "geo/geography.h"
 #include "play/stage.h"
 
@@ -25,7 +19,7 @@ struct Layout {
     std::vector<Region> regions;
     std::uint64_t nodes_per_region = 1;
     // By the names of both ends. The other links follow from their distance.
-    std::map<std::set<std::string>, time::Duration> round_trips = {};
+    std::map<std::set<std::string>, Duration> round_trips = {};
 };
 // us-east, eu-west and asia-pac.
 Layout three_regions(std::uint64_t nodes_per_region = 1);

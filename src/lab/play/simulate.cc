@@ -1,23 +1,17 @@
 // The simulated stage: whole nodes in calm weather, and one more machine for all clients.
-#include <algorithm>
-#include <map>
 
-#include "base/format.h"
 #include "play/scenarios.h"
 #include "scenario/simulated_node.h"
 #include "sim/planet.h"
 
 namespace distkv::play {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kToClients = 100us;
-constexpr time::Duration kJoinedPoll = 100ms;
-constexpr time::Duration kFormsWithin = 5min;
-constexpr time::Duration kRunMax = 48h;  // Every story ends by itself before.
+constexpr Duration kToClients = 100us;
+constexpr Duration kJoinedPoll = 100ms;
+constexpr Duration kFormsWithin = 5min;
+constexpr Duration kRunMax = 48h;  // Every story ends by itself before.
 
 class SimulatedStage final : public Stage {
 public:
@@ -30,7 +24,7 @@ public:
                    .length = kRunMax,
                    .weather = sim::Weather::calm(),
                    .reactors_per_node = 1},
-                  [this](world::World& world) {
+                  [this](World& world) {
                       return world.node() == clients() ? direct(world) : serve(world);
                   }) {
         const auto& trips = scenario.layout.round_trips;
@@ -54,7 +48,7 @@ public:
         return has_passed_.value_or(false);
     }
 
-    world::World& world() override { return *world_; }
+    World& world() override { return *world_; }
     [[nodiscard]] const std::vector<Server>& servers() const override { return servers_; }
     [[nodiscard]] bool takes_real_time() const override { return false; }
     void show(ScenarioLine line) override { show_(std::move(line)); }
@@ -135,9 +129,9 @@ private:
         }
     }
 
-    Task<void> direct(world::World& world) {
+    Task<void> direct(World& world) {
         world_ = &world;
-        const time::MonoTime due = world.mono_now() + kFormsWithin;
+        const MonoTime due = world.mono_now() + kFormsWithin;
         while (joined_ < servers_.size() && world.mono_now() < due) {
             co_await world.sleep_for(kJoinedPoll);
         }
@@ -145,7 +139,7 @@ private:
     }
 
     // Nodes join in the order of their ids, so that the directory gives each its simulated id.
-    Task<void> serve(world::World& world) {
+    Task<void> serve(World& world) {
         const NodeId id = world.node();
         while (joined_ + 1 < id.value) {
             co_await world.sleep_for(kJoinedPoll);
@@ -178,7 +172,7 @@ private:
     std::function<void(ScenarioLine)> show_;
     std::vector<Server> servers_;
     std::map<std::pair<NodeId, NodeId>, sim::LinkShape> usual_;
-    world::World* world_ = nullptr;
+    World* world_ = nullptr;
     std::uint64_t joined_ = 0;
     std::optional<bool> has_passed_;
     sim::Planet planet_;  // Destroyed first: its tasks use the other members.

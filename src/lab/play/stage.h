@@ -3,10 +3,6 @@
 // through faults. No fault separates the clients from a living node.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "admin/api/fields.h"
 #include "admin/http_call.h"
 #include "time/instant.h"
@@ -18,7 +14,7 @@ struct Server {
     std::string region;
     std::string resp;
     std::string http;
-    base::NodeId node;
+    NodeId node;
 };
 
 struct Fault {
@@ -35,7 +31,7 @@ struct Fault {
     };
     Kind kind = Kind::kHeal;
     std::vector<std::string> regions = {};
-    time::Duration by = {};
+    Duration by = {};
     std::size_t server = 0;  // For kCrash: an index into Stage::servers().
 };
 inline admin::Choices choices_of(Fault::Kind /*any*/) {
@@ -64,7 +60,7 @@ public:
     virtual ~Stage() = default;
 
     // All clients run in this world, so one clock orders what they see.
-    [[nodiscard]] virtual world::World& world() = 0;
+    [[nodiscard]] virtual World& world() = 0;
     [[nodiscard]] virtual const std::vector<Server>& servers() const = 0;
     // Whether a person waits for each second that passes.
     [[nodiscard]] virtual bool takes_real_time() const = 0;

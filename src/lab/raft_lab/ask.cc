@@ -110,7 +110,7 @@ Lab::Done Lab::ceiling(Words& words) {
     static_cast<void>(TRY(next_up(words, id)));
     const std::uint64_t up_to = TRY(words.number("a stamp, 1 or more", {1}));
     TRY(words.end());
-    step(id, raft::WantCeiling{time::Hlc{up_to}});
+    step(id, raft::WantCeiling{Hlc{up_to}});
     return {};
 }
 
@@ -148,7 +148,7 @@ Lab::Done Lab::contact(Words& words) {
     ReplicaId follower;
     static_cast<void>(TRY(next_up(words, follower)));
     TRY(words.end());
-    const time::Duration lease = options_.timeouts.election_min;
+    const Duration lease = options_.timeouts.election_min;
     step(follower, raft::LeaderContact{.heard_at = now_, .lease = lease});
     step(leader, raft::PeerContact{.peer = follower, .sent_at = now_, .lease = lease});
     return {};

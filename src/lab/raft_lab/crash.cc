@@ -1,7 +1,5 @@
 // The verbs for delayed storage, crashes and disk damage.
-#include <algorithm>
 
-#include "base/format.h"
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {

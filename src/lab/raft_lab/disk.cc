@@ -1,9 +1,5 @@
 #include "raft_lab/disk.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-
 namespace distkv::raft_lab {
 
 raft::Persisted Disk::write_oldest() {
@@ -61,8 +57,8 @@ Result<std::vector<raft::Entry>> Disk::fetch(const raft::Fetch& what) const {
         found.push_back(at(index));
     }
     if (found.empty()) {
-        return base::fail(Errc::kNotFound,
-                          "entry " + std::to_string(what.first) + " is no longer in the log");
+        return fail(Errc::kNotFound,
+                    "entry " + std::to_string(what.first) + " is no longer in the log");
     }
     return found;
 }

@@ -2,12 +2,6 @@
 // acknowledged write survives every crash. A crash may keep or lose the others.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "raft/core.h"
 
 namespace distkv::raft_lab {

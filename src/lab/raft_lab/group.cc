@@ -1,6 +1,4 @@
 // The verbs that configure a group, start it and change its membership.
-#include <algorithm>
-#include <array>
 
 #include "raft_lab/lab.h"
 

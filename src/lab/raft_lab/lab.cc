@@ -1,14 +1,10 @@
 #include "raft_lab/lab.h"
 
-#include "base/check.h"
-#include "base/format.h"
-
 namespace distkv::raft_lab {
 
 using raft::ReplicaId;
 
 Lab::Lab() : rng_(1) {
-    using namespace std::chrono_literals;
     options_.timeouts.heartbeat = 50ms;
     options_.timeouts.election_min = 150ms;
     options_.timeouts.election_max = 300ms;

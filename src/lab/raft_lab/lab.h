@@ -7,17 +7,6 @@
 // drops them.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <set>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
 #include "base/rng.h"
 #include "raft/core.h"
 #include "raft/quorum_read.h"
@@ -33,7 +22,7 @@ inline constexpr std::size_t kLineBytesMax = 4096;
 inline constexpr std::size_t kLettersMax = 5000;
 inline constexpr std::size_t kDeliveriesMax = 10'000;
 inline constexpr std::uint64_t kTicksMax = 1000;
-inline constexpr time::Duration kTick = std::chrono::milliseconds(10);
+inline constexpr Duration kTick = std::chrono::milliseconds(10);
 
 // The state of a core as the trace last showed it. The trace shows only changes.
 struct Told {
@@ -174,7 +163,7 @@ private:
 
     raft::Options options_;
     base::Rng rng_;
-    time::MonoTime now_{std::chrono::seconds(10)};
+    MonoTime now_{std::chrono::seconds(10)};
     std::map<raft::ReplicaId, Replica> replicas_;
     std::deque<Letter> net_;
     std::set<std::pair<raft::ReplicaId, raft::ReplicaId>> cut_;

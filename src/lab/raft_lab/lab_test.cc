@@ -1,7 +1,6 @@
 #include "raft_lab/lab.h"
 
 #include <initializer_list>
-#include <map>
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,5 @@
 #include "raft_lab/letter.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "raft_lab/words.h"
 
 namespace distkv::raft_lab {
@@ -59,7 +56,7 @@ std::string append_answer(const Message& m) {
 
 // A heartbeat that asks for no answer only carries the commit index.
 std::string heartbeat(const Message& m) {
-    const bool asks = m.sent_at != time::MonoTime{};
+    const bool asks = m.sent_at != MonoTime{};
     return number("commit", m.commit) + number("round", m.read_id) +
            number("ceiling", m.ceiling.word) + (asks ? "" : " (no answer)");
 }
@@ -175,7 +172,7 @@ std::string text_of(const raft::Persist& persist) {
         if (persist.hard_state->commit != 0) {
             add("commit " + std::to_string(persist.hard_state->commit));
         }
-        if (persist.hard_state->ceiling != time::Hlc{}) {
+        if (persist.hard_state->ceiling != Hlc{}) {
             add("ceiling " + std::to_string(persist.hard_state->ceiling.word));
         }
     }

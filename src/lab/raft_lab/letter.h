@@ -2,12 +2,6 @@
 // a question or answer of a quorum read.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-#include <variant>
-#include <vector>
-
 #include "raft/core.h"
 #include "raft/quorum_read.h"
 

@@ -1,6 +1,5 @@
 // The lab's network. Letters wait until they are delivered, copied or dropped. A letter that is
 // sent across a cut is lost. A letter that was queued before the cut waits until the cut is healed.
-#include <algorithm>
 
 #include "raft_lab/lab.h"
 

@@ -1,5 +1,4 @@
 // The three kinds of read: by the leader's lease, by read index, and by a quorum without a leader.
-#include "base/format.h"
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {

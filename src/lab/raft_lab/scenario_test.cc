@@ -1,14 +1,12 @@
 // Checks the stories in testdata/*.txt word for word. A story has comments, lines for the lab, and
 // the expected trace below `----`. DISTKV_REWRITE=1 rewrites the traces. Review the difference, and
 // check that each story still shows what its title claims.
-#include <array>
 #include <filesystem>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
 #include "base/files_test.h"
-#include "base/mutant.h"
 #include "raft_lab/script.h"
 
 namespace distkv::raft_lab {

@@ -1,7 +1,5 @@
 #include "raft_lab/script.h"
 
-#include "base/format.h"
-
 namespace distkv::raft_lab {
 
 Result<bool> Script::take(std::string_view line) {
@@ -13,7 +11,7 @@ Result<bool> Script::take(std::string_view line) {
         done = lab_.run(line);
     }
     if (!done) {
-        return base::fail(Errc::kInvalid, fmt::format("line {}: {}", line_, done.error().detail));
+        return fail(Errc::kInvalid, "line {}: {}", line_, done.error().detail);
     }
     return !Lab::says_nothing(line);
 }

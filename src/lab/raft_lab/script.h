@@ -1,9 +1,6 @@
 // Feeds the lines of a file to a lab. It numbers the lines and limits their count.
 #pragma once
 
-#include <cstdint>
-#include <string_view>
-
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {

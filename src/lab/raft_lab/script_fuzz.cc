@@ -1,12 +1,6 @@
 // No script may make a core break its invariants, or make the lab break the contract of an owner.
 #include "raft_lab/script.h"
 
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     std::string_view text(reinterpret_cast<const char*>(data), size);

@@ -87,8 +87,7 @@ void Lab::tell_log(ReplicaId id, const Told& now) {
 void Lab::tell_rest(ReplicaId id, const Told& now) {
     const Told& before = replicas_.at(id).told;
     const raft::Core& core = *replicas_.at(id).core;
-    if (now.role == Role::kLeader && before.role != Role::kLeader &&
-        core.stamp_floor() != time::Hlc{}) {
+    if (now.role == Role::kLeader && before.role != Role::kLeader && core.stamp_floor() != Hlc{}) {
         tell(id, "may stamp only above " + std::to_string(core.stamp_floor().word));
     }
     if (now.commit > before.commit) {

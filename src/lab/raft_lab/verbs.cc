@@ -1,5 +1,4 @@
 // The table of the language's verbs, and the dispatch of a line to its verb.
-#include <algorithm>
 
 #include "raft_lab/lab.h"
 
@@ -83,8 +82,7 @@ Result<void> Lab::run(std::string_view line) {
                                   : "'" + std::string(near) + "'");
     }
     if (Done done = (this->*verb->run)(words); !done) {
-        return base::fail(Errc::kInvalid,
-                          done.error().detail + " (" + std::string(verb->usage) + ")");
+        return fail(Errc::kInvalid, done.error().detail + " (" + std::string(verb->usage) + ")");
     }
     if (net_.size() > kLettersMax) {
         return wrong("more than " + std::to_string(kLettersMax) + " messages are under way",

@@ -1,7 +1,5 @@
 #include "raft_lab/words.h"
 
-#include <algorithm>
-
 #include "base/digits.h"
 #include "base/suggestion.h"
 
@@ -15,8 +13,8 @@ constexpr std::size_t kSlipsMax = 2;
 
 }  // namespace
 
-std::unexpected<base::Error> wrong(const std::string& what, const std::string& right) {
-    return base::fail(Errc::kInvalid, what + "; expected " + right);
+std::unexpected<Error> wrong(const std::string& what, const std::string& right) {
+    return fail(Errc::kInvalid, what + "; expected " + right);
 }
 
 std::string printable(std::string_view text) {

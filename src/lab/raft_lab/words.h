@@ -1,13 +1,6 @@
 // Parses one line of the lab's language, word by word. Each error says what was expected.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "raft/membership.h"
 
 namespace distkv::raft_lab {
@@ -18,7 +11,7 @@ inline constexpr std::uint64_t kIdMax = 9;
 inline constexpr std::size_t kCoresMax = 7;
 
 // Returns the error "WHAT; expected RIGHT".
-std::unexpected<base::Error> wrong(const std::string& what, const std::string& right);
+std::unexpected<Error> wrong(const std::string& what, const std::string& right);
 
 // Quotes the text, shortens it and replaces control bytes.
 std::string in_quotes(std::string_view text);

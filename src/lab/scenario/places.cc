@@ -1,6 +1,5 @@
 #include "scenario/places.h"
 
-#include "base/check.h"
 #include "geo/geography.h"
 
 namespace distkv::scenario {

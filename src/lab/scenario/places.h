@@ -1,9 +1,6 @@
 // Where the machines of a simulated run stand on the map.
 #pragma once
 
-#include <string_view>
-#include <vector>
-
 #include "sim/planet.h"
 
 namespace distkv::scenario {

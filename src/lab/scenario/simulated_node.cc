@@ -1,15 +1,12 @@
 #include "scenario/simulated_node.h"
 
-#include <utility>
-
-#include "base/format.h"
 #include "write_buffer/buffered_engine.h"
 
 namespace distkv::scenario {
 
 using OpenedEngine = Task<Result<std::unique_ptr<storage::Engine>>>;
 
-node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std::uint64_t contacts,
+node::AssemblyOptions simulated_node(NodeId node, std::string region, std::uint64_t contacts,
                                      directory::Bootstrap cluster) {
     node::AssemblyOptions options;
     options.resp.endpoint = fmt::format("node-{}:6379", node);
@@ -20,7 +17,7 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
                                                 .resp = options.resp.endpoint},
                                   .software = "1",
                                   .feature_level = model::kFeatureLevelKnown}};
-    if (node == base::NodeId{1}) {
+    if (node == NodeId{1}) {
         cluster.feature_level = model::kFeatureLevelKnown;
         options.enrolment.founds = std::move(cluster);
     }
@@ -28,7 +25,7 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
         options.contacts.push_back(
             {.node = {other}, .endpoint = fmt::format("node-{}:7400", other)});
     }
-    options.open_engine = [](world::World& world) -> OpenedEngine {
+    options.open_engine = [](World& world) -> OpenedEngine {
         const memory_engine::MemoryEngineOptions own{
             .directory = world::folder_of(world.reactor()) + "engine"};
         co_return CO_TRY(co_await memory_engine::MemoryEngine::open(world, own));
@@ -36,7 +33,7 @@ node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std:
     return options;
 }
 
-OpenedEngine open_engine(world::World& world, memory_engine::MemoryEngineOptions options,
+OpenedEngine open_engine(World& world, memory_engine::MemoryEngineOptions options,
                          bool folds_few_rows) {
     options.directory.insert(0, world::folder_of(world.reactor()));
     auto below = CO_TRY(co_await memory_engine::MemoryEngine::open(world, std::move(options)));

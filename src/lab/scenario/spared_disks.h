@@ -6,7 +6,7 @@
 
 namespace distkv::scenario {
 
-inline sim::Weather weather_that_spares_disks(std::uint64_t seed, time::Duration length) {
+inline sim::Weather weather_that_spares_disks(std::uint64_t seed, Duration length) {
     sim::Weather weather = sim::Weather::draw(base::Rng(seed).fork("weather"), length);
     for (const sim::Fault fault : {sim::Fault::kDiskBitFlip, sim::Fault::kDiskReadError}) {
         weather.on[static_cast<std::size_t>(fault)] = false;

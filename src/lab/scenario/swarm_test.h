@@ -1,17 +1,12 @@
 // What the tests of simulated runs have in common.
 #pragma once
 
-#include <cstdint>
 #include <cstdlib>
 #include <fstream>
-#include <functional>
 #include <iostream>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "sim/planet.h"
 #include "sim/report.h"
 
@@ -28,9 +23,8 @@ inline std::string first_violation(const sim::RunReport& report) {
 }
 
 // Cuts the links between a node and the other nodes from 1 to `servers`, for a while.
-inline void isolate(sim::Planet& planet, base::NodeId node, std::uint64_t servers,
-                    time::Duration length) {
-    for (base::NodeId other{1}; other.value <= servers; ++other.value) {
+inline void isolate(sim::Planet& planet, NodeId node, std::uint64_t servers, Duration length) {
+    for (NodeId other{1}; other.value <= servers; ++other.value) {
         if (other != node) {
             planet.fabric().cut(node, other);
             planet.fabric().cut(other, node);

@@ -9,34 +9,34 @@ __extension__ using Wide = __int128;
 
 }  // namespace
 
-time::Duration Clock::oscillator(TrueTime at) const {
+Duration Clock::oscillator(TrueTime at) const {
     const std::int64_t elapsed = at.time_since_epoch().count();
     const auto gained = static_cast<std::int64_t>(Wide{elapsed} * options_.drift_ppb / kBillion);
-    return time::Duration(elapsed + gained);
+    return Duration(elapsed + gained);
 }
 
-time::MonoTime Clock::mono(TrueTime at) const {
-    return time::MonoTime(options_.mono_at_start + oscillator(at));
+MonoTime Clock::mono(TrueTime at) const {
+    return MonoTime(options_.mono_at_start + oscillator(at));
 }
 
-time::WallTime Clock::wall(TrueTime at) const {
+WallTime Clock::wall(TrueTime at) const {
     return frozen_at_ ? *frozen_at_ : true_wall(TrueTime{}) + oscillator(at) + offset_;
 }
 
-TrueTime Clock::when_mono(time::MonoTime reading) const {
+TrueTime Clock::when_mono(MonoTime reading) const {
     const std::int64_t wanted = (reading.time_since_epoch() - options_.mono_at_start).count();
     const Wide reached = Wide{wanted} * kBillion / (kBillion + options_.drift_ppb);
     if (reached > kNever) {
-        return TrueTime(time::Duration(kNever));
+        return TrueTime(Duration(kNever));
     }
     auto guess = static_cast<std::int64_t>(reached);
-    while (oscillator(TrueTime(time::Duration(guess))).count() < wanted) {
+    while (oscillator(TrueTime(Duration(guess))).count() < wanted) {
         ++guess;  // The division above is off by a nanosecond or two at most.
     }
-    return TrueTime(time::Duration(guess));
+    return TrueTime(Duration(guess));
 }
 
-void Clock::jump(time::Duration by) {
+void Clock::jump(Duration by) {
     if (frozen_at_) {
         *frozen_at_ += by;
     } else {

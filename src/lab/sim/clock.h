@@ -3,9 +3,6 @@
 // faults change, and may freeze. A crash of the node does not stop it.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "sim/true_time.h"
 #include "time/instant.h"
 
@@ -14,22 +11,22 @@ namespace distkv::sim {
 class Clock {
 public:
     struct Options {
-        std::int64_t drift_ppb = 0;      // Parts per billion, positive is fast.
-        time::Duration offset{};         // Of the wall clock, at the beginning.
-        time::Duration mono_at_start{};  // Machines have been up for different times.
+        std::int64_t drift_ppb = 0;  // Parts per billion, positive is fast.
+        Duration offset{};           // Of the wall clock, at the beginning.
+        Duration mono_at_start{};    // Machines have been up for different times.
     };
     explicit Clock(Options options) : options_(options), offset_(options.offset) {}
 
-    [[nodiscard]] time::MonoTime mono(TrueTime at) const;
-    [[nodiscard]] time::WallTime wall(TrueTime at) const;
+    [[nodiscard]] MonoTime mono(TrueTime at) const;
+    [[nodiscard]] WallTime wall(TrueTime at) const;
 
     // The first moment at which mono() is at least `reading`.
-    [[nodiscard]] TrueTime when_mono(time::MonoTime reading) const;
+    [[nodiscard]] TrueTime when_mono(MonoTime reading) const;
 
     // How far the wall clock is ahead of the truth.
-    [[nodiscard]] time::Duration error(TrueTime at) const { return wall(at) - true_wall(at); }
+    [[nodiscard]] Duration error(TrueTime at) const { return wall(at) - true_wall(at); }
 
-    void jump(time::Duration by);
+    void jump(Duration by);
     void freeze(TrueTime at);
     void thaw(TrueTime at);  // Goes on from where it stood.
     void correct(TrueTime at);
@@ -37,11 +34,11 @@ public:
     [[nodiscard]] bool frozen() const { return frozen_at_.has_value(); }
 
 private:
-    [[nodiscard]] time::Duration oscillator(TrueTime at) const;  // Elapsed time by this clock.
+    [[nodiscard]] Duration oscillator(TrueTime at) const;  // Elapsed time by this clock.
 
     Options options_;
-    time::Duration offset_;
-    std::optional<time::WallTime> frozen_at_;
+    Duration offset_;
+    std::optional<WallTime> frozen_at_;
 };
 
 }  // namespace distkv::sim

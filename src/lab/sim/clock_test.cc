@@ -7,9 +7,7 @@
 namespace distkv::sim {
 namespace {
 
-using namespace std::chrono_literals;
-
-TrueTime after(time::Duration span) {
+TrueTime after(Duration span) {
     return TrueTime(span);
 }
 
@@ -17,9 +15,9 @@ TEST(Clock, WhenMonoIsTheFirstMomentThatShowsTheReading) {
     base::Rng rng(3);
     for (int i = 0; i < 2000; ++i) {
         const Clock clock({.drift_ppb = rng.between(-500'000, 500'000),
-                           .mono_at_start = time::Duration(rng.between(0, 1'000'000'000'000))});
-        const TrueTime at = after(time::Duration(rng.between(0, 3'600'000'000'000)));
-        const time::MonoTime reading = clock.mono(at);
+                           .mono_at_start = Duration(rng.between(0, 1'000'000'000'000))});
+        const TrueTime at = after(Duration(rng.between(0, 3'600'000'000'000)));
+        const MonoTime reading = clock.mono(at);
         const TrueTime found = clock.when_mono(reading);
         ASSERT_LE(found, at);
         ASSERT_GE(clock.mono(found), reading);
@@ -40,15 +38,15 @@ TEST(Clock, DriftOffsetAndJumps) {
 TEST(Clock, ATimerForTheEndOfTimeIsNoTrouble) {
     for (const std::int64_t drift : {-50'000, 0, 50'000}) {
         const Clock clock({.drift_ppb = drift, .mono_at_start = 5s});
-        EXPECT_GT(clock.when_mono(time::MonoTime::max()), after(std::chrono::hours(24 * 365)));
+        EXPECT_GT(clock.when_mono(MonoTime::max()), after(std::chrono::hours(24 * 365)));
     }
 }
 
 TEST(Clock, ARebootStartsTheMonotonicClockAgain) {
     Clock clock({.drift_ppb = 50'000, .offset = 3s, .mono_at_start = 1000s});
-    const time::WallTime wall = clock.wall(after(10s));
+    const WallTime wall = clock.wall(after(10s));
     clock.reboot(after(10s));
-    EXPECT_EQ(clock.mono(after(10s)), time::MonoTime{});
+    EXPECT_EQ(clock.mono(after(10s)), MonoTime{});
     EXPECT_EQ(clock.wall(after(10s)), wall);
     EXPECT_EQ(clock.when_mono(clock.mono(after(20s))), after(20s));
 }

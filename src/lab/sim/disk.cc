@@ -1,22 +1,11 @@
 #include "sim/disk.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
-
 namespace distkv::sim {
-
-using base::fail;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kUsualAccess = 20us;
-constexpr time::Duration kUsualSync = 80us;
+constexpr Duration kUsualAccess = 20us;
+constexpr Duration kUsualSync = 80us;
 
 std::string directory_of(const std::string& path) {
     const auto slash = path.rfind('/');
@@ -25,8 +14,8 @@ std::string directory_of(const std::string& path) {
 
 Result<void> check_chunk(std::size_t size) {
     if (size > base::limits::kFileChunkBytesMax) {
-        return fail(Errc::kInvalid, fmt::format("{} bytes at once; at most {} are allowed", size,
-                                                base::limits::kFileChunkBytesMax));
+        return fail(Errc::kInvalid, "{} bytes at once; at most {} are allowed", size,
+                    base::limits::kFileChunkBytesMax);
     }
     return {};
 }
@@ -355,9 +344,9 @@ private:
 
 // ---- the directory tree
 
-world::World::Sleep Disk::latency(time::Duration usual) {
+World::Sleep Disk::latency(Duration usual) {
     Stage& stage = image_.stage_;
-    time::Duration span = usual + stage.up_to(usual);
+    Duration span = usual + stage.up_to(usual);
     if (stage.strikes(Fault::kDiskSlow, stage.weather.disk_slow_ppm)) {
         span += stage.up_to(stage.weather.disk_slow_max);
     }

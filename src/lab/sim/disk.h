@@ -5,14 +5,6 @@
 // sees of it.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "sim/stage.h"
 #include "world/disk.h"
 #include "world/world.h"
@@ -21,7 +13,7 @@ namespace distkv::sim {
 
 class DiskImage {
 public:
-    explicit DiskImage(Stage& stage, base::NodeId node) : stage_(stage), node_(node) {}
+    explicit DiskImage(Stage& stage, NodeId node) : stage_(stage), node_(node) {}
 
     // The power fails: decides the fate of everything that was not synced.
     void crash();
@@ -29,7 +21,7 @@ public:
     void set_full(bool full) { full_ = full; }
 
     // No operation that begins from now on ends sooner than this.
-    void hang_for(time::Duration length) { hangs_until_ = stage_.now() + length; }
+    void hang_for(Duration length) { hangs_until_ = stage_.now() + length; }
 
     // A backup of all files at one instant. restore() takes the disk back to it; the node is down.
     using Backup = std::map<std::string, Bytes>;
@@ -42,7 +34,7 @@ public:
     // Flips one bit of one file at rest. Returns false if no file has content.
     bool flip_bit(const std::string& directory = {});  // An empty `directory` means any.
 
-    [[nodiscard]] base::NodeId node() const { return node_; }
+    [[nodiscard]] NodeId node() const { return node_; }
 
 private:
     friend class Disk;
@@ -78,7 +70,7 @@ private:
     void sync_names(const std::string& directory, std::uint64_t until);
 
     Stage& stage_;
-    base::NodeId node_;
+    NodeId node_;
     std::map<std::string, InodeRef> names_;
     std::map<std::string, InodeRef> durable_names_;
     std::vector<NameChange> unsynced_names_;  // In order, like the journal of a file system.
@@ -90,7 +82,7 @@ private:
 
 class Disk : public world::Disk {
 public:
-    Disk(DiskImage& image, world::World& world) : image_(image), world_(world) {}
+    Disk(DiskImage& image, World& world) : image_(image), world_(world) {}
 
     Task<Result<std::unique_ptr<world::File>>> open(std::string path,
                                                     world::OpenMode mode) override;
@@ -104,11 +96,11 @@ private:
     friend class SimFile;
 
     // Sleeps for as long as an operation takes, which the slow-disk fault may lengthen.
-    [[nodiscard]] world::World::Sleep latency(time::Duration usual);
+    [[nodiscard]] World::Sleep latency(Duration usual);
     void done(std::string_view what);
 
     DiskImage& image_;
-    world::World& world_;
+    World& world_;
 };
 
 }  // namespace distkv::sim

@@ -2,11 +2,6 @@
 // really is lost sometimes.
 #include "sim/disk.h"
 
-#include <functional>
-#include <map>
-#include <set>
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "sim/one_node.h"
@@ -14,14 +9,11 @@
 namespace distkv::sim {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 // Runs `program` on one node, crashes it after `crash_after` and restarts it. The program is told
 // which start it is.
 using Program = std::function<Task<void>(World& world, int start)>;
 
-void with_crash(std::uint64_t seed, time::Duration crash_after, const Program& program) {
+void with_crash(std::uint64_t seed, Duration crash_after, const Program& program) {
     int starts = 0;
     Planet planet(one_calm_node(100s, seed), [&](World& world) -> Task<void> {
         co_await program(world, ++starts);
@@ -51,28 +43,27 @@ TEST(Disk, SyncedBytesUnderSyncedNamesSurviveEveryCrash) {
         // The bytes that were durable, and those that were written, when the power failed.
         std::string promised;
         std::string written;
-        with_crash(
-            seed, 1ms + time::Duration(5us) * seed, [&](World& world, int start) -> Task<void> {
-                if (start == 1) {
-                    auto opened = co_await world.disk().open("log/1", world::OpenMode::kCreate);
-                    EXPECT_TRUE(opened.has_value());
-                    EXPECT_TRUE((co_await world.disk().sync_directory("log")).has_value());
-                    for (int i = 0;; ++i) {
-                        const std::string record = "record " + std::to_string(i) + ";";
-                        written += record;
-                        EXPECT_TRUE((co_await (*opened)->append(record)).has_value());
-                        const std::string before = written;
-                        if (i % 3 == 2) {
-                            EXPECT_TRUE((co_await (*opened)->sync()).has_value());
-                            promised = before;
-                        }
+        with_crash(seed, 1ms + Duration(5us) * seed, [&](World& world, int start) -> Task<void> {
+            if (start == 1) {
+                auto opened = co_await world.disk().open("log/1", world::OpenMode::kCreate);
+                EXPECT_TRUE(opened.has_value());
+                EXPECT_TRUE((co_await world.disk().sync_directory("log")).has_value());
+                for (int i = 0;; ++i) {
+                    const std::string record = "record " + std::to_string(i) + ";";
+                    written += record;
+                    EXPECT_TRUE((co_await (*opened)->append(record)).has_value());
+                    const std::string before = written;
+                    if (i % 3 == 2) {
+                        EXPECT_TRUE((co_await (*opened)->sync()).has_value());
+                        promised = before;
                     }
                 }
-                const auto found = co_await world.disk().read_all("log/1", 1 << 20);
-                EXPECT_TRUE(found.has_value() || promised.empty());
-                const std::string content = found.value_or("");
-                EXPECT_EQ(content.substr(0, promised.size()), promised) << "seed " << seed;
-            });
+            }
+            const auto found = co_await world.disk().read_all("log/1", 1 << 20);
+            EXPECT_TRUE(found.has_value() || promised.empty());
+            const std::string content = found.value_or("");
+            EXPECT_EQ(content.substr(0, promised.size()), promised) << "seed " << seed;
+        });
         EXPECT_FALSE(promised.empty());
     }
 }
@@ -114,23 +105,21 @@ TEST(Disk, ANameIsAtRiskUntilItsDirectoryIsSynced) {
 TEST(Disk, ReplaceIsOldOrNewAtEveryMoment) {
     std::set<std::string> seen;
     for (std::uint64_t seed = 0; seed < 300; ++seed) {
-        with_crash(
-            seed, 2ms + time::Duration(3us) * seed, [&](World& world, int start) -> Task<void> {
-                static constexpr std::string_view kOld = "old contents";
-                if (start == 1) {
-                    EXPECT_TRUE(
-                        (co_await world.disk().replace("f", std::string(kOld))).has_value());
-                    co_await world.sleep_until(time::MonoTime(world.mono_now()) + 1500us);
-                    EXPECT_TRUE(
-                        (co_await world.disk().replace("f", std::string(3000, 'n'))).has_value());
-                    co_return;
-                }
-                const auto found = co_await world.disk().read_all("f", 1 << 20);
-                const std::string content = found.value_or("none");
-                EXPECT_TRUE(content == kOld || content == std::string(3000, 'n'))
-                    << "seed " << seed << ": " << content.size() << " bytes";
-                seen.insert(content);
-            });
+        with_crash(seed, 2ms + Duration(3us) * seed, [&](World& world, int start) -> Task<void> {
+            static constexpr std::string_view kOld = "old contents";
+            if (start == 1) {
+                EXPECT_TRUE((co_await world.disk().replace("f", std::string(kOld))).has_value());
+                co_await world.sleep_until(MonoTime(world.mono_now()) + 1500us);
+                EXPECT_TRUE(
+                    (co_await world.disk().replace("f", std::string(3000, 'n'))).has_value());
+                co_return;
+            }
+            const auto found = co_await world.disk().read_all("f", 1 << 20);
+            const std::string content = found.value_or("none");
+            EXPECT_TRUE(content == kOld || content == std::string(3000, 'n'))
+                << "seed " << seed << ": " << content.size() << " bytes";
+            seen.insert(content);
+        });
     }
     EXPECT_EQ(seen.size(), 2U) << "crashes must have hit both sides of the rename";
 }

@@ -1,10 +1,5 @@
 #include "sim/event_queue.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::sim {
 
 void EventQueue::schedule(TrueTime at, Event event) {

@@ -2,11 +2,6 @@
 // moment run in the order they were scheduled, so a run depends on nothing but its inputs.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <vector>
-
 #include "sim/true_time.h"
 
 namespace distkv::sim {
@@ -17,9 +12,7 @@ public:
 
     // `at` must not lie in the past.
     void schedule(TrueTime at, Event event);
-    void schedule_in(time::Duration delay, Event event) {
-        schedule(now_ + delay, std::move(event));
-    }
+    void schedule_in(Duration delay, Event event) { schedule(now_ + delay, std::move(event)); }
 
     // Runs the next event, unless it lies after `until`. Returns false if there was none to run;
     // time then stands at `until`.

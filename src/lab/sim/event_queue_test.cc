@@ -1,13 +1,9 @@
 #include "sim/event_queue.h"
 
-#include <vector>
-
 #include <gtest/gtest.h>
 
 namespace distkv::sim {
 namespace {
-
-using namespace std::chrono_literals;
 
 TEST(EventQueue, RunsByTimeThenByOrderOfScheduling) {
     EventQueue events;

@@ -1,21 +1,15 @@
 #include "sim/exchange.h"
 
 #include <charconv>
-#include <vector>
-
-#include "base/check.h"
-#include "base/format.h"
 
 namespace distkv::sim {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr std::uint16_t kFreePortsFrom = 32768;  // As Linux does.
 constexpr std::size_t kWaitingMax = 1024;        // For accept(), as the machine's backlog.
 
 // The longest time until one side notices that the other has fallen silent.
-constexpr time::Duration kSilenceMax = 10s;
+constexpr Duration kSilenceMax = 10s;
 
 template <class T>
 bool read_whole(std::string_view digits, T& number) {
@@ -32,8 +26,8 @@ Result<Port> parse_port(std::string_view endpoint) {
     if (!endpoint.starts_with(kHost) || colon == std::string_view::npos || colon < kHost.size() ||
         !read_whole(endpoint.substr(kHost.size(), colon - kHost.size()), port.node.value) ||
         !read_whole(endpoint.substr(colon + 1), port.number)) {
-        return base::fail(Errc::kInvalid, "the address \"" + std::string(endpoint) +
-                                              "\": expected node-NUMBER:port");
+        return fail(Errc::kInvalid,
+                    "the address \"" + std::string(endpoint) + "\": expected node-NUMBER:port");
     }
     return port;
 }
@@ -49,8 +43,7 @@ Result<Port> Exchange::listen(Port at, Wake wake) {
         }
     }
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("address already in use: node-{}:{}", at.node, at.number));
+        return fail(Errc::kInvalid, "address already in use: node-{}:{}", at.node, at.number);
     }
     return at;
 }
@@ -77,23 +70,23 @@ std::optional<Exchange::End> Exchange::accept(Port at) {
     return End{.call = number, .side = 1};
 }
 
-bool Exchange::has_listener(base::NodeId node) const {
+bool Exchange::has_listener(NodeId node) const {
     const auto first = listeners_.lower_bound({.node = node, .number = 0});
     return first != listeners_.end() && first->first.node == node;
 }
 
 // ---- calling
 
-Result<Exchange::End> Exchange::connect(base::NodeId from, Port to) {
+Result<Exchange::End> Exchange::connect(NodeId from, Port to) {
     if (!fabric_.knows(from, to.node)) {
-        return base::fail(Errc::kRetry, "no node " + to_string(to.node) + " is known");
+        return fail(Errc::kRetry, "no node " + to_string(to.node) + " is known");
     }
     const std::uint64_t number = make_call(from, to);
     arrange(number);
     return End{.call = number, .side = 0};
 }
 
-std::uint64_t Exchange::make_call(base::NodeId from, Port to) {
+std::uint64_t Exchange::make_call(NodeId from, Port to) {
     const std::uint64_t number = next_call_++;
     Pipe there(stage_, fabric_, {.from = from, .to = to.node, .number = 2 * number});
     Pipe back(stage_, fabric_, {.from = to.node, .to = from, .number = 2 * number + 1});
@@ -104,7 +97,7 @@ std::uint64_t Exchange::make_call(base::NodeId from, Port to) {
     return number;
 }
 
-void Exchange::send_garbage(base::NodeId from, base::NodeId to, ByteView bytes) {
+void Exchange::send_garbage(NodeId from, NodeId to, ByteView bytes) {
     std::vector<Port> ports;
     for (const auto& [port, listening] : listeners_) {
         if (port.node == to) {
@@ -140,7 +133,7 @@ void Exchange::knock(std::uint64_t number) {
 
 Result<bool> Exchange::is_open(End end) const {
     if (at(end).sides[end.side].broken) {
-        return base::fail(Errc::kRetry, "connection timed out");
+        return fail(Errc::kRetry, "connection timed out");
     }
     return at(end).answered;
 }
@@ -167,7 +160,7 @@ Result<std::optional<Bytes>> Exchange::read(End end, std::size_t bytes_max) {
         return bytes;
     }
     if (call.sides[end.side].broken) {
-        return base::fail(Errc::kUnknown, "the connection is broken");
+        return fail(Errc::kUnknown, "the connection is broken");
     }
     return pipe.ended() ? std::optional(Bytes()) : std::nullopt;
 }
@@ -175,7 +168,7 @@ Result<std::optional<Bytes>> Exchange::read(End end, std::size_t bytes_max) {
 Result<std::size_t> Exchange::write(End end, ByteView bytes) {
     Call& call = calls_.at(end.call);
     if (call.sides[end.side].broken) {
-        return base::fail(Errc::kUnknown, "the connection is broken");
+        return fail(Errc::kUnknown, "the connection is broken");
     }
     Pipe& pipe = call.pipes[end.side];
     const std::size_t taken = std::min(bytes.size(), pipe.room());
@@ -187,7 +180,7 @@ Result<std::size_t> Exchange::write(End end, ByteView bytes) {
 Result<void> Exchange::finish(End end) {
     Call& call = calls_.at(end.call);
     if (call.sides[end.side].broken) {
-        return base::fail(Errc::kUnknown, "the connection is broken");
+        return fail(Errc::kUnknown, "the connection is broken");
     }
     call.pipes[end.side].finish();
     arrange(end.call);
@@ -291,7 +284,7 @@ void Exchange::hang_up(std::uint64_t number, std::size_t side) {
     forget_if_over(number);
 }
 
-void Exchange::node_died(base::NodeId node) {
+void Exchange::node_died(NodeId node) {
     for (auto each = listeners_.lower_bound({.node = node, .number = 0});
          each != listeners_.end() && each->first.node == node;) {
         each = listeners_.erase(each);
@@ -319,11 +312,11 @@ void Exchange::lose(std::uint64_t number, std::size_t side) {
     call.sides[side].wake = {};
     call.pipes[side].stop();
     const bool at_once = stage_.rng.chance(500'000);
-    break_side_later({number, 1 - side}, at_once ? time::Duration(0) : kSilenceMax);
+    break_side_later({number, 1 - side}, at_once ? Duration(0) : kSilenceMax);
     forget_if_over(number);
 }
 
-void Exchange::break_side_later(End end, time::Duration longest) {
+void Exchange::break_side_later(End end, Duration longest) {
     const Call& call = at(end);
     const auto& way = fabric_.link(call.sides[1 - end.side].node, call.sides[end.side].node);
     stage_.events.schedule_in(way.delay + stage_.up_to(longest), [this, end] { break_side(end); });

@@ -11,23 +11,13 @@
 // its Wake, in an event of its own: never while node code runs.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <deque>
-#include <functional>
-#include <map>
-#include <optional>
-#include <string>
-#include <utility>
-
-#include "base/result.h"
 #include "sim/pipe.h"
 #include "sim/stage.h"
 
 namespace distkv::sim {
 
 struct Port {
-    base::NodeId node;
+    NodeId node;
     std::uint16_t number = 0;
 
     auto operator<=>(const Port&) const = default;
@@ -52,7 +42,7 @@ public:
     std::optional<End> accept(Port at);
 
     // Fails with kRetry if there is no such node.
-    Result<End> connect(base::NodeId from, Port to);
+    Result<End> connect(NodeId from, Port to);
 
     // The holder of an end registers its Wake with hold(), and finally calls close().
     void hold(End end, Wake wake);
@@ -69,18 +59,18 @@ public:
     [[nodiscard]] std::string peer(End end) const;
 
     // The process or its machine is gone. The other sides find out sooner or later.
-    void node_died(base::NodeId node);
+    void node_died(NodeId node);
 
     // send_garbage() connects and sends nonsense. It requires has_listener(to).
-    [[nodiscard]] bool has_listener(base::NodeId node) const;
-    void send_garbage(base::NodeId from, base::NodeId to, ByteView bytes);
+    [[nodiscard]] bool has_listener(NodeId node) const;
+    void send_garbage(NodeId from, NodeId to, ByteView bytes);
 
     // For tests: calls that are not over.
     [[nodiscard]] std::size_t calls() const { return calls_.size(); }
 
 private:
     struct Side {
-        base::NodeId node;
+        NodeId node;
         Wake wake;
         bool gone = false;
         bool broken = false;
@@ -97,7 +87,7 @@ private:
         std::deque<std::uint64_t> waiting;  // Calls that have not been accepted yet.
     };
 
-    std::uint64_t make_call(base::NodeId from, Port to);
+    std::uint64_t make_call(NodeId from, Port to);
     Call* find(std::uint64_t number);
     const Call& at(End end) const { return calls_.at(end.call); }
     void arrange(std::uint64_t number);
@@ -106,7 +96,7 @@ private:
     void hang_up(std::uint64_t number, std::size_t side);
     void lose(std::uint64_t number, std::size_t side);
     void break_side(End end);
-    void break_side_later(End end, time::Duration longest);
+    void break_side_later(End end, Duration longest);
     void wake(End end);
     void forget_if_over(std::uint64_t number);
 

@@ -1,20 +1,12 @@
 #include "sim/fabric.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
-
 namespace distkv::sim {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr time::Duration kOfferAgainAfter = 1ms;
-constexpr time::Duration kDuplicateLaterBy = 3s;
-constexpr time::Duration kHeldBackBy = 1s;
-constexpr time::Duration kQueueAtMost = 3s;  // A slow link drops what would wait for longer.
+constexpr Duration kOfferAgainAfter = 1ms;
+constexpr Duration kDuplicateLaterBy = 3s;
+constexpr Duration kHeldBackBy = 1s;
+constexpr Duration kQueueAtMost = 3s;  // A slow link drops what would wait for longer.
 
 std::uint64_t place(const world::Address& from, const world::Address& to) {
     return from.node.value << 40U | from.reactor.value << 32U | to.node.value << 8U |
@@ -23,29 +15,27 @@ std::uint64_t place(const world::Address& from, const world::Address& to) {
 
 }  // namespace
 
-void Fabric::set_link(base::NodeId from, base::NodeId to, LinkShape shape) {
+void Fabric::set_link(NodeId from, NodeId to, LinkShape shape) {
     links_[{from, to}].shape = shape;
 }
 
-const LinkShape& Fabric::link(base::NodeId from, base::NodeId to) const {
+const LinkShape& Fabric::link(NodeId from, NodeId to) const {
     return links_.at({from, to}).shape;
 }
 
 Result<void> Fabric::send(world::Address from, world::Address to, Bytes payload) {
     const auto found = links_.find({from.node, to.node});
     if (found == links_.end()) {
-        return base::fail(Errc::kInvalid, "no node " + to_string(to.node) + " is known");
+        return fail(Errc::kInvalid, "no node " + to_string(to.node) + " is known");
     }
     if (payload.size() > base::limits::kFrameBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
-                                      base::limits::kFrameBytesMax));
+        return fail(Errc::kInvalid, "a frame of {} bytes; at most {} are allowed", payload.size(),
+                    base::limits::kFrameBytesMax);
     }
     // However small an outbox is, one frame has room in an empty one.
     const std::size_t backlog = backlog_bytes(from.node, to.node);
     if (backlog > 0 && backlog + payload.size() > stage_.weather.outbox_bytes_max) {
-        return base::fail(Errc::kRetry,
-                          "the outbox towards node " + to_string(to.node) + " is full");
+        return fail(Errc::kRetry, "the outbox towards node " + to_string(to.node) + " is full");
     }
     stage_.trace.add(stage_.now(), TraceKind::kSend, from.node, place(from, to), payload);
     if (tap) {
@@ -70,7 +60,7 @@ Result<void> Fabric::send(world::Address from, world::Address to, Bytes payload)
 
 TrueTime Fabric::arrival_of(Link& link, std::size_t bytes) {
     const auto transmission =
-        time::Duration(static_cast<std::int64_t>(bytes * std::nano::den / link.bytes_per_second()));
+        Duration(static_cast<std::int64_t>(bytes * std::nano::den / link.bytes_per_second()));
     link.busy_until = std::max(link.busy_until, stage_.now()) + transmission;
     TrueTime arrival = link.busy_until + link.shape.delay + stage_.up_to(link.shape.jitter_max);
     if (stage_.strikes(Fault::kNetJitter, stage_.weather.jitter_ppm)) {
@@ -88,7 +78,7 @@ TrueTime Fabric::arrival_of(Link& link, std::size_t bytes) {
     return arrival;
 }
 
-std::size_t Fabric::backlog_bytes(base::NodeId from, base::NodeId to) {
+std::size_t Fabric::backlog_bytes(NodeId from, NodeId to) {
     const auto found = links_.find({from, to});
     if (found == links_.end() || found->second.busy_until <= stage_.now()) {
         return 0;
@@ -119,7 +109,7 @@ void Fabric::arrive(world::Address to, world::Frame frame) {
     }
     stage_.trace.add(stage_.now(), TraceKind::kDeliver, to.node, place(frame.from, to),
                      frame.payload);
-    const base::NodeId from = frame.from.node;
+    const NodeId from = frame.from.node;
     const auto ahead = held_up_.find({from, to});
     if (ahead != held_up_.end()) {
         ahead->second.push_back(std::move(frame));
@@ -129,7 +119,7 @@ void Fabric::arrive(world::Address to, world::Frame frame) {
     }
 }
 
-void Fabric::offer_again(base::NodeId from, world::Address to) {
+void Fabric::offer_again(NodeId from, world::Address to) {
     std::deque<world::Frame>& frames = held_up_.at({from, to});
     const auto receiver = receivers_.find(to);
     if (receiver == receivers_.end() || is_cut(from, to.node)) {
@@ -145,18 +135,18 @@ void Fabric::offer_again(base::NodeId from, world::Address to) {
     }
 }
 
-void Fabric::mend(base::NodeId from, base::NodeId to) {
+void Fabric::mend(NodeId from, NodeId to) {
     const auto found = cuts_.find({from, to});
     if (found != cuts_.end() && --found->second == 0) {
         cuts_.erase(found);
     }
 }
 
-bool Fabric::is_cut(base::NodeId from, base::NodeId to) const {
+bool Fabric::is_cut(NodeId from, NodeId to) const {
     return cuts_.contains({from, to});
 }
 
-void Fabric::slow_down(base::NodeId from, base::NodeId to, std::uint64_t divisor) {
+void Fabric::slow_down(NodeId from, NodeId to, std::uint64_t divisor) {
     CHECK(divisor > 0);
     links_.at({from, to}).slowdown = divisor;
 }

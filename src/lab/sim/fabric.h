@@ -3,23 +3,14 @@
 // connection does.
 #pragma once
 
-#include <algorithm>
-#include <deque>
-#include <functional>
-#include <map>
-#include <set>
-#include <utility>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "sim/stage.h"
 #include "world/network.h"
 
 namespace distkv::sim {
 
 struct LinkShape {
-    time::Duration delay{};       // One way.
-    time::Duration jitter_max{};  // Applies to every frame, whatever the weather.
+    Duration delay{};       // One way.
+    Duration jitter_max{};  // Applies to every frame, whatever the weather.
     std::uint64_t bytes_per_second = 125'000'000;
 };
 
@@ -31,8 +22,8 @@ public:
 
     explicit Fabric(Stage& stage) : stage_(stage) {}
 
-    void set_link(base::NodeId from, base::NodeId to, LinkShape shape);
-    [[nodiscard]] const LinkShape& link(base::NodeId from, base::NodeId to) const;
+    void set_link(NodeId from, NodeId to, LinkShape shape);
+    [[nodiscard]] const LinkShape& link(NodeId from, NodeId to) const;
 
     // A node that is down has no receiver; frames to it vanish.
     void attach(world::Address at, Deliver deliver) {
@@ -47,31 +38,29 @@ public:
     }
 
     Result<void> send(world::Address from, world::Address to, Bytes payload);
-    [[nodiscard]] std::size_t backlog_bytes(base::NodeId from, base::NodeId to);
+    [[nodiscard]] std::size_t backlog_bytes(NodeId from, NodeId to);
 
     // Cuts are counted, so that overlapping ones end one by one.
-    void cut(base::NodeId from, base::NodeId to) { ++cuts_[{from, to}]; }
-    void mend(base::NodeId from, base::NodeId to);
-    [[nodiscard]] bool is_cut(base::NodeId from, base::NodeId to) const;
+    void cut(NodeId from, NodeId to) { ++cuts_[{from, to}]; }
+    void mend(NodeId from, NodeId to);
+    [[nodiscard]] bool is_cut(NodeId from, NodeId to) const;
 
     // Divides the link's bandwidth by `divisor`, until called again with 1.
-    void slow_down(base::NodeId from, base::NodeId to, std::uint64_t divisor);
+    void slow_down(NodeId from, NodeId to, std::uint64_t divisor);
 
     // For streams (see pipe.h). For frames, send() takes all this into account.
-    [[nodiscard]] bool knows(base::NodeId from, base::NodeId to) const {
-        return links_.contains({from, to});
-    }
-    [[nodiscard]] std::uint64_t bytes_per_second(base::NodeId from, base::NodeId to) const {
+    [[nodiscard]] bool knows(NodeId from, NodeId to) const { return links_.contains({from, to}); }
+    [[nodiscard]] std::uint64_t bytes_per_second(NodeId from, NodeId to) const {
         return links_.at({from, to}).bytes_per_second();
     }
 
     void mend_everything();
 
     // If set, it sees each frame that is sent, also one that is then lost.
-    std::function<void(base::NodeId from, base::NodeId to, ByteView payload)> tap;
+    std::function<void(NodeId from, NodeId to, ByteView payload)> tap;
 
 private:
-    using Pair = std::pair<base::NodeId, base::NodeId>;
+    using Pair = std::pair<NodeId, NodeId>;
 
     struct Link {
         LinkShape shape;
@@ -89,7 +78,7 @@ private:
     void launch(TrueTime at, world::Address to, world::Frame frame);
     void launch_copy(TrueTime at, world::Address to, world::Frame frame);
     void arrive(world::Address to, world::Frame frame);
-    void offer_again(base::NodeId from, world::Address to);
+    void offer_again(NodeId from, world::Address to);
 
     Stage& stage_;
     std::map<Pair, Link> links_;
@@ -97,7 +86,7 @@ private:
     std::map<world::Address, Deliver> receivers_;
     std::map<world::Address, std::uint64_t> starts_;  // How often each receiver has started.
     // Arrived, and not yet taken by a receiver without room.
-    std::map<std::pair<base::NodeId, world::Address>, std::deque<world::Frame>> held_up_;
+    std::map<std::pair<NodeId, world::Address>, std::deque<world::Frame>> held_up_;
 };
 
 }  // namespace distkv::sim

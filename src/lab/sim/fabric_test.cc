@@ -1,14 +1,9 @@
 #include "sim/fabric.h"
 
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 namespace distkv::sim {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr world::Address kA{{1}, {0}};
 constexpr world::Address kB{{2}, {0}};
@@ -39,7 +34,7 @@ protected:
     void send(std::string payload) {
         ASSERT_TRUE(fabric.send(kA, kB, std::move(payload)).has_value());
     }
-    void run(time::Duration span = 100s) {
+    void run(Duration span = 100s) {
         const TrueTime until = stage.now() + span;
         while (stage.events.run_next(until)) {
         }

@@ -2,10 +2,7 @@
 // counted where it takes effect, so that a swarm can prove that each kind fired.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::sim {
 

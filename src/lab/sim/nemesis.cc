@@ -1,12 +1,7 @@
 #include "sim/nemesis.h"
 
-#include <utility>
-
 namespace distkv::sim {
 namespace {
-
-using namespace std::chrono_literals;
-using time::Duration;
 
 constexpr Duration kWriteTakes = 200us;
 // Down to a few hundred, or a few tens of bytes a second.
@@ -61,8 +56,8 @@ void Nemesis::make_trouble() {
 // ---- the network
 
 void Nemesis::cut_one_way(Node& victim) {
-    const base::NodeId from = victim.id();
-    const base::NodeId to = any_node().id();
+    const NodeId from = victim.id();
+    const NodeId to = any_node().id();
     if (from == to) {
         return;
     }
@@ -73,14 +68,14 @@ void Nemesis::cut_one_way(Node& victim) {
 
 // A group around the victim, of any size, loses the rest.
 void Nemesis::cut_both_ways(Node& victim) {
-    std::set<base::NodeId> group{victim.id()};
+    std::set<NodeId> group{victim.id()};
     for (const auto& node : nodes_) {
         if (stage_.rng.chance(400'000)) {
             group.insert(node->id());
         }
     }
-    std::vector<std::pair<base::NodeId, base::NodeId>> cuts;
-    for (const base::NodeId inside : group) {
+    std::vector<std::pair<NodeId, NodeId>> cuts;
+    for (const NodeId inside : group) {
         for (const auto& node : nodes_) {
             if (!group.contains(node->id())) {
                 cuts.emplace_back(inside, node->id());
@@ -103,8 +98,8 @@ void Nemesis::cut_both_ways(Node& victim) {
 }
 
 void Nemesis::slow_link(Node& victim) {
-    const base::NodeId from = victim.id();
-    const base::NodeId to = any_node().id();
+    const NodeId from = victim.id();
+    const NodeId to = any_node().id();
     if (from == to) {
         return;
     }
@@ -127,8 +122,7 @@ void Nemesis::send_garbage(Node& victim) {
         exchange_.send_garbage(any_node().id(), victim.id(), bytes);
         return;
     }
-    const base::NodeId from =
-        stage_.rng.chance(500'000) ? any_node().id() : base::NodeId{stage_.rng.next()};
+    const NodeId from = stage_.rng.chance(500'000) ? any_node().id() : NodeId{stage_.rng.next()};
     fabric_.inject({from, {0}}, {victim.id(), {0}}, std::move(bytes));
 }
 

@@ -3,11 +3,6 @@
 // down, except, in some runs, a minority that stays broken for ever.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <set>
-#include <vector>
-
 #include "sim/exchange.h"
 #include "sim/fabric.h"
 #include "sim/node.h"
@@ -26,7 +21,7 @@ public:
     [[nodiscard]] bool healed() const { return healed_; }
 
     // Nodes that were left broken at the healing: dead, cut off, or with a wrong clock.
-    [[nodiscard]] const std::set<base::NodeId>& broken_for_ever() const { return broken_; }
+    [[nodiscard]] const std::set<NodeId>& broken_for_ever() const { return broken_; }
 
 private:
     using Trouble = void (Nemesis::*)(Node& victim);
@@ -54,11 +49,11 @@ private:
 
     void note(Fault fault, const Node& victim);
     [[nodiscard]] Node& any_node();
-    [[nodiscard]] time::Duration a_while();
-    [[nodiscard]] time::Duration a_jump();
+    [[nodiscard]] Duration a_while();
+    [[nodiscard]] Duration a_jump();
 
     // Runs unless the healing came first.
-    void later(time::Duration delay, std::function<void()> action);
+    void later(Duration delay, std::function<void()> action);
     void start_again_later(Node& node);
 
     Stage& stage_;
@@ -66,7 +61,7 @@ private:
     Exchange& exchange_;
     Nodes& nodes_;
     std::vector<Trouble> possible_;
-    std::set<base::NodeId> broken_;
+    std::set<NodeId> broken_;
     bool healed_ = false;
 };
 

@@ -1,16 +1,11 @@
 #include "sim/node.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "sim/reactor.h"
 
 namespace distkv::sim {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr time::Duration kStopGrace = 5s;
+constexpr Duration kStopGrace = 5s;
 
 }  // namespace
 
@@ -49,7 +44,7 @@ void Node::crash() {
     clock_.reboot(stage_.now());
 }
 
-void Node::stall(base::ReactorId reactor, time::Duration length) {
+void Node::stall(base::ReactorId reactor, Duration length) {
     if (reactor.value < reactors_.size()) {
         reactors_[reactor.value]->stall(length);
     }

@@ -8,12 +8,6 @@
 //        crash(), kill()
 #pragma once
 
-#include <cstddef>
-#include <functional>
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "geo/geography.h"
 #include "sim/clock.h"
 #include "sim/disk.h"
@@ -25,14 +19,14 @@
 namespace distkv::sim {
 
 // What a node runs, once per reactor.
-using Program = std::function<Task<void>(world::World& world)>;
+using Program = std::function<Task<void>(World& world)>;
 
 class Reactor;
 
 class Node {
 public:
     struct Options {
-        base::NodeId id;
+        NodeId id;
         std::string name;
         geo::Coordinates place;
         std::size_t reactors = 1;
@@ -46,7 +40,7 @@ public:
     void start();
     // Call it while the node is down.
     void set_reactors(std::size_t count) { options_.reactors = count; }
-    void stall(base::ReactorId reactor, time::Duration length);
+    void stall(base::ReactorId reactor, Duration length);
     void crash();  // The power fails. Nothing survives but what the disk had made durable.
     void kill();   // The program dies; what it wrote stays, synced or not.
     void pause();
@@ -57,7 +51,7 @@ public:
     [[nodiscard]] bool paused() const { return paused_; }
     [[nodiscard]] bool stopping() const { return stopping_; }
     [[nodiscard]] const Options& options() const { return options_; }
-    [[nodiscard]] base::NodeId id() const { return options_.id; }
+    [[nodiscard]] NodeId id() const { return options_.id; }
     [[nodiscard]] Clock& clock() { return clock_; }
     [[nodiscard]] const Clock& clock() const { return clock_; }
     [[nodiscard]] DiskImage& disk() { return disk_; }

@@ -2,9 +2,7 @@
 
 namespace distkv::sim {
 
-using namespace std::chrono_literals;
-
-PlanetOptions one_calm_node(time::Duration length, std::uint64_t seed) {
+PlanetOptions one_calm_node(Duration length, std::uint64_t seed) {
     return {.seed = seed,
             .sites = {{"here", {}}},
             .length = length,
@@ -14,7 +12,7 @@ PlanetOptions one_calm_node(time::Duration length, std::uint64_t seed) {
 
 bool run_on_one_node(const Program& program) {
     bool ended = false;
-    Planet planet(one_calm_node(1h), [&](world::World& world) -> Task<void> {
+    Planet planet(one_calm_node(1h), [&](World& world) -> Task<void> {
         co_await program(world);
         ended = true;
         co_await world.sleep_for(2h);  // If the program returned, it would be started again.

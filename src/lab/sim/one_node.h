@@ -5,7 +5,7 @@
 
 namespace distkv::sim {
 
-PlanetOptions one_calm_node(time::Duration length, std::uint64_t seed = 1);
+PlanetOptions one_calm_node(Duration length, std::uint64_t seed = 1);
 
 // Runs `program` there, once. Returns false if it has not ended after an hour.
 [[nodiscard]] bool run_on_one_node(const Program& program);

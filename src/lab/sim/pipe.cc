@@ -1,16 +1,7 @@
 #include "sim/pipe.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::sim {
 namespace {
-
-using namespace std::chrono_literals;
-using time::Duration;
 
 // The window between writer and reader: from small up to what Linux gives a busy connection.
 constexpr std::size_t kWindowMin = std::size_t{16} << 10;
@@ -193,7 +184,7 @@ void Pipe::land(const Segment& segment, News& news) {
 }
 
 // Returns false if the link is cut, and moves `at` to a retry a little later.
-bool Pipe::passes(base::NodeId from, base::NodeId to, TrueTime& at, Deadline& gives_up_at) {
+bool Pipe::passes(NodeId from, NodeId to, TrueTime& at, Deadline& gives_up_at) {
     if (!fabric_.is_cut(from, to)) {
         gives_up_at.reset();
         return true;

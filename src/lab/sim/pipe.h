@@ -12,11 +12,6 @@
 // A pipe does nothing by itself: its owner calls step() at the time that due() returns.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <optional>
-
-#include "base/bytes.h"
 #include "sim/fabric.h"
 #include "sim/stage.h"
 
@@ -25,8 +20,8 @@ namespace distkv::sim {
 class Pipe {
 public:
     struct Way {
-        base::NodeId from;
-        base::NodeId to;
+        NodeId from;
+        NodeId to;
         std::uint64_t number;  // Identifies the pipe in the trace.
     };
     Pipe(Stage& stage, Fabric& fabric, Way way);
@@ -81,7 +76,7 @@ private:
     void send(Kind kind, Bytes bytes = {});
     TrueTime arrival_of(std::size_t bytes);
     void land(const Segment& segment, News& news);
-    bool passes(base::NodeId from, base::NodeId to, TrueTime& at, Deadline& gives_up_at);
+    bool passes(NodeId from, NodeId to, TrueTime& at, Deadline& gives_up_at);
 
     Stage& stage_;
     Fabric& fabric_;

@@ -1,15 +1,9 @@
 #include "sim/planet.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "geo/geography.h"
 
 namespace distkv::sim {
 namespace {
-
-using namespace std::chrono_literals;
-using time::Duration;
 
 constexpr Duration kOwnMachineDelay = 5us;
 constexpr Duration kSameSiteDelay = 100us;
@@ -56,7 +50,7 @@ void Planet::place_nodes(const Program& program) {
     }
 }
 
-Clock::Options Planet::draw_clock(base::NodeId node, base::Rng& rng) {
+Clock::Options Planet::draw_clock(NodeId node, base::Rng& rng) {
     const std::int64_t healthy = options_.clock_error_max.count();
     Clock::Options clock{.offset = Duration(rng.between(-healthy, healthy)),
                          .mono_at_start = Duration(rng.between(0, kUptimeMax.count()))};
@@ -117,7 +111,7 @@ void Planet::run(const std::function<bool()>& stop) {
     }
 }
 
-Node& Planet::node(base::NodeId id) {
+Node& Planet::node(NodeId id) {
     CHECK(id.value >= 1 && id.value <= nodes_.size());
     return *nodes_[id.value - 1];
 }

@@ -5,14 +5,6 @@
 //     planet.run();
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "sim/exchange.h"
 #include "sim/fabric.h"
 #include "sim/nemesis.h"
@@ -30,7 +22,7 @@ struct Site {
 struct PlanetOptions {
     std::uint64_t seed = 0;
     std::vector<Site> sites;
-    time::Duration length{};
+    Duration length{};
 
     // The healing comes after this share of the run, in percent.
     unsigned heal_percent = 60;
@@ -41,14 +33,14 @@ struct PlanetOptions {
     std::vector<std::size_t> reactors = {};  // Overrides that for the first nodes.
 
     // How wrong a healthy clock may be at the beginning.
-    time::Duration clock_error_max{};
+    Duration clock_error_max{};
 
     // The clocks of these nodes stay right, whatever the weather. If there are any, the clocks of
     // the other nodes may also go wrong while their node is down.
-    std::set<base::NodeId> good_clocks{};
+    std::set<NodeId> good_clocks{};
 
     // The weather begins only after this time.
-    time::Duration calm_for{};
+    Duration calm_for{};
 };
 
 class Planet {
@@ -65,7 +57,7 @@ public:
     [[nodiscard]] Fabric& fabric() { return fabric_; }
     [[nodiscard]] const Exchange& exchange() const { return exchange_; }
     [[nodiscard]] const Nemesis& nemesis() const { return nemesis_; }
-    [[nodiscard]] Node& node(base::NodeId id);
+    [[nodiscard]] Node& node(NodeId id);
     [[nodiscard]] const std::vector<std::unique_ptr<Node>>& nodes() const { return nodes_; }
     [[nodiscard]] TrueTime heals_at() const;
     [[nodiscard]] TrueTime ends_at() const { return TrueTime(options_.length); }
@@ -80,7 +72,7 @@ public:
 private:
     void place_nodes(const Program& program);
     void connect();
-    [[nodiscard]] Clock::Options draw_clock(base::NodeId node, base::Rng& rng);
+    [[nodiscard]] Clock::Options draw_clock(NodeId node, base::Rng& rng);
 
     PlanetOptions options_;
     Stage stage_;

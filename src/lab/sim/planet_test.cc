@@ -1,12 +1,6 @@
 // Tests the planet as its programs see it: nodes, reactors, restarts and determinism.
 #include "sim/planet.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "sim/reactor.h"
@@ -16,10 +10,7 @@
 namespace distkv::sim {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
-PlanetOptions two_sites(time::Duration length) {
+PlanetOptions two_sites(Duration length) {
     return {.seed = 5,
             .sites = {{"virginia", {38.9, -77.4}}, {"tokyo", {35.6, 139.7}}},
             .length = length,
@@ -34,11 +25,11 @@ Task<void> until_asked_to_stop(World& world) {
 }
 
 TEST(Planet, AFrameTakesAtLeastTheTimeOfLight) {
-    std::vector<time::Duration> taken;
+    std::vector<Duration> taken;
     Planet planet(two_sites(2s), [&](World& world) -> Task<void> {
-        if (world.reactor() == base::ReactorId{0} && world.node() == base::NodeId{1}) {
+        if (world.reactor() == base::ReactorId{0} && world.node() == NodeId{1}) {
             EXPECT_TRUE(world.network().send({{2}, {1}}, "ping").has_value());
-            const time::MonoTime sent = world.mono_now();
+            const MonoTime sent = world.mono_now();
             const world::Frame reply = co_await world.network().receive();
             EXPECT_EQ(reply.payload, "ping pong");
             taken.push_back(world.mono_now() - sent);
@@ -76,7 +67,7 @@ TEST(Planet, MessagesBetweenReactorsKeepTheirOrderWhenSomeAreLate) {
     options.weather->reactor_delay_ppm = 300'000;
     std::vector<int> arrived;
     Planet planet(options, [&](World& world) -> Task<void> {
-        if (world.node() == base::NodeId{1} && world.reactor() == base::ReactorId{0}) {
+        if (world.node() == NodeId{1} && world.reactor() == base::ReactorId{0}) {
             for (int n = 0; n < 50; ++n) {
                 EXPECT_TRUE(world.reactors().post({1}, [&, n](World&) { arrived.push_back(n); }));
             }
@@ -92,14 +83,14 @@ TEST(Planet, MessagesBetweenReactorsKeepTheirOrderWhenSomeAreLate) {
 TEST(Planet, WhatIsDueWhileAReactorIsBusyHappensInOnePass) {
     PlanetOptions options = two_sites(1s);
     options.weather->pass_max = 10ms;
-    std::vector<time::MonoTime> woken;
-    const auto sleep = [&woken](World& world, time::Duration span) -> Task<void> {
+    std::vector<MonoTime> woken;
+    const auto sleep = [&woken](World& world, Duration span) -> Task<void> {
         co_await world.sleep_for(span);
         woken.push_back(world.mono_now());
     };
     Planet planet(options, [&](World& world) -> Task<void> {
         world::Scope sleepers(world.scheduler());
-        if (world.node() == base::NodeId{1} && world.reactor() == base::ReactorId{0}) {
+        if (world.node() == NodeId{1} && world.reactor() == base::ReactorId{0}) {
             for (int n = 1; n <= 100; ++n) {
                 sleepers.spawn("sleep", sleep(world, n * 1ms));
             }
@@ -133,8 +124,8 @@ TEST(Planet, ACancelledCallLeavesNothingBehind) {
 }
 
 TEST(Planet, CrashesStopsAndPausesShowAsTheyShould) {
-    std::map<base::NodeId, int> starts;
-    std::map<base::NodeId, int> polite_ends;
+    std::map<NodeId, int> starts;
+    std::map<NodeId, int> polite_ends;
     int ticks = 0;
     PlanetOptions options = two_sites(20s);
     options.reactors_per_node = 1;
@@ -143,7 +134,7 @@ TEST(Planet, CrashesStopsAndPausesShowAsTheyShould) {
         ++starts[world.node()];
         while (!world.stopping()) {
             co_await world.sleep_for(100ms);
-            ticks += world.node() == base::NodeId{1} ? 1 : 0;
+            ticks += world.node() == NodeId{1} ? 1 : 0;
         }
         ++polite_ends[world.node()];
     });
@@ -163,9 +154,9 @@ TEST(Planet, CrashesStopsAndPausesShowAsTheyShould) {
         });
     });
     planet.run();
-    EXPECT_EQ(starts[base::NodeId{1}], 1);
-    EXPECT_EQ(starts[base::NodeId{2}], 3) << "the healing starts what is down";
-    EXPECT_EQ(polite_ends[base::NodeId{2}], 1);
+    EXPECT_EQ(starts[NodeId{1}], 1);
+    EXPECT_EQ(starts[NodeId{2}], 3) << "the healing starts what is down";
+    EXPECT_EQ(polite_ends[NodeId{2}], 1);
     EXPECT_GE(ticks, 170);
     EXPECT_LE(ticks, 182);
 }
@@ -200,11 +191,11 @@ TEST(Planet, RoomTowardsAStrangerIsNotWaitedFor) {
 }
 
 TEST(Planet, AMachineThatLostPowerCountsItsTimeAnew) {
-    std::vector<time::MonoTime> started;
+    std::vector<MonoTime> started;
     PlanetOptions options = two_sites(20s);
     options.reactors_per_node = 1;
     Planet planet(options, [&](World& world) -> Task<void> {
-        if (world.node() == base::NodeId{2}) {
+        if (world.node() == NodeId{2}) {
             started.push_back(world.mono_now());
         }
         co_await until_asked_to_stop(world);
@@ -234,9 +225,9 @@ std::uint64_t trace_of(const Chatter& chatter, std::optional<Weather> weather = 
     options.weather = std::move(weather);
     options.reactors_per_node.reset();
     Planet planet(options, [&](World& world) -> Task<void> {
-        const base::NodeId other{3 - world.node().value};
+        const NodeId other{3 - world.node().value};
         for (;;) {
-            co_await world.sleep_for(time::Duration(world.rng().between(1'000'000, 200'000'000)));
+            co_await world.sleep_for(Duration(world.rng().between(1'000'000, 200'000'000)));
             std::string payload(1 + world.rng().below(100), 'x');
             if (++message == chatter.spoil_message) {
                 payload[0] ^= 1;

@@ -1,27 +1,21 @@
 #include "sim/reactor.h"
 
 #include <cstdio>
-#include <string>
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
 #include "sim/node.h"
 
 namespace distkv::sim {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr time::Duration kReactorHop = 2us;       // Between two reactors, at best.
-constexpr time::Duration kReactorHopSlow = 50ms;  // With the fault.
-constexpr time::Duration kBlockingTakes = 100us;
-constexpr time::Duration kPassTakes = 1us;  // A timer that is due at once still lets time pass.
-constexpr time::Duration kRoomCheckedEvery = 1ms;
+constexpr Duration kReactorHop = 2us;       // Between two reactors, at best.
+constexpr Duration kReactorHopSlow = 50ms;  // With the fault.
+constexpr Duration kBlockingTakes = 100us;
+constexpr Duration kPassTakes = 1us;  // A timer that is due at once still lets time pass.
+constexpr Duration kRoomCheckedEvery = 1ms;
 constexpr std::uint64_t kStepsPerPassMax = 1'000'000;
 
 // Logs into the diary of the run, if there is one. What matters to checkers is in the trace.
-base::Log log_of(const Stage& stage, base::NodeId node) {
+base::Log log_of(const Stage& stage, NodeId node) {
     if (!stage.diary) {
         return {base::LogLevel::kOff, {}};
     }
@@ -34,8 +28,8 @@ base::Log log_of(const Stage& stage, base::NodeId node) {
             }};
 }
 
-world::World::Parts parts_of(const Stage& stage, base::NodeId node, std::size_t index,
-                             std::size_t count, std::uint64_t seed) {
+World::Parts parts_of(const Stage& stage, NodeId node, std::size_t index, std::size_t count,
+                      std::uint64_t seed) {
     return {.node = node,
             .seed = base::Rng(seed).fork("reactor" + std::to_string(index)).next(),
             .log = log_of(stage, node),
@@ -48,7 +42,7 @@ world::World::Parts parts_of(const Stage& stage, base::NodeId node, std::size_t 
 
 // ---- network
 
-SimNetwork::SimNetwork(Stage& stage, Fabric& fabric, world::World& world, world::Address self)
+SimNetwork::SimNetwork(Stage& stage, Fabric& fabric, World& world, world::Address self)
     : Network(world.scheduler()), stage_(stage), fabric_(fabric), world_(world), self_(self) {}
 
 // Simulated nodes can reach each other without this, unless peers_are_strangers is set.
@@ -60,7 +54,7 @@ Result<void> SimNetwork::introduce(world::Address peer, std::string endpoint) {
 
 Result<void> SimNetwork::send(world::Address to, Bytes payload) {
     if (stage_.peers_are_strangers && to.node != self_.node && !introduced_.contains(to.node)) {
-        return base::fail(Errc::kRetry, "the address of " + to_string(to) + " is not known yet");
+        return fail(Errc::kRetry, "the address of " + to_string(to) + " is not known yet");
     }
     if (to.node == self_.node && to != self_) {
         return send_within(world_, to.reactor, std::move(payload));
@@ -123,11 +117,11 @@ Reactor* Reactor::Ref::find() const {
     return node.starts_ == start && node.up() ? node.reactors_[index].get() : nullptr;
 }
 
-time::MonoTime Reactor::mono_now() {
+MonoTime Reactor::mono_now() {
     return node_.clock_.mono(stage_.now());
 }
 
-time::WallTime Reactor::wall_now() {
+WallTime Reactor::wall_now() {
     return node_.clock_.wall(stage_.now());
 }
 
@@ -150,7 +144,7 @@ void Reactor::run() {
         wake_at(busy_until_);
         return;
     }
-    if (stage_.weather.pass_max > time::Duration::zero()) {
+    if (stage_.weather.pass_max > Duration::zero()) {
         busy_until_ = stage_.now() + stage_.up_to(stage_.weather.pass_max);
     }
     stage_.trace.add(stage_.now(), TraceKind::kWake, node_.id(), index_);

@@ -3,13 +3,6 @@
 // In some weather it is busy for a while after each pass, so that requests meet in the next one.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <deque>
-#include <memory>
-#include <optional>
-#include <set>
-
 #include "sim/disk.h"
 #include "sim/fabric.h"
 #include "sim/stage.h"
@@ -22,7 +15,7 @@ class Node;
 
 class SimNetwork : public world::Network {
 public:
-    SimNetwork(Stage& stage, Fabric& fabric, world::World& world, world::Address self);
+    SimNetwork(Stage& stage, Fabric& fabric, World& world, world::Address self);
 
     Result<void> introduce(world::Address peer, std::string endpoint) override;
     Result<void> send(world::Address to, Bytes payload) override;
@@ -34,18 +27,18 @@ public:
 private:
     Stage& stage_;
     Fabric& fabric_;
-    world::World& world_;
+    World& world_;
     world::Address self_;
-    std::set<base::NodeId> introduced_;
+    std::set<NodeId> introduced_;
 };
 
-class Reactor : public world::World, private world::Reactors {
+class Reactor : public World, private world::Reactors {
 public:
     Reactor(Node& node, std::size_t index, std::uint64_t seed);
     ~Reactor() override;
 
-    [[nodiscard]] time::MonoTime mono_now() override;
-    [[nodiscard]] time::WallTime wall_now() override;
+    [[nodiscard]] MonoTime mono_now() override;
+    [[nodiscard]] WallTime wall_now() override;
     [[nodiscard]] world::Network& network() override { return network_; }
     [[nodiscard]] world::Streams& streams() override { return streams_; }
     [[nodiscard]] world::Disk& disk() override { return disk_; }
@@ -57,9 +50,7 @@ public:
     // Runs everything that is ready; called at the end of every event that touched this reactor.
     void run();
     // Runs nothing for that long, while the other reactors go on.
-    void stall(time::Duration length) {
-        busy_until_ = std::max(busy_until_, stage_.now() + length);
-    }
+    void stall(Duration length) { busy_until_ = std::max(busy_until_, stage_.now() + length); }
 
 private:
     // world::Reactors

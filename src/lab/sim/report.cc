@@ -2,8 +2,6 @@
 
 #include <xxhash.h>
 
-#include <algorithm>
-
 namespace distkv::sim {
 
 void SwarmReport::add(const RunReport& run) {

@@ -1,11 +1,6 @@
 // What a run, and a swarm of runs, has shown.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <vector>
-
 #include "sim/faults.h"
 #include "time/instant.h"
 #include "world/marks.h"
@@ -22,7 +17,7 @@ struct RunReport {
     std::uint64_t seed = 0;
     std::uint64_t trace_hash = 0;
     std::uint64_t events = 0;
-    time::Duration length{};
+    Duration length{};
     Operations operations;
     FaultCounts faults{};
     world::MarkCounts marks{};
@@ -48,7 +43,7 @@ public:
     [[nodiscard]] const std::map<std::string, std::uint64_t>& figures() const { return figures_; }
     [[nodiscard]] std::uint64_t events() const { return events_; }
     [[nodiscard]] std::uint64_t violations() const { return violations_; }
-    [[nodiscard]] time::Duration simulated() const { return simulated_; }
+    [[nodiscard]] Duration simulated() const { return simulated_; }
 
     // One number for the whole list of seeds and their hashes.
     [[nodiscard]] std::uint64_t hash() const;
@@ -68,7 +63,7 @@ private:
     std::map<std::string, std::uint64_t> figures_;
     std::uint64_t events_ = 0;
     std::uint64_t violations_ = 0;
-    time::Duration simulated_{};
+    Duration simulated_{};
 };
 
 }  // namespace distkv::sim

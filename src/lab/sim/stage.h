@@ -1,9 +1,6 @@
 // What all parts of one simulated run share.
 #pragma once
 
-#include <cstdint>
-#include <set>
-
 #include "base/rng.h"
 #include "sim/event_queue.h"
 #include "sim/faults.h"
@@ -23,14 +20,14 @@ struct Stage {
     world::MarkCounts marks{};  // Summed over the worlds that have ended.
     base::Rng rng;
     Weather weather = Weather::calm();
-    bool peers_are_strangers = false;    // Peers must be introduced first, as with sockets.
-    std::set<base::NodeId> good_clocks;  // Their walls never err.
-    world::Address ran_last;             // The reactor that ran last; a checker may reset it.
+    bool peers_are_strangers = false;  // Peers must be introduced first, as with sockets.
+    std::set<NodeId> good_clocks;      // Their walls never err.
+    world::Address ran_last;           // The reactor that ran last; a checker may reset it.
     Lines diary;  // Receives the nodes' log lines with their time; may be empty.
 
     [[nodiscard]] TrueTime now() const { return events.now(); }
 
-    [[nodiscard]] bool may_err(base::NodeId node) const { return !good_clocks.contains(node); }
+    [[nodiscard]] bool may_err(NodeId node) const { return !good_clocks.contains(node); }
 
     // Whether any wall clock was wrong at some time.
     [[nodiscard]] bool walls_erred() const {
@@ -53,8 +50,8 @@ struct Stage {
         return true;
     }
 
-    [[nodiscard]] time::Duration up_to(time::Duration longest) {
-        return time::Duration(rng.between(0, longest.count()));
+    [[nodiscard]] Duration up_to(Duration longest) {
+        return Duration(rng.between(0, longest.count()));
     }
 };
 

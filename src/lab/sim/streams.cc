@@ -1,8 +1,5 @@
 #include "sim/streams.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "world/dealer.h"
 #include "world/exclusive.h"
 #include "world/signal.h"
@@ -132,7 +129,7 @@ private:
 Task<Result<std::unique_ptr<world::Listener>>> SimStreams::listen(std::string endpoint) {
     const Port at = CO_TRY(parse_port(endpoint));
     if (at.node != world_.node()) {
-        co_return base::fail(Errc::kInvalid, endpoint + " is another machine");
+        co_return fail(Errc::kInvalid, endpoint + " is another machine");
     }
     auto listener = std::make_unique<SimListener>(*this, at);
     CO_TRY(listener->listen());

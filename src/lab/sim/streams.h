@@ -1,10 +1,6 @@
 // Connections as the programs of one simulated reactor see them; exchange.h carries them.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <string>
-
 #include "sim/exchange.h"
 #include "world/stream.h"
 #include "world/world.h"
@@ -14,7 +10,7 @@ namespace distkv::sim {
 class SimStreams final : public world::Streams {
 public:
     // `run` runs what is ready on the reactor.
-    SimStreams(Exchange& exchange, world::World& world, std::function<void()> run)
+    SimStreams(Exchange& exchange, World& world, std::function<void()> run)
         : exchange_(exchange), world_(world), run_(std::move(run)) {}
 
     Task<Result<std::unique_ptr<world::Listener>>> listen(std::string endpoint) override;
@@ -25,7 +21,7 @@ private:
     friend class SimListener;
 
     Exchange& exchange_;
-    world::World& world_;
+    World& world_;
     std::function<void()> run_;
 };
 

@@ -1,12 +1,8 @@
 // Tests simulated connections: the promises of every world, and the effects of faults.
 #include "sim/streams.h"
 
-#include <functional>
-#include <string>
-
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "sim/planet.h"
 #include "world/deadline.h"
 #include "world/stream_conformance_test.h"
@@ -15,10 +11,8 @@ namespace distkv::sim {
 namespace {
 
 using world::Stream;
-using world::World;
 using world::conformance::Meeting;
 using world::conformance::StreamCase;
-using namespace std::chrono_literals;
 
 Task<void> for_ever(World& world) {
     for (;;) {
@@ -26,7 +20,7 @@ Task<void> for_ever(World& world) {
     }
 }
 
-PlanetOptions sites(std::uint64_t seed, std::size_t count, time::Duration length) {
+PlanetOptions sites(std::uint64_t seed, std::size_t count, Duration length) {
     PlanetOptions options{
         .seed = seed, .length = length, .weather = Weather::calm(), .reactors_per_node = 1};
     for (std::size_t i = 0; i < count; ++i) {
@@ -45,7 +39,7 @@ TEST_P(StreamConformance, BetweenTwoNodes) {
         options.sites[1].place = {0.001, 0};  // Near, so that much can be sent in little time.
         Meeting meeting;
         Planet planet(options, [&](World& world) -> Task<void> {
-            if (world.node() == base::NodeId{1}) {
+            if (world.node() == NodeId{1}) {
                 co_await world::conformance::serve(world, GetParam(), "node-1", meeting);
             } else {
                 co_await world::conformance::call(world, GetParam(), "node-1", meeting);
@@ -109,7 +103,7 @@ public:
         : planet(std::move(options),
                  [this, called = std::move(called),
                   caller = std::move(caller)](World& world) -> Task<void> {
-                     if (world.node() == base::NodeId{1}) {
+                     if (world.node() == NodeId{1}) {
                          const auto listener = co_await world.streams().listen("node-1:7001");
                          const auto stream = co_await (*listener)->accept();
                          co_await called(world, **stream);
@@ -136,7 +130,7 @@ Task<void> nothing(World& world, Stream& /*stream*/) {
 struct Reading {
     Bytes bytes;
     bool ended = false;
-    std::optional<base::Error> error;
+    std::optional<Error> error;
     std::optional<TrueTime> last_at;  // When the last bytes came.
     std::optional<TrueTime> over_at;
 
@@ -173,7 +167,7 @@ TEST(SimStreams, ConnectingTakesARoundTripAndBytesTakeOneWay) {
             sent_at = two.planet.stage().now();
             EXPECT_TRUE(co_await stream.write("x"));
         });
-    const time::Duration delay = two.planet.fabric().link({1}, {2}).delay;
+    const Duration delay = two.planet.fabric().link({1}, {2}).delay;
     two.planet.run();
     ASSERT_TRUE(connected_at && arrived_at && sent_at);
     EXPECT_GE(connected_at->time_since_epoch(), 2 * delay);
@@ -250,7 +244,7 @@ TEST(SimStreams, ConnectingOverACutTakesUntilItHeals) {
 TEST(SimStreams, NobodyThereIsRetry) {
     std::vector<Errc> codes;
     Planet planet(sites(1, 2, 100s), [&](World& world) -> Task<void> {
-        if (world.node() == base::NodeId{2}) {
+        if (world.node() == NodeId{2}) {
             co_await world.sleep_for(1s);  // Node 1 is down by then.
             for (const char* there : {"node-1:7001", "node-2:7001", "node-77:7001"}) {
                 codes.push_back((co_await world.streams().connect(there)).error().code);
@@ -290,7 +284,7 @@ TEST(SimStreams, ANodeThatStartsAgainListensAgain) {
     std::vector<std::string> answers;
     int starts = 0;
     Planet planet(sites(1, 2, 60s), [&](World& world) -> Task<void> {
-        if (world.node() == base::NodeId{1}) {
+        if (world.node() == NodeId{1}) {
             const std::string start = std::to_string(++starts);
             const auto listener = co_await world.streams().listen("node-1:7001");
             EXPECT_TRUE(listener.has_value());
@@ -323,7 +317,7 @@ TEST(SimStreams, ACallToAnEarlierLifeIsNotTakenByTheNext) {
     int accepted = 0;
     int failed = 0;
     Planet planet(sites(1, 2, 120s), [&](World& world) -> Task<void> {
-        if (world.node() == base::NodeId{1}) {
+        if (world.node() == NodeId{1}) {
             const auto listener = co_await world.streams().listen("node-1:7001");
             for (;;) {
                 const auto stream = co_await (*listener)->accept();
@@ -363,7 +357,7 @@ TEST(SimStreams, APauseDelays) {
 }
 
 // Returns how long 20 messages take in this weather.
-time::Duration time_of_talk(const Weather& weather, std::uint64_t divisor = 1) {
+Duration time_of_talk(const Weather& weather, std::uint64_t divisor = 1) {
     std::optional<TrueTime> over_at;
     PlanetOptions options = sites(1, 2, 1000s);
     options.weather = weather;
@@ -393,7 +387,7 @@ time::Duration time_of_talk(const Weather& weather, std::uint64_t divisor = 1) {
 }
 
 TEST(SimStreams, LossJitterAndSlowLinksTakeTime) {
-    const time::Duration calm = time_of_talk(Weather::calm());
+    const Duration calm = time_of_talk(Weather::calm());
     EXPECT_LT(calm, 5s);
     Weather weather = Weather::calm();
     weather.loss_ppm = 500'000;

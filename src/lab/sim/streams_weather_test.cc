@@ -1,6 +1,4 @@
 // Connections in all weathers: many nodes call each other while everything goes wrong.
-#include <memory>
-#include <string>
 
 #include <gtest/gtest.h>
 
@@ -11,8 +9,6 @@ namespace distkv::sim {
 namespace {
 
 using world::Stream;
-using world::World;
-using namespace std::chrono_literals;
 
 struct Load {
     std::uint64_t seed;
@@ -84,7 +80,7 @@ Task<Result<void>> talk(World& world, Load load, Outcome& outcome) {
         }
         CO_TRY(co_await stream->write(std::move(line)));
         static_cast<void>(CO_TRY(co_await stream->read(10'000)));
-        co_await world.sleep_for(time::Duration(world.rng().between(0, 100'000'000)));
+        co_await world.sleep_for(Duration(world.rng().between(0, 100'000'000)));
     }
     co_return Result<void>();
 }

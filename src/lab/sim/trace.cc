@@ -6,8 +6,7 @@
 
 namespace distkv::sim {
 
-void Trace::add(TrueTime at, TraceKind kind, base::NodeId node, std::uint64_t detail,
-                ByteView payload) {
+void Trace::add(TrueTime at, TraceKind kind, NodeId node, std::uint64_t detail, ByteView payload) {
     const std::uint64_t content = XXH3_64bits(payload.data(), payload.size());
     const std::uint64_t words[] = {hash_,
                                    static_cast<std::uint64_t>(at.time_since_epoch().count()),

@@ -2,13 +2,6 @@
 // Two runs of a seed must have the same; one changed byte anywhere gives another.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <string>
-#include <string_view>
-
-#include "base/bytes.h"
-#include "base/id.h"
 #include "sim/true_time.h"
 
 namespace distkv::sim {
@@ -33,8 +26,7 @@ using Lines = std::function<void(std::string_view line)>;
 
 class Trace {
 public:
-    void add(TrueTime at, TraceKind kind, base::NodeId node, std::uint64_t detail,
-             ByteView payload = {});
+    void add(TrueTime at, TraceKind kind, NodeId node, std::uint64_t detail, ByteView payload = {});
 
     [[nodiscard]] std::uint64_t hash() const { return hash_; }
 

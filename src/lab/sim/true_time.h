@@ -2,19 +2,17 @@
 // every clock of a node is a distortion of it.
 #pragma once
 
-#include <chrono>
-
 #include "time/instant.h"
 
 namespace distkv::sim {
 
 struct TrueTag {};
-using TrueTime = std::chrono::time_point<TrueTag, time::Duration>;
+using TrueTime = std::chrono::time_point<TrueTag, Duration>;
 
 // What a perfect wall clock shows: every planet is made on 2026-01-01 at 00:00 UTC.
-constexpr time::WallTime true_wall(TrueTime at) {
+constexpr WallTime true_wall(TrueTime at) {
     constexpr std::chrono::seconds kMade{1'767'225'600};
-    return time::WallTime(kMade + at.time_since_epoch());
+    return WallTime(kMade + at.time_since_epoch());
 }
 
 }  // namespace distkv::sim

@@ -1,14 +1,7 @@
 #include "sim/weather.h"
 
-#include <algorithm>
-
-#include "base/limits.h"
-
 namespace distkv::sim {
 namespace {
-
-using time::Duration;
-using namespace std::chrono_literals;
 
 constexpr Duration kHoldUpMin = 10ms;
 

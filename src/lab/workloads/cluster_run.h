@@ -1,12 +1,6 @@
 // The options of one simulated run of whole nodes.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "node/assembly.h"
 #include "sim/planet.h"
 
@@ -53,7 +47,7 @@ struct ClusterRun {
     // More clients play an application of examples/: one of kExamples.
     std::string example = {};
     std::size_t reactors = 1;  // Each server has from one to that many.
-    time::Duration length = std::chrono::seconds(120);
+    Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
     std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.
     std::function<void(const node::Running&)> watch = {};   // Called after each event of a node.

@@ -1,13 +1,6 @@
 #include "workloads/layout.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/format.h"
-
 namespace distkv::workloads {
-
-using base::NodeId;
 
 std::string http_endpoint_of(NodeId node) {
     return fmt::format("node-{}:8009", node);

@@ -1,23 +1,18 @@
 #include "workloads/testbed.h"
 
-#include <algorithm>
-
 #include "directory/branch.h"
 
 namespace distkv::workloads {
-
-using base::NodeId;
-using namespace std::chrono_literals;
 
 void Testbed::violate(const std::vector<std::string>& all) {
     report.violations.insert(report.violations.end(), all.begin(), all.end());
 }
 
-time::Duration Testbed::time_until(time::Duration moment) const {
-    return std::max<time::Duration>(0ns, moment - now());
+Duration Testbed::time_until(Duration moment) const {
+    return std::max<Duration>(0ns, moment - now());
 }
 
-void Testbed::after(time::Duration delay, std::function<void()> event) {
+void Testbed::after(Duration delay, std::function<void()> event) {
     planet.stage().events.schedule_in(delay, std::move(event));
 }
 
@@ -54,7 +49,7 @@ void Testbed::bury(NodeId node) {
     }
 }
 
-void Testbed::restart(NodeId node, time::Duration downtime) {
+void Testbed::restart(NodeId node, Duration downtime) {
     sim::Node& machine = planet.node(node);
     if (machine.up()) {
         machine.crash();
@@ -66,7 +61,7 @@ void Testbed::restart(NodeId node, time::Duration downtime) {
     });
 }
 
-void Testbed::cut_off(const std::set<NodeId>& victims, time::Duration length, Spared spared) {
+void Testbed::cut_off(const std::set<NodeId>& victims, Duration length, Spared spared) {
     for (const NodeId from : joined) {
         for (const NodeId to : joined) {
             if (victims.contains(from) != victims.contains(to) &&
@@ -78,13 +73,12 @@ void Testbed::cut_off(const std::set<NodeId>& victims, time::Duration length, Sp
     }
 }
 
-time::Duration Testbed::in_turn(const std::set<NodeId>& nodes,
-                                const std::function<void(NodeId)>& act) {
+Duration Testbed::in_turn(const std::set<NodeId>& nodes, const std::function<void(NodeId)>& act) {
     // With short gaps several nodes are dead before the first counts as silent. Long gaps are
     // longer than that takes.
-    const time::Duration gap_max = losses_rng.below(2) == 0 ? 1s : 6s;
+    const Duration gap_max = losses_rng.below(2) == 0 ? 1s : 6s;
     std::vector<NodeId> left(nodes.begin(), nodes.end());
-    for (time::Duration at{};; at += up_to(losses_rng, gap_max)) {
+    for (Duration at{};; at += up_to(losses_rng, gap_max)) {
         std::swap(left[losses_rng.below(left.size())], left.back());
         after(at, [act, node = left.back()] { act(node); });
         left.pop_back();
@@ -104,7 +98,7 @@ void Testbed::log_disaster(const std::set<NodeId>& nodes, std::string_view what)
     }
 }
 
-Task<bool> submit(node::Running& running, directory::Command command, time::Duration timeout) {
+Task<bool> submit(node::Running& running, directory::Command command, Duration timeout) {
     const auto answer = co_await running.directory.submit(
         std::move(command), time::Budget::starting(running.world.mono_now(), timeout));
     co_return answer.has_value() && answer->changed;

@@ -2,43 +2,35 @@
 // Workloads do not know each other.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
-#include "base/format.h"
 #include "workloads/layout.h"
 
 namespace distkv::workloads {
 
-inline constexpr model::KeyspaceId kDefaultKeyspace{1};
+inline constexpr KeyspaceId kDefaultKeyspace{1};
 
 // What one workload tells the others. Only the workload named in front of a field writes it.
 struct Facts {
     // clocks: a node has compared its clock only with wrong ones.
     bool clocks_misled = false;
     // clocks: all clocks were set forward by this much, to skip the wait for wrong stamps.
-    time::Duration time_skipped{};
+    Duration time_skipped{};
     // clocks: the last moment at which a node lagged after a lone start (decision 61), and the most
     // that one was behind the true time or its wall.
-    time::Duration lagged_until{};
-    time::Duration lag_max{};
+    Duration lagged_until{};
+    Duration lag_max{};
     // failovers: those of the default keyspace, oldest first.
     std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers;
     // failovers: when the first one of any keyspace began that has admitted a loss.
-    time::Duration first_loss_at = time::Duration::max();
+    Duration first_loss_at = Duration::max();
     // healing: the replicas of a silent node are made again within seconds.
     bool heals = false;
     // replacement: the node on which one replica is corrupted; 0: none.
-    base::NodeId corrupted;
-    std::set<base::GroupId> corrupted_groups;  // At most one for each of its reactors.
+    NodeId corrupted;
+    std::set<GroupId> corrupted_groups;  // At most one for each of its reactors.
     // replacement, or region_loss in a run with disasters: the spares may join after this time.
-    time::Duration spares_join_at = time::Duration::max();
+    Duration spares_join_at = Duration::max();
     // old_disks: no other disaster strikes before this time.
-    time::Duration disasters_begin_at{};
+    Duration disasters_begin_at{};
     // old_disks: a node has gone back to a backup.
     bool disk_was_restored = false;
     // disasters: the policy that the operator wants.
@@ -52,13 +44,13 @@ struct Watchers {
     using List = std::vector<std::function<void(Arguments...)>>;
 
     // After each event, for the reactor that ran. No other can have changed.
-    List<node::Running&> event;  // Only for first reactors.
-    List<node::Running&, base::GroupId, const partition::Record&> replica;      // Each it has.
-    List<node::Running&, base::GroupId, const partition::Record&> home_leader;  // Each it leads.
+    List<node::Running&> event;                                       // Only for first reactors.
+    List<node::Running&, GroupId, const partition::Record&> replica;  // Each it has.
+    List<node::Running&, GroupId, const partition::Record&> home_leader;  // Each it leads.
 
     List<const node::Running&> stop;  // Also at a crash, and at the end of the run.
-    List<base::NodeId, const base::Error&> failure;
-    List<base::NodeId> disk_restored;
+    List<NodeId, const Error&> failure;
+    List<NodeId> disk_restored;
 };
 
 class Testbed {
@@ -74,9 +66,9 @@ public:
     const Layout layout;
     sim::Planet& planet;
     // Only the harness writes these three.
-    std::map<base::NodeId, node::Running*> up;  // The first reactor of each node.
+    std::map<NodeId, node::Running*> up;  // The first reactor of each node.
     std::map<world::Address, node::Running*> reactors;
-    std::set<base::NodeId> joined;
+    std::set<NodeId> joined;
     Facts facts;
     Watchers on;
     sim::RunReport report;
@@ -91,19 +83,17 @@ public:
     std::uint64_t& counter(const std::string& name) { return report.figures[name]; }
 
     // Times are true times since the run began.
-    [[nodiscard]] time::Duration now() const { return planet.stage().now().time_since_epoch(); }
-    [[nodiscard]] time::Duration time_until(time::Duration moment) const;
-    void after(time::Duration delay, std::function<void()> event);
+    [[nodiscard]] Duration now() const { return planet.stage().now().time_since_epoch(); }
+    [[nodiscard]] Duration time_until(Duration moment) const;
+    void after(Duration delay, std::function<void()> event);
     // Clients begin no write in the last seconds of a run.
-    [[nodiscard]] time::Duration quiet_from() const {
-        return run.length - std::chrono::seconds(15);
-    }
+    [[nodiscard]] Duration quiet_from() const { return run.length - std::chrono::seconds(15); }
     [[nodiscard]] bool is_quiet() const { return now() > quiet_from(); }
 
     // Returns null while no node runs.
     [[nodiscard]] const directory::State* newest_directory() const;
     // Returns the nodes that are gone for good.
-    [[nodiscard]] const std::set<base::NodeId>& dead() const { return dead_; }
+    [[nodiscard]] const std::set<NodeId>& dead() const { return dead_; }
     [[nodiscard]] bool may_spares_join() const { return now() > facts.spares_join_at; }
     // Returns whether a disaster has destroyed the branch.
     [[nodiscard]] bool is_lost(const directory::Branch& branch) const;
@@ -115,31 +105,30 @@ public:
     [[nodiscard]] bool knew_the_time() const;
 
     // Kills the node for good. If its machine restarts, it runs nothing.
-    void bury(base::NodeId node);
+    void bury(NodeId node);
     // Counts a node as dead although it runs, such as one whose disk hangs for good.
-    void write_off(base::NodeId node) { dead_.insert(node); }
+    void write_off(NodeId node) { dead_.insert(node); }
     // Crashes the node, and starts it again after `downtime`.
-    void restart(base::NodeId node, time::Duration downtime);
+    void restart(NodeId node, Duration downtime);
     // Cuts the links between the victims and the other servers. Clients still reach both sides.
     struct Spared {
         bool sending;
         bool receiving;
     };
-    void cut_off(const std::set<base::NodeId>& victims, time::Duration length, Spared spared = {});
+    void cut_off(const std::set<NodeId>& victims, Duration length, Spared spared = {});
     // Calls `act` for each node, in any order and with gaps. Returns the time until the last call.
-    time::Duration in_turn(const std::set<base::NodeId>& nodes,
-                           const std::function<void(base::NodeId)>& act);
-    void log_disaster(const std::set<base::NodeId>& nodes, std::string_view what) const;
+    Duration in_turn(const std::set<NodeId>& nodes, const std::function<void(NodeId)>& act);
+    void log_disaster(const std::set<NodeId>& nodes, std::string_view what) const;
 
 private:
-    std::set<base::NodeId> dead_;
+    std::set<NodeId> dead_;
 };
 
-inline time::Duration up_to(base::Rng& rng, time::Duration longest) {
-    return time::Duration(rng.between(0, longest.count()));
+inline Duration up_to(base::Rng& rng, Duration longest) {
+    return Duration(rng.between(0, longest.count()));
 }
 
 // Submits a command to the directory, as an operator would. Returns whether it changed anything.
-Task<bool> submit(node::Running& running, directory::Command command, time::Duration timeout);
+Task<bool> submit(node::Running& running, directory::Command command, Duration timeout);
 
 }  // namespace distkv::workloads

@@ -6,9 +6,6 @@
 // its members stay.
 #pragma once
 
-#include <memory>
-#include <vector>
-
 #include "workloads/testbed.h"
 #include "world/scope.h"
 
@@ -22,12 +19,12 @@ public:
     Workload& operator=(const Workload&) = delete;
 
     // May change the options of a node, before each of its starts.
-    virtual void configure(base::NodeId /*node*/, node::AssemblyOptions& /*options*/) {}
+    virtual void configure(NodeId /*node*/, node::AssemblyOptions& /*options*/) {}
 
     // These spawn the tasks of a machine, at each of its starts. A server has joined by then.
     virtual void start_on_server(world::Scope& /*tasks*/, node::Running& /*running*/) {}
     virtual void start_on_reactor(world::Scope& /*tasks*/, node::Running& /*running*/) {}
-    virtual void start_on_client(world::Scope& /*tasks*/, world::World& /*world*/) {}
+    virtual void start_on_client(world::Scope& /*tasks*/, World& /*world*/) {}
 
     // Runs at the end, unless a violation has stopped the run early.
     virtual void check() {}
@@ -37,7 +34,7 @@ public:
 
     // Spawns tasks on a client's machine once all checks have passed. The other clients are gone
     // then, and the cluster runs on until these tasks have ended. Only mixed runs get this far.
-    virtual void start_afterwards(world::Scope& /*tasks*/, world::World& /*world*/) {}
+    virtual void start_afterwards(world::Scope& /*tasks*/, World& /*world*/) {}
 
 protected:
     Testbed& bed_;

@@ -1,13 +1,8 @@
 #include "node/access/audit_file.h"
 
-#include <deque>
-#include <map>
-#include <utility>
-
 #include "access/users.h"
 #include "admin/api/audit.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "world/scope.h"
 #include "world/signal.h"
 
@@ -20,7 +15,7 @@ constexpr std::uint64_t kAuditFileBytesMax = std::uint64_t{16} << 20;
 constexpr std::size_t kUnwrittenBytesMax = std::size_t{1} << 20;
 // For each user and kind of entry. One user needs three weeks to fill the shared file.
 constexpr std::size_t kAuditShareBytes = std::size_t{256} << 10;
-constexpr time::Duration kAuditShareLasts = std::chrono::hours(24);
+constexpr Duration kAuditShareLasts = std::chrono::hours(24);
 constexpr std::uint64_t kOwnAuditFileBytesMax = std::uint64_t{4} << 20;
 
 // A user's name may contain slashes and dots.
@@ -37,7 +32,7 @@ std::string own_audit_file(const service::AuditEntry& entry) {
 // Passes entries on to the receiver. They wait here while it is slow or restarts.
 class AuditForwarder {
 public:
-    AuditForwarder(world::World& world, service::AuditLog& log, AuditReceiver receiver)
+    AuditForwarder(World& world, service::AuditLog& log, AuditReceiver receiver)
         : world_(world), log_(log), receiver_(std::move(receiver)) {}
 
     void add(const service::AuditEntry& entry, std::uint64_t left_out) {
@@ -79,16 +74,15 @@ private:
 
     // A socket may queue only ten datagrams, so the first pauses are short.
     Task<void> send_all() {
-        using namespace std::chrono_literals;
-        constexpr time::Duration kPauseMax = 1s;
-        for (time::Duration pause{}; !unsent_.empty();) {
+        constexpr Duration kPauseMax = 1s;
+        for (Duration pause{}; !unsent_.empty();) {
             co_await world_.sleep_for(pause);
             if (const Result<void> sent = receiver_.send(unsent_.front())) {
                 bytes_ -= unsent_.front().size();
                 unsent_.pop_front();
                 pause = {};
             } else if (pause < kPauseMax) {
-                pause = std::min<time::Duration>((2 * pause) + 1ms, kPauseMax);
+                pause = std::min<Duration>((2 * pause) + 1ms, kPauseMax);
                 if (pause == kPauseMax) {
                     world_.log().warn("audit_not_forwarded", {{"why", sent.error()}});
                 }
@@ -96,7 +90,7 @@ private:
         }
     }
 
-    world::World& world_;
+    World& world_;
     service::AuditLog& log_;
     AuditReceiver receiver_;
     std::deque<Bytes> unsent_;
@@ -107,7 +101,7 @@ private:
 
 // Collects lines for as long as it lives.
 struct AuditLines {
-    AuditLines(world::World& its_world, service::AuditLog& its_log, AuditForwarder& its_forwarder)
+    AuditLines(World& its_world, service::AuditLog& its_log, AuditForwarder& its_forwarder)
         : world(its_world), log(its_log), forwarder(its_forwarder) {
         log.keep = std::bind_front(&AuditLines::add, this);
     }
@@ -143,12 +137,12 @@ struct AuditLines {
     }
 
     struct Share {
-        time::MonoTime ends = time::MonoTime::min();
+        MonoTime ends = MonoTime::min();
         std::size_t bytes = 0;
         std::uint64_t missing = 0;
     };
 
-    world::World& world;
+    World& world;
     service::AuditLog& log;
     AuditForwarder& forwarder;
     std::map<std::string, Share> shares;     // By own_audit_file().
@@ -173,8 +167,7 @@ Task<Result<void>> append_audit_lines(world::Disk& disk, std::string name, Bytes
 
 }  // namespace
 
-Task<void> write_audit_file(world::World& world, service::AuditLog& log, AuditReceiver receiver) {
-    using namespace std::chrono_literals;
+Task<void> write_audit_file(World& world, service::AuditLog& log, AuditReceiver receiver) {
     AuditForwarder forwarder(world, log, std::move(receiver));
     AuditLines lines(world, log, forwarder);
     for (;;) {

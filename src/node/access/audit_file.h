@@ -18,7 +18,6 @@ struct AuditReceiver {
     std::function<Result<void>(ByteView datagram)> send = nullptr;
 };
 
-Task<void> write_audit_file(world::World& world, service::AuditLog& log,
-                            AuditReceiver receiver = {});
+Task<void> write_audit_file(World& world, service::AuditLog& log, AuditReceiver receiver = {});
 
 }  // namespace distkv::node

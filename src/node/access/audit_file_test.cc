@@ -1,7 +1,5 @@
 #include "node/access/audit_file.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
 #include "sim/one_node.h"
@@ -11,10 +9,9 @@ namespace distkv::node {
 namespace {
 
 using service::AuditEntry;
-using namespace std::chrono_literals;
 
 TEST(AuditFile, AFloodPushesOutOnlyTheEntriesOfItsOwnUser) {
-    EXPECT_TRUE(sim::run_on_one_node([](world::World& world) -> Task<void> {
+    EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
         service::AuditLog log(world);
         world::Scope writing(world.scheduler());
         writing.spawn("audit_file", write_audit_file(world, log));

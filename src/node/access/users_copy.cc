@@ -11,8 +11,8 @@ using service::KnownUsers;
 namespace {
 
 constexpr const char* kUsersFile = "users";
-constexpr time::Duration kSaveUsersAgainAfter = std::chrono::seconds(5);
-constexpr time::Duration kAskForUsersEvery = std::chrono::milliseconds(500);
+constexpr Duration kSaveUsersAgainAfter = std::chrono::seconds(5);
+constexpr Duration kAskForUsersEvery = std::chrono::milliseconds(500);
 
 // The file has the CRC32C of these fields, and then the fields.
 constexpr auto kKnownUsersFields = [](auto& f, auto& known) {
@@ -34,7 +34,7 @@ constexpr auto kUsersFrameFields = [](auto& f, auto& frame) {
 };
 
 // The next question makes up for a frame that is lost.
-void send_users(world::World& world, world::Address to, const UsersFrame& frame) {
+void send_users(World& world, world::Address to, const UsersFrame& frame) {
     static_cast<void>(world.network().send(to, base::to_bytes(frame, kUsersFrameFields)));
 }
 
@@ -46,18 +46,18 @@ Bytes encode_users(const KnownUsers& known) {
     return std::move(out).take();
 }
 
-Task<Result<KnownUsers>> read_users(world::World& world) {
+Task<Result<KnownUsers>> read_users(World& world) {
     const Bytes file =
         CO_TRY(co_await world.disk().read_all(kUsersFile, 2 * model::kSharedBytesMax));
     base::Decoder in(file);
     const auto checksum = CO_TRY(in.fixed<std::uint32_t>());
     if (checksum != base::crc32c(in.rest())) {
-        co_return base::fail(Errc::kCorrupt, "the checksum does not match");
+        co_return fail(Errc::kCorrupt, "the checksum does not match");
     }
     co_return base::from_bytes<KnownUsers>(in.rest(), kUsersFile, kKnownUsersFields);
 }
 
-void take_users(base::NodeId node, const directory::State& state, service::Users& users) {
+void take_users(NodeId node, const directory::State& state, service::Users& users) {
     // The log before this node's own entry may have users that are long gone.
     if (!users.is_known() && state.find(node) != nullptr) {
         users.adopt(state.cluster().id, state.contents().settings);
@@ -72,7 +72,7 @@ Task<Result<void>> until_changed(control::DirectoryCopy& copy) {
 
 }  // namespace
 
-Task<void> load_users(world::World& world, service::Users& users) {
+Task<void> load_users(World& world, service::Users& users) {
     const Result<KnownUsers> known = co_await read_users(world);
     if (known) {
         users.adopt(known->cluster, known->settings);
@@ -84,14 +84,14 @@ Task<void> load_users(world::World& world, service::Users& users) {
     }
 }
 
-Task<void> follow_users(base::NodeId node, control::DirectoryCopy& copy, service::Users& users) {
+Task<void> follow_users(NodeId node, control::DirectoryCopy& copy, service::Users& users) {
     for (;;) {
         take_users(node, copy.state(), users);
         co_await copy.changed();
     }
 }
 
-Task<void> save_users(world::World& world, control::DirectoryCopy& copy, service::Users& users) {
+Task<void> save_users(World& world, control::DirectoryCopy& copy, service::Users& users) {
     KnownUsers saved = users.known();
     for (;;) {
         take_users(world.node(), copy.state(), users);
@@ -112,7 +112,7 @@ Task<void> save_users(world::World& world, control::DirectoryCopy& copy, service
     }
 }
 
-void serve_users(world::World& world, world::Switchboard& switchboard, service::Users& users) {
+void serve_users(World& world, world::Switchboard& switchboard, service::Users& users) {
     switchboard.connect(world::FrameFormat::kUsers, [&world, &users](const world::Frame& frame) {
         const auto theirs = base::from_bytes<UsersFrame>(frame.payload, "users", kUsersFrameFields);
         const KnownUsers& ours = users.known();
@@ -128,8 +128,7 @@ void serve_users(world::World& world, world::Switchboard& switchboard, service::
     });
 }
 
-Task<void> ask_for_users(world::World& world, const control::Probes& probes,
-                         const service::Users& users) {
+Task<void> ask_for_users(World& world, const control::Probes& probes, const service::Users& users) {
     for (;; co_await world.sleep_for(kAskForUsersEvery)) {
         const control::Conditions own = probes.conditions_of(world.node());
         if (!own.has(control::Condition::kDiskLow) && !own.has(control::Condition::kDiskHangs)) {
@@ -138,7 +137,7 @@ Task<void> ask_for_users(world::World& world, const control::Probes& probes,
         const KnownUsers& ours = users.known();
         const UsersFrame question{.is_question = true,
                                   .known = {ours.cluster, {.version = ours.settings.version}}};
-        for (const base::NodeId node : probes.watched()) {
+        for (const NodeId node : probes.watched()) {
             send_users(world, world::control_address(node), question);
         }
     }

@@ -13,18 +13,17 @@
 namespace distkv::node {
 
 // Without a sound file, the node refuses logins until follow_users() finds it in the directory.
-Task<void> load_users(world::World& world, service::Users& users);
+Task<void> load_users(World& world, service::Users& users);
 
 // Applies each change of the directory to the users, and so to their open connections.
-Task<void> follow_users(base::NodeId node, control::DirectoryCopy& copy, service::Users& users);
+Task<void> follow_users(NodeId node, control::DirectoryCopy& copy, service::Users& users);
 
 // Rewrites the file whenever the users have changed.
-Task<void> save_users(world::World& world, control::DirectoryCopy& copy, service::Users& users);
+Task<void> save_users(World& world, control::DirectoryCopy& copy, service::Users& users);
 
 // A node whose disk is full or hangs cannot follow the directory. So it asks the other nodes for
 // newer users twice a second. Call serve_users() before the switchboard runs.
-void serve_users(world::World& world, world::Switchboard& switchboard, service::Users& users);
-Task<void> ask_for_users(world::World& world, const control::Probes& probes,
-                         const service::Users& users);
+void serve_users(World& world, world::Switchboard& switchboard, service::Users& users);
+Task<void> ask_for_users(World& world, const control::Probes& probes, const service::Users& users);
 
 }  // namespace distkv::node

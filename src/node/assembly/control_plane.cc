@@ -7,16 +7,15 @@ namespace distkv::node {
 ControlPlane::ControlPlane(Knowledge& knowledge, ReactorStorage& reactor)
     : probes(reactor.world, *reactor.host, *reactor.partitions, reactor.clock, reactor.calls,
              knowledge.addresses),
-      directory(
-          reactor.world, *reactor.host, reactor.calls, reactor.clock, knowledge.copy,
-          knowledge.addresses,
-          [this](base::NodeId from, const control::Probe& probe) { probes.take(from, probe); }),
+      directory(reactor.world, *reactor.host, reactor.calls, reactor.clock, knowledge.copy,
+                knowledge.addresses,
+                [this](NodeId from, const control::Probe& probe) { probes.take(from, probe); }),
       planner(reactor.world, *reactor.host, directory, probes),
       failovers({reactor.world, *reactor.host, reactor.calls, reactor.clock, *reactor.partitions,
                  directory, probes}) {
     knowledge.probes = &probes;
     reactor.partitions->writes.set_sender_check(
-        [this](base::NodeId from) { return probes.light().admit_write(from); });
+        [this](NodeId from) { return probes.light().admit_write(from); });
 }
 
 void ControlPlane::start(world::Scope& actors, bool is_first) {

@@ -13,13 +13,13 @@ struct ReactorStorage;
 // What the node knows about its cluster. The control plane writes it, and the storage of a reactor
 // reads nothing else of the node.
 struct Knowledge {
-    explicit Knowledge(world::World& world) : copy(world), addresses(world, copy) {}
+    explicit Knowledge(World& world) : copy(world), addresses(world, copy) {}
 
-    [[nodiscard]] bool has_condition(base::NodeId node, control::Condition why) const {
+    [[nodiscard]] bool has_condition(NodeId node, control::Condition why) const {
         return probes != nullptr && probes->conditions_of(node).has(why);
     }
     // Returns the latest stamp of that node that is believed.
-    [[nodiscard]] time::Hlc latest_from(base::NodeId node) const {
+    [[nodiscard]] Hlc latest_from(NodeId node) const {
         return probes == nullptr ? time::kHlcMax : probes->clocks().latest_from(node);
     }
 

@@ -1,23 +1,18 @@
 #include "node/assembly/folders.h"
 
 #include <charconv>
-#include <map>
 
 #include "base/crc32c.h"
 #include "base/digits.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "world/deadline.h"
 
 namespace distkv::node {
-
-using world::World;
 
 namespace {
 
 constexpr const char* kReactorsFile = "reactors";
 constexpr std::size_t kFolderFileBytesMax = 128;
-constexpr time::Duration kRoundEvery = std::chrono::seconds(1);
+constexpr Duration kRoundEvery = std::chrono::seconds(1);
 
 std::string owner_file(std::size_t reactor) {
     return world::folder_of({reactor}) + "owner";
@@ -57,14 +52,13 @@ Task<Result<void>> check_rounds(World& world, std::size_t folders) {
         co_return Result<void>();
     }
     const std::size_t old = rounds.begin()->second;
-    co_return base::fail(
-        Errc::kInvalid,
-        fmt::format("{} is an older copy than the rest of the data directory; put the newest one "
-                    "back, or empty the directory and join as a new node. To start without the "
-                    "later writes, delete the file `{}`",
-                    old == 0 ? "what lies beside the folders reactor-N"
-                             : "the folder " + world::folder_of({old}),
-                    round_file(old)));
+    co_return fail(Errc::kInvalid,
+                   "{} is an older copy than the rest of the data directory; put the newest one "
+                   "back, or empty the directory and join as a new node. To start without the "
+                   "later writes, delete the file `{}`",
+                   old == 0 ? "what lies beside the folders reactor-N"
+                            : "the folder " + world::folder_of({old}),
+                   round_file(old));
 }
 
 // If the disk refuses a write, the next call repeats that round.
@@ -95,9 +89,9 @@ Task<Result<std::size_t>> count_folders(World& world) {
     std::size_t count = 0;
     std::from_chars(text.data(), text.data() + text.size(), count);
     if (count == 0 || count > base::limits::kReactorsMax) {
-        co_return base::fail(Errc::kCorrupt,
-                             "the file `reactors` in the data directory is damaged; it must hold "
-                             "the number of folders reactor-N, plus one");
+        co_return fail(Errc::kCorrupt,
+                       "the file `reactors` in the data directory is damaged; it must hold "
+                       "the number of folders reactor-N, plus one");
     }
     while (!CO_TRY(co_await read_or(world, owner_file(count), "")).empty()) {
         ++count;
@@ -115,11 +109,10 @@ Task<Result<void>> open_folders(World& world, directory::Incarnation owner) {
             CO_TRY(co_await world.disk().replace(round_file(reactor), ""));  // Of an earlier use.
             CO_TRY(co_await world.disk().replace(owner_file(reactor), text));
         } else if (CO_TRY(co_await read_or(world, owner_file(reactor), "")) != text) {
-            co_return base::fail(
-                Errc::kInvalid,
-                fmt::format("the folder {} of the data directory is missing, or is another one; "
-                            "put it back, or empty the directory and join as a new node",
-                            world::folder_of({reactor})));
+            co_return fail(Errc::kInvalid,
+                           "the folder {} of the data directory is missing, or is another one; "
+                           "put it back, or empty the directory and join as a new node",
+                           world::folder_of({reactor}));
         }
     }
     const std::string count = fmt::format("{}\n", world.reactor_count());

@@ -15,16 +15,16 @@
 namespace distkv::node {
 
 // Returns how many reactors may have data here. The node must run at least as many.
-Task<Result<std::size_t>> count_folders(world::World& world);
+Task<Result<std::size_t>> count_folders(World& world);
 
 // Makes the folders of new reactors. Fails with kInvalid if one of the others is missing: its
 // replicas would be founded again, without their votes. It also fails if one is an older copy.
-Task<Result<void>> open_folders(world::World& world, directory::Incarnation owner);
+Task<Result<void>> open_folders(World& world, directory::Incarnation owner);
 
 // Writes a round each second, until the node is asked to stop.
-Task<void> count_rounds(world::World& world);
+Task<void> count_rounds(World& world);
 
 // Lets the next start run only that many. The rest must have no replicas, now or later.
-Task<Result<void>> give_up_folders(world::World& world, std::size_t keep);
+Task<Result<void>> give_up_folders(World& world, std::size_t keep);
 
 }  // namespace distkv::node

@@ -11,7 +11,6 @@
 
 namespace distkv::node {
 
-using base::GroupId;
 using control::Condition;
 
 namespace {
@@ -41,7 +40,7 @@ bool needs_guard(ReactorStorage& reactor, GroupId group) {
 // includes a cluster of one, whose directory is on the same disk.
 bool confirms_only_voter(const Knowledge& knowledge, const multiraft::GroupView& here) {
     // A node begins to lead once it has compared its clock, which may be before others probe it.
-    const auto is_heard = [&probes = *knowledge.probes](base::NodeId node) {
+    const auto is_heard = [&probes = *knowledge.probes](NodeId node) {
         return probes.is_up(node) || probes.clocks().offset_of(node);
     };
     if (std::ranges::none_of(knowledge.probes->watched(), is_heard)) {
@@ -50,7 +49,7 @@ bool confirms_only_voter(const Knowledge& knowledge, const multiraft::GroupView&
     const control::DirectoryCopy& copy = knowledge.copy;
     const directory::State& state = copy.state();
     const directory::Branch* const branch = state.find(here.id);
-    return copy.was_current_since(time::MonoTime::min()) && branch != nullptr &&
+    return copy.was_current_since(MonoTime::min()) && branch != nullptr &&
            branch->replicas.contains(here.replica) && !control::has_forgotten_voters(state, here);
 }
 
@@ -78,7 +77,7 @@ multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t lev
                 return !knowledge.has_condition(reactor.world.node(), Condition::kDiskFull) &&
                        (group == control::kDirectoryGroup || partition::is_steering(entry));
             },
-        .close_time = [&] { return reactor.clock.stamp_now().value_or(time::Hlc{}); },
+        .close_time = [&] { return reactor.clock.stamp_now().value_or(Hlc{}); },
         .ceiling_max = [&](world::Address from) { return knowledge.latest_from(from.node); },
         .guard =
             [&](GroupId group) {
@@ -103,7 +102,7 @@ partition::PartitionOptions partition_options(ReactorStorage& reactor,
         .work_at_once = options.work_at_once,
         .large_entries_bytes_max = options.client_limits.bytes_in_flight /
                                    service::ClientLimits::kCopies / reactor.world.reactor_count(),
-        .latest_from = [&](base::NodeId node) { return knowledge.latest_from(node); },
+        .latest_from = [&](NodeId node) { return knowledge.latest_from(node); },
         .has_other_leader =
             [&](GroupId group) {
                 return knowledge.probes->has_other_leader(knowledge.copy.state(), group);

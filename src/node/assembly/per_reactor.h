@@ -1,9 +1,6 @@
 // What each reactor of a node has for itself.
 #pragma once
 
-#include <memory>
-#include <optional>
-
 #include "node/assembly.h"
 #include "node/assembly/control_plane.h"
 
@@ -14,7 +11,7 @@ struct ReactorStorage {
     // Recovers the log and the groups. Afterwards `host` and `partitions` exist.
     Task<Result<void>> open(const AssemblyOptions& options);
 
-    world::World& world;
+    World& world;
     clock::DurableClock& clock;
     Knowledge& knowledge;
     partition::Store store;
@@ -37,7 +34,7 @@ struct ReactorServices {
     control::Reconciler reconciler;
     control::Auditor auditor;
     control::GrowthWatch growth;
-    time::Duration compare_regions_every;
+    Duration compare_regions_every;
     coordinator::Coordinator coordinator;
     txn::Driver driver;
     ServedCluster served;

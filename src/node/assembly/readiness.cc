@@ -1,16 +1,9 @@
 #include "node/assembly/readiness.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "directory/branch.h"
 #include "time/duration_text.h"
 
 namespace distkv::node {
-
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -66,7 +59,7 @@ std::string why_closed(const Running& running) {
     if (running.probes.is_removed()) {
         return "this node has been removed from its cluster; stop it";
     }
-    const time::Duration left = running.service.pause().left();
+    const Duration left = running.service.pause().left();
     return left == 0s
                ? ""
                : fmt::format("this node pauses its Redis clients for {}, or until CLIENT UNPAUSE",

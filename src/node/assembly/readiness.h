@@ -1,8 +1,6 @@
 // What a node says of itself in /health, and at its start.
 #pragma once
 
-#include <string>
-
 #include "node/assembly.h"
 
 namespace distkv::node {

@@ -4,30 +4,28 @@
 
 namespace distkv::node {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLookAtReactorsEvery = 2ms;
-constexpr time::Duration kLastRoundsWithin = 1s;  // The disk may hang.
+constexpr Duration kLookAtReactorsEvery = 2ms;
+constexpr Duration kLastRoundsWithin = 1s;  // The disk may hang.
 
 // The directory has heard of this start, so it puts no more replicas on the surplus.
 bool has_left_surplus(const Running& running, std::size_t wanted) {
     const directory::State& state = running.directory.state();
-    const base::NodeId node = running.world.node();
+    const NodeId node = running.world.node();
     const directory::Member* const member = state.find(node);
     const auto is_on_surplus = [&](const auto& at) {
         return at.second.node == node && at.second.reactor.value >= wanted;
     };
     return member != nullptr && member->info.reactors == wanted && running.directory.is_fresh() &&
            member->said >= running.clock.floor() &&
-           std::ranges::none_of(state.branches_on(node), [&](base::GroupId group) {
+           std::ranges::none_of(state.branches_on(node), [&](GroupId group) {
                return std::ranges::any_of(state.find(group)->replicas, is_on_surplus);
            });
 }
 
 // Returns false if the node stops meanwhile.
-Task<Result<bool>> await_folders(world::World& world, directory::Incarnation owner) {
+Task<Result<bool>> await_folders(World& world, directory::Incarnation owner) {
     world::Tally checked = world.shared_tally("folders checked");
     if (world.is_first_reactor() && world.reactor_count() > 1) {
         CO_TRY(co_await open_folders(world, owner));
@@ -60,14 +58,14 @@ void Together::start_others(Ports ports) {
     others_.tell_all([ports](Together& there) { there.ports_ = ports; });
 }
 
-Task<void> Together::await_last_client(time::MonoTime due) {
+Task<void> Together::await_last_client(MonoTime due) {
     without_clients_.add(1);
     while (without_clients_.value() < world_.reactor_count() && world_.mono_now() < due) {
         co_await world_.sleep_for(kLookAtReactorsEvery);
     }
 }
 
-Task<Result<void>> run_together(world::World& world, directory::Incarnation owner,
+Task<Result<void>> run_together(World& world, directory::Incarnation owner,
                                 Task<Result<void>> reactor) {
     const Result<bool> may_open = co_await await_folders(world, owner);
     Result<void> outcome = may_open ? Result<void>() : std::unexpected(may_open.error());
@@ -79,23 +77,23 @@ Task<Result<void>> run_together(world::World& world, directory::Incarnation owne
         outcome = co_await std::move(reactor);
     }
     stop_other_reactors(world);
-    const time::MonoTime due = world.mono_now() + kLastRoundsWithin;
+    const MonoTime due = world.mono_now() + kLastRoundsWithin;
     while (world.stopping() && rounds.size() > 0 && world.mono_now() < due) {
         co_await world.sleep_for(kLookAtReactorsEvery);
     }
     co_return outcome;
 }
 
-void stop_other_reactors(world::World& world) {
+void stop_other_reactors(World& world) {
     for (base::ReactorId to; to.value < world.reactor_count(); ++to.value) {
         if (to != world.reactor()) {
-            world.reactors().answer(to, [](world::World& there) { there.ask_to_stop(); });
+            world.reactors().answer(to, [](World& there) { there.ask_to_stop(); });
         }
     }
 }
 
 Task<void> retire_reactors(Running& running, std::size_t wanted) {
-    world::World& world = running.world;
+    World& world = running.world;
     world.log().warn("surplus_reactors", {{"wanted", wanted},
                                           {"running", world.reactor_count()},
                                           {"why", "their replicas must move to other nodes"}});

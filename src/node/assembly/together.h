@@ -20,11 +20,11 @@ public:
     [[nodiscard]] Ports ports() const { return ports_.value_or(Ports()); }
 
     // Call it when this reactor has no clients left. Those of the others still need its replicas.
-    Task<void> await_last_client(time::MonoTime due);
+    Task<void> await_last_client(MonoTime due);
 
 private:
     Running& running_;
-    world::World& world_ = running_.world;
+    World& world_ = running_.world;
     std::optional<Ports> ports_;
     world::Tally ready_ = world_.shared_tally("ready reactors");
     world::Tally without_clients_ = world_.shared_tally("reactors without clients");
@@ -32,10 +32,10 @@ private:
 };
 
 // Runs `reactor` once the first reactor has checked all folders, and then stops the others.
-Task<Result<void>> run_together(world::World& world, directory::Incarnation owner,
+Task<Result<void>> run_together(World& world, directory::Incarnation owner,
                                 Task<Result<void>> reactor);
 
-void stop_other_reactors(world::World& world);
+void stop_other_reactors(World& world);
 
 // Runs on the first reactor of a node that wants fewer. Once the rest are empty, the next start
 // need not run them.

@@ -1,9 +1,5 @@
 #include "node/clients/children.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "commands/coordination/sagas.h"
 #include "commands/scripts.h"
 #include "commands/table.h"
@@ -11,7 +7,6 @@
 #include "world/scope.h"
 namespace distkv::node {
 
-using model::KeyspaceId;
 using model::Op;
 
 namespace {
@@ -141,7 +136,7 @@ Task<Families::Outcomes> Families::run_each(model::Context context, std::span<co
         if (is_in_order) {
             co_await tasks.join();
             for (const std::size_t i : places) {
-                context.seen = std::max(context.seen, done[i] ? done[i]->at : time::Hlc{});
+                context.seen = std::max(context.seen, done[i] ? done[i]->at : Hlc{});
             }
             if (model::is_left(done[places.back()])) {
                 break;
@@ -208,11 +203,10 @@ Task<Result<service::ScanPage>> Families::scan(model::Context context, service::
     co_return page;
 }
 
-Task<Result<time::Hlc>> Families::walk_keys(model::Context context,
-                                            service::Cluster::TakeKey take) {
-    time::Hlc newest;
+Task<Result<Hlc>> Families::walk_keys(model::Context context, service::Cluster::TakeKey take) {
+    Hlc newest;
     for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
-        const time::Hlc at =
+        const Hlc at =
             CO_TRY(co_await coordinator_.walk_keys(for_member(context, one->keyspace), take));
         newest = std::max(newest, at);
     }
@@ -236,16 +230,15 @@ Task<Result<model::KeyCount>> Families::count_keys(model::Context context) {
     co_return sum;
 }
 
-Task<Result<time::Hlc>> Families::flush(model::Context context) {
+Task<Result<Hlc>> Families::flush(model::Context context) {
     for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
         CO_TRY(coordinator_.border().check_here(one->keyspace));
     }
-    time::Hlc newest;
+    Hlc newest;
     for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
-        const Result<time::Hlc> at =
-            co_await coordinator_.clear(for_member(context, one->keyspace));
+        const Result<Hlc> at = co_await coordinator_.clear(for_member(context, one->keyspace));
         if (!at && one->number > 0) {
-            co_return base::fail(Errc::kUnknown, "some keys were deleted; " + at.error().detail);
+            co_return fail(Errc::kUnknown, "some keys were deleted; " + at.error().detail);
         }
         newest = std::max(newest, CO_TRY(at));
     }

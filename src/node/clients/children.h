@@ -1,29 +1,24 @@
 // Lets clients see a keyspace and its children as one (decision 52).
 #pragma once
 
-#include <span>
-#include <vector>
-
 #include "coordinator/coordinator.h"
 #include "service/cluster.h"
 
 namespace distkv::node {
 
 // As State::holder_of(), for all keys that a request names. kInvalid: they have several holders.
-Result<model::KeyspaceId> holder_of(const directory::State& state, model::KeyspaceId keyspace,
-                                    std::span<const model::Op> ops,
-                                    std::span<const model::Watched> watched = {});
+Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
+                             std::span<const model::Op> ops,
+                             std::span<const model::Watched> watched = {});
 
 // Does what the functions of service::Cluster with these names say, for the context's keyspace and
 // its children. A context that passes a closed keyspace is for that one alone.
 class Families {
 public:
-    Families(world::World& world, coordinator::Coordinator& coordinator,
-             const directory::State& state)
+    Families(World& world, coordinator::Coordinator& coordinator, const directory::State& state)
         : world_(world), coordinator_(coordinator), state_(state) {}
 
-    [[nodiscard]] bool has_children(model::KeyspaceId keyspace,
-                                    const model::Context& context) const {
+    [[nodiscard]] bool has_children(KeyspaceId keyspace, const model::Context& context) const {
         const directory::Keyspace* const found = state_.find(keyspace);
         return found != nullptr && !found->children.empty() && !context.passes_closed;
     }
@@ -33,14 +28,14 @@ public:
     // Its cursors are the words of places, with the number of a child.
     Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from,
                                          bool is_by_position);
-    Task<Result<time::Hlc>> walk_keys(model::Context context, service::Cluster::TakeKey take);
+    Task<Result<Hlc>> walk_keys(model::Context context, service::Cluster::TakeKey take);
     Task<Result<model::KeyCount>> count_keys(model::Context context);
-    Task<Result<time::Hlc>> flush(model::Context context);
+    Task<Result<Hlc>> flush(model::Context context);
 
 private:
     struct Member {
         std::uint64_t number = 0;  // 0: the parent.
-        model::KeyspaceId keyspace;
+        KeyspaceId keyspace;
     };
     // Returns the first member whose number is at least that. The directory may change between two
     // calls. The parent comes first, so its answer has told this node of all children.
@@ -50,7 +45,7 @@ private:
     Task<void> run_part(model::Context context, std::span<const model::Op> ops,
                         std::vector<std::size_t> places, Outcomes& done);
 
-    world::World& world_;
+    World& world_;
     coordinator::Coordinator& coordinator_;
     const directory::State& state_;
 };

@@ -1,11 +1,7 @@
 #include "node/clients/command_json.h"
 
-#include <algorithm>
 #include <cmath>
-#include <set>
-#include <utility>
 
-#include "base/format.h"
 #include "http/names.h"
 #include "http/problem.h"
 #include "wire/base64.h"
@@ -132,14 +128,14 @@ Result<Bytes> word_in(const Json& word, const std::string& where) {
     if (std::optional<Bytes> bytes = bytes_in_word(word)) {
         return *std::move(bytes);
     }
-    return base::fail(Errc::kInvalid,
-                      fmt::format(R"({} must be a string, a number, or bytes like {{"{}":"/w=="}})",
-                                  where, kBinaryTag));
+    return fail(Errc::kInvalid,
+                fmt::format(R"({} must be a string, a number, or bytes like {{"{}":"/w=="}})",
+                            where, kBinaryTag));
 }
 
 Result<std::vector<Bytes>> words_in(const Json& command, const std::string& where) {
     if (command.items() == nullptr || command.items()->empty()) {
-        return base::fail(Errc::kInvalid, where + R"( must be a list like ["GET","greeting"])");
+        return fail(Errc::kInvalid, where + R"( must be a list like ["GET","greeting"])");
     }
     std::vector<Bytes> words;
     for (const Json& each : *command.items()) {
@@ -192,23 +188,23 @@ Result<CommandBatch> parse_batch(ByteView body) {
     const Json* const several = json.find("commands");
     const Json* const atomic = json.find("atomic");
     if ((one == nullptr) == (several == nullptr)) {
-        return base::fail(Errc::kInvalid, R"(the body needs either command or commands; )"
-                                          R"(for example: {"command":["GET","greeting"]})");
+        return fail(Errc::kInvalid, R"(the body needs either command or commands; )"
+                                    R"(for example: {"command":["GET","greeting"]})");
     }
     if (atomic != nullptr && !atomic->yes()) {
-        return base::fail(Errc::kInvalid, "atomic must be true or false");
+        return fail(Errc::kInvalid, "atomic must be true or false");
     }
     if (one != nullptr) {
         if (atomic != nullptr && *atomic->yes()) {
-            return base::fail(Errc::kInvalid, "atomic needs commands instead of command");
+            return fail(Errc::kInvalid, "atomic needs commands instead of command");
         }
         auto words = TRY(words_in(*one, "command"));
         return CommandBatch{.commands = {std::move(words)}, .is_single = true};
     }
     const Json::Array* const all = several->items();
     if (all == nullptr || all->empty() || all->size() > CommandBatch::kCommandsMax) {
-        return base::fail(Errc::kInvalid, fmt::format("commands must be a list of 1 to {} commands",
-                                                      CommandBatch::kCommandsMax));
+        return fail(Errc::kInvalid, "commands must be a list of 1 to {} commands",
+                    CommandBatch::kCommandsMax);
     }
     CommandBatch batch{.is_atomic = atomic != nullptr && *atomic->yes()};
     for (const Json& each : *all) {

@@ -1,10 +1,6 @@
 // Commands and their replies as JSON, for commands_route.h. docs/reference/http.md has the rules.
 #pragma once
 
-#include <span>
-#include <string>
-#include <vector>
-
 #include "http/route.h"
 #include "wire/resp/resp_reply.h"
 

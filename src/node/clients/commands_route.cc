@@ -1,9 +1,5 @@
 #include "node/clients/commands_route.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "commands/words.h"
 #include "http/caller.h"
 #include "http/guards.h"
@@ -26,7 +22,7 @@ constexpr wire::RespReplyDecoder::Limits kBatchReplyLimits{
     .reply_bytes_max = base::limits::kRespBulkBytesMax,
     .depth_max = base::limits::kRespReplyDepthMax - 1};
 // A command whose budget runs out knows whether it had an effect. It gets this long to say so.
-constexpr time::Duration kLastReplyWithin = std::chrono::milliseconds(100);
+constexpr Duration kLastReplyWithin = std::chrono::milliseconds(100);
 
 // Refuses a command that does not exist, or only changes its connection, which ends with the
 // request. The session checks all else.
@@ -51,9 +47,8 @@ Result<const resp::Command*> row_in_a_request(const std::vector<Bytes>& command)
     if (instead == nullptr) {
         return row;
     }
-    return base::fail(Errc::kInvalid,
-                      fmt::format("{} needs a connection, which a request does not have; {}",
-                                  commands::upper_case(command.front()), instead));
+    return fail(Errc::kInvalid, "{} needs a connection, which a request does not have; {}",
+                commands::upper_case(command.front()), instead);
 }
 
 const resp::Command* row_of_words(const std::vector<Bytes>& command) {
@@ -79,7 +74,7 @@ struct RepliesSize {
 // Plays a client that sends all commands at once, and leaves when it has all replies.
 class BatchStream final : public world::Stream {
 public:
-    BatchStream(world::World& world, const CommandBatch& batch, const HttpTurn& turn)
+    BatchStream(World& world, const CommandBatch& batch, const HttpTurn& turn)
         : batch_(batch),
           login_(turn.caller->login()),
           peer_(turn.peer),
@@ -108,8 +103,7 @@ public:
         is_too_long_ = is_too_long_ || !take(bytes);
         is_over_ = is_too_long_ || is_whole();
         answered_.wake_all();
-        co_return is_too_long_ ? base::fail(Errc::kUnknown, "the replies are too long")
-                               : Result<void>();
+        co_return is_too_long_ ? fail(Errc::kUnknown, "the replies are too long") : Result<void>();
     }
     Task<Result<void>> finish() override {
         is_over_ = true;
@@ -224,7 +218,7 @@ void set_up_client(resp::Connection& client, const BatchRequest& request,
 }
 
 // A node that stops must not wait for the timeouts of blocking commands.
-Task<void> unblock_at_stop(world::World& world, std::function<void()> unblock) {
+Task<void> unblock_at_stop(World& world, std::function<void()> unblock) {
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
     }
@@ -297,7 +291,7 @@ Task<http::OrProblem<HttpReply>> run_commands(resp::RespService& service, const 
     auto context = CO_TRY(http::http_context(service, turn, turn.target.segments[2], {}));
     BatchRun run{.batch = CO_TRY(commands_in(turn))};
     if (is_atomic && run.batch.is_single) {
-        co_return base::fail(Errc::kInvalid, "a transaction needs commands instead of command");
+        co_return fail(Errc::kInvalid, "a transaction needs commands instead of command");
     }
     run.batch.is_atomic = run.batch.is_atomic || is_atomic;
     co_return co_await run_batch(service, turn, context, std::move(run));
@@ -327,7 +321,7 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
         }
     }
     // The last tenth of the timeout is for an attempt that has begun when the waiting ends.
-    const time::Duration left = turn.budget.left(service.world().mono_now());
+    const Duration left = turn.budget.left(service.world().mono_now());
     model::Certificate certificate;
     resp::OuterRequest outer{.budget = turn.budget,
                              .blocks_until = turn.budget.deadline() - left / 10,
@@ -352,7 +346,7 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
                                     turn.caller->login(), request->only_reads);
     *context.session = client.token();
     context.seen = client.session();
-    if (certificate.node != base::NodeId{}) {
+    if (certificate.node != NodeId{}) {
         reply.fields.push_back(
             {"X-DistKV-Certificate", http::json_of(certificate, service, context).line()});
     }

@@ -2,10 +2,6 @@
 // over a stream in memory, so its commands pass the same gate as those of any Redis client.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <vector>
-
 #include "http/context.h"
 #include "http/route.h"
 #include "node/clients/command_json.h"

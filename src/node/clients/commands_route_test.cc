@@ -14,10 +14,8 @@
 namespace distkv::node {
 namespace {
 
-using namespace std::chrono_literals;
-
 struct CommandStage {
-    world::World& world;
+    World& world;
     memory_cluster::MemoryCluster cluster{world};
     resp::RespService service{world, cluster};
     std::map<std::string, std::string> fields = {};  // Of the last answer.
@@ -53,7 +51,7 @@ struct CommandStage {
 };
 
 void play_commands(const std::function<Task<void>(CommandStage&)>& story) {
-    EXPECT_TRUE(sim::run_on_one_node([&story](world::World& world) -> Task<void> {
+    EXPECT_TRUE(sim::run_on_one_node([&story](World& world) -> Task<void> {
         CommandStage stage{world};
         http::HttpServer server(stage.service, {.endpoint = "node-1:8009"}, {},
                                 {commands_route(stage.service)});
@@ -160,7 +158,7 @@ TEST(CommandsRoute, AnUnknownOutcomeIsNoRefusal) {
         for (const auto& [code, kind] : {std::pair(Errc::kUnknown, "unknown-outcome"),
                                          {Errc::kRetry, "nothing-happened"},
                                          {Errc::kFull, "no-room"}}) {
-            stage.cluster.fails = base::Error{code, "the reason"};
+            stage.cluster.fails = Error{code, "the reason"};
             const std::string problem = std::string(R"({"type":"/v1/problems/)") + kind;
             co_await stage.expect(
                 {{R"({"command":["INCR","a"]})", " " + problem},
@@ -169,7 +167,7 @@ TEST(CommandsRoute, AnUnknownOutcomeIsNoRefusal) {
         }
         stage.cluster.fails.reset();
         stage.cluster.round = 10s;
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         co_await stage.expect({{R"({"command":["INCR","a"]})", "unknown-outcome"}},
                               {{"X-DistKV-Timeout", "1s"}});
         EXPECT_LT(stage.world.mono_now() - began, 2s);
@@ -199,7 +197,7 @@ TEST(CommandsRoute, ABlockingCommandEndsBeforeItsRequest) {
         const std::string pop = R"({"commands":[["BLPOP","jobs",0],["PING"]]})";
         const std::string nothing = R"(200 {"results":[{"result":null},{"result":"PONG"}]})";
         const auto meanwhile = [&](std::string answer, auto act) -> Task<void> {
-            const time::MonoTime began = stage.world.mono_now();
+            const MonoTime began = stage.world.mono_now();
             world::Scope waiting(stage.world.scheduler());
             waiting.spawn("pop", stage.expect({{pop, answer}}, {{"X-DistKV-Timeout", "10s"}}));
             co_await stage.world.sleep_for(8s);
@@ -208,7 +206,7 @@ TEST(CommandsRoute, ABlockingCommandEndsBeforeItsRequest) {
             co_await waiting.join();
             EXPECT_LT(stage.world.mono_now() - began, 8500ms);
         };
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         co_await stage.expect({{pop, nothing}}, {{"X-DistKV-Timeout", "10s"}});
         EXPECT_EQ((stage.world.mono_now() - began) / 1s, 9);
         co_await meanwhile(R"({"result":["jobs","first"]})", [&] {

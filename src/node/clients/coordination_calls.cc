@@ -1,11 +1,8 @@
 // tests/clients/openapi/conformance.js checks the schemas against the answers of real nodes.
 #include "node/clients/coordination_calls.h"
 
-#include <algorithm>
 #include <iterator>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "resp/command_table.h"
 
 namespace distkv::node {

@@ -3,10 +3,6 @@
 // program's verbs send them.
 #pragma once
 
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "http/problem.h"
 #include "wire/json.h"
 

@@ -1,10 +1,8 @@
 #include "node/clients/coordination_routes.h"
 
 #include <iterator>
-#include <utility>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/words.h"
 #include "http/guards.h"
 #include "http/names.h"
@@ -35,7 +33,7 @@ std::vector<Bytes> names_at(const CoordinationCall& call, CallArgument::Place pl
 
 // [{"command":["INCR","a"],"undo":["DECR","a"]}] becomes STEP 2 INCR a UNDO 2 DECR a.
 Result<void> add_saga_steps(const Json& steps, std::vector<Bytes>& words) {
-    const base::Error misshapen{
+    const Error misshapen{
         Errc::kInvalid,
         R"(steps must be a list like [{"command":["INCR","a"],"undo":["DECR","a"]}])"};
     if (steps.items() == nullptr || steps.items()->empty()) {
@@ -60,8 +58,8 @@ Result<void> add_saga_steps(const Json& steps, std::vector<Bytes>& words) {
 }
 
 Result<void> add_events(const Json& events, std::vector<Bytes>& words) {
-    const base::Error misshapen{
-        Errc::kInvalid, R"(events must be a list like [{"id":"a","type":"paid","data":"5"}])"};
+    const Error misshapen{Errc::kInvalid,
+                          R"(events must be a list like [{"id":"a","type":"paid","data":"5"}])"};
     if (events.items() == nullptr || events.items()->empty()) {
         return std::unexpected(misshapen);
     }
@@ -89,7 +87,7 @@ Result<void> add_value(const std::string& name, const Json& value, std::vector<B
     Result<Bytes> word = word_in(value, name);
     if (coordination_schema(name).line().starts_with(R"({"type":"integer")") &&
         !base::to_number<std::int64_t>(word.value_or(""))) {
-        return base::fail(Errc::kInvalid, name + " must be an integer");
+        return fail(Errc::kInvalid, name + " must be an integer");
     }
     words.push_back(TRY(std::move(word)));
     return {};
@@ -106,7 +104,7 @@ Result<Json> values_in(const CoordinationCall& call, const HttpTurn& turn) {
     if (!names_at(call, CallArgument::Place::kIfMatch).empty()) {
         const auto match = wire::find_entity_tags(turn.request.fields, "If-Match");
         if (!match || (*match && ((*match)->tags.size() != 1 || (*match)->tags[0].weak))) {
-            return base::fail(Errc::kInvalid, R"(If-Match must be one version in quotes: "7")");
+            return fail(Errc::kInvalid, R"(If-Match must be one version in quotes: "7")");
         }
         if (*match) {
             values.emplace_back("If-Match", (*match)->tags[0].opaque);
@@ -134,8 +132,8 @@ Result<std::vector<Bytes>> command_of(const CoordinationCall& call, const HttpTu
             if (each.is_optional) {
                 continue;
             }
-            return base::fail(Errc::kInvalid, fmt::format("the body needs {}; for example: {}",
-                                                          each.name, call.example));
+            return fail(Errc::kInvalid, "the body needs {}; for example: {}", each.name,
+                        call.example);
         }
         if (!each.keyword.empty()) {
             words.emplace_back(each.keyword);

@@ -1,8 +1,6 @@
 // Serves the calls of coordination_calls.h. Each runs its command as POST /v1/commands would.
 #pragma once
 
-#include <vector>
-
 #include "http/route.h"
 #include "resp/server.h"
 

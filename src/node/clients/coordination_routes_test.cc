@@ -1,5 +1,4 @@
 // Tests the translation of each call on a simulated node. The commands have their own tests.
-#include <set>
 
 #include "node/clients/http_client_test.h"
 
@@ -7,7 +6,6 @@ namespace distkv::node {
 namespace {
 
 using test::HttpClient;
-using world::World;
 
 std::string refusal_as(int status, const std::string& kind) {
     return std::to_string(status) + R"( {"type":"/v1/problems/)" + kind + '"';

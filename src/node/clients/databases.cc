@@ -1,9 +1,5 @@
 #include "node/clients/databases.h"
 
-#include <algorithm>
-#include <string>
-#include <utility>
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "commands/request.h"
 #include "commands/workspace.h"
@@ -12,8 +8,6 @@
 
 namespace distkv::node {
 
-using model::KeyspaceId;
-
 namespace {
 
 std::string name_of(KeyspaceId stand_in) {
@@ -21,16 +15,15 @@ std::string name_of(KeyspaceId stand_in) {
 }
 
 // Earlier than any write to the database.
-constexpr time::Hlc kBeginning{1};
+constexpr Hlc kBeginning{1};
 
-constexpr time::Duration kAgainAfter = std::chrono::milliseconds(60);
+constexpr Duration kAgainAfter = std::chrono::milliseconds(60);
 
 // It lists nothing. That is right, because the reply of a request that has written is not used.
 class NoKeys final : public commands::WholeKeys {
 public:
     using WholeKeys::WholeKeys;
-    Result<commands::ListedKeys> list_keys(model::SlotId /*from*/,
-                                           std::uint64_t /*count*/) override {
+    Result<commands::ListedKeys> list_keys(SlotId /*from*/, std::uint64_t /*count*/) override {
         return commands::ListedKeys();
     }
     Result<commands::CountedKeys> count_keys() override { return commands::CountedKeys(); }
@@ -53,7 +46,7 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
     if (const auto here = known(chosen)) {
         co_return here;
     }
-    Result<void> newest = base::fail(Errc::kRetry, "the request timed out");
+    Result<void> newest = fail(Errc::kRetry, "the request timed out");
     while (!newest && !budget.spent(world_.mono_now())) {
         newest = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                directory_.catch_up());
@@ -62,9 +55,8 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
         }
     }
     if (!newest) {
-        co_return base::fail(Errc::kRetry,
-                             "the cluster's metadata does not say whether there is a " +
-                                 name_of(chosen) + ": " + newest.error().detail);
+        co_return fail(Errc::kRetry, "the cluster's metadata does not say whether there is a " +
+                                         name_of(chosen) + ": " + newest.error().detail);
     }
     co_return known(chosen);
 }
@@ -73,7 +65,7 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
 // of its nodes has begun to leave.
 Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget budget) {
     constexpr int kPlansMax = 3;
-    base::Error last;
+    Error last;
     for (int i = 0; i <= kPlansMax; ++i) {
         if (const auto found = CO_TRY(co_await find(chosen, budget))) {
             co_return *found;
@@ -91,20 +83,20 @@ Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget
         if (made) {
             co_await admin::await_standbys(world_, state, probes_, name_of(chosen), budget);
         }
-        last = made ? base::Error{Errc::kRetry, "it was dropped at once"} : made.error();
+        last = made ? Error{Errc::kRetry, "it was dropped at once"} : made.error();
     }
-    co_return base::fail(last.code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
-                         name_of(chosen) + " cannot be created: " + last.detail);
+    co_return fail(last.code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
+                   name_of(chosen) + " cannot be created: " + last.detail);
 }
 
 std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              std::span<const model::Watched> watched,
-                                             world::World& world) {
-    const time::WallTime now = world.wall_now();
+                                             World& world) {
+    const WallTime now = world.wall_now();
     const crdt::KeyState nothing;
     NoKeys source([&nothing](ByteView) { return &nothing; }, [&world] { return world.mono_now(); });
     commands::Workspace keys(source);
-    keys.begin(time::Hlc::at(now), {time::Hlc::at(now), {}}, {});
+    keys.begin(Hlc::at(now), {Hlc::at(now), {}}, {});
     model::Reply reply{.at = kBeginning};
     reply.watched_changed = std::ranges::any_of(
         watched, [](const model::Watched& each) { return kBeginning < each.version.hlc; });

@@ -4,9 +4,6 @@
 // exist yet, and a dropped one comes back under another id. Each request looks it up again.
 #pragma once
 
-#include <optional>
-#include <span>
-
 #include "clock/durable_clock.h"
 #include "control/directory_client.h"
 #include "control/probes/probes.h"
@@ -17,28 +14,25 @@ namespace distkv::node {
 
 class Databases {
 public:
-    Databases(world::World& world, clock::DurableClock& clock, control::DirectoryClient& directory,
+    Databases(World& world, clock::DurableClock& clock, control::DirectoryClient& directory,
               const control::Probes& probes)
         : world_(world), clock_(clock), directory_(directory), probes_(probes) {}
 
-    static model::KeyspaceId stand_in(std::uint64_t number) {
-        return {model::kKeyspaceIdMax + number};
-    }
+    static KeyspaceId stand_in(std::uint64_t number) { return {model::kKeyspaceIdMax + number}; }
 
     // Looks a stand-in up in this node's copy of the directory; a real id is returned as it is.
     // Returns nullopt if the copy knows no such keyspace.
-    [[nodiscard]] std::optional<model::KeyspaceId> known(model::KeyspaceId chosen) const;
+    [[nodiscard]] std::optional<KeyspaceId> known(KeyspaceId chosen) const;
 
     // Returns nullopt if the keyspace certainly did not exist at the call, so nothing was written
     // to it. Returns kRetry if the directory does not answer.
-    Task<Result<std::optional<model::KeyspaceId>>> find(model::KeyspaceId chosen,
-                                                        time::Budget budget);
+    Task<Result<std::optional<KeyspaceId>>> find(KeyspaceId chosen, time::Budget budget);
     // Creates the keyspace if there is none. After an error nothing has been written. The error is
     // kRetry, unless no further keyspace can be created.
-    Task<Result<model::KeyspaceId>> find_or_make(model::KeyspaceId chosen, time::Budget budget);
+    Task<Result<KeyspaceId>> find_or_make(KeyspaceId chosen, time::Budget budget);
 
 private:
-    world::World& world_;
+    World& world_;
     clock::DurableClock& clock_;
     control::DirectoryClient& directory_;
     const control::Probes& probes_;
@@ -46,7 +40,6 @@ private:
 
 // Returns the reply of a database that was never written to; nullopt if the operations would write.
 std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
-                                             std::span<const model::Watched> watched,
-                                             world::World& world);
+                                             std::span<const model::Watched> watched, World& world);
 
 }  // namespace distkv::node

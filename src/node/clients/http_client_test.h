@@ -1,9 +1,6 @@
 // For tests of the routes that run commands: a client beside a node (running_node_test.h).
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/http_call.h"
 #include "node/running_node_test.h"
 #include "wire/base64.h"
@@ -12,7 +9,7 @@
 namespace distkv::node::test {
 
 struct HttpClient {
-    world::World& world;
+    World& world;
     std::string login = {};  // "user:password"
     std::vector<admin::HttpText> fields = {};
     std::string last = {};  // The body of the last answer.

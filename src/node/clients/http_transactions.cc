@@ -1,11 +1,8 @@
 #include "node/clients/http_transactions.h"
 
-#include <algorithm>
 #include <charconv>
-#include <utility>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "http/caller.h"
 #include "http/problem.h"
 
@@ -32,7 +29,7 @@ constexpr ByteView kTransactionSchemas = R"json({
 Result<CommandBatch> begin_command(const wire::HttpTarget& target) {
     const ByteView isolation = target.find("isolation").value_or("serializable");
     if (isolation != "serializable" && isolation != "snapshot") {
-        return base::fail(Errc::kInvalid, "isolation must be serializable or snapshot");
+        return fail(Errc::kInvalid, "isolation must be serializable or snapshot");
     }
     std::vector<Bytes> words{"BEGIN", Bytes(isolation)};
     if (TRY(http::http_flag(target, "read_only"))) {
@@ -60,7 +57,7 @@ Result<BatchRun> next_in_transaction(const HttpTurn& turn, ByteView command) {
     }
     CommandBatch batch = TRY(commands_in(turn));
     if (batch.is_atomic) {
-        return base::fail(Errc::kInvalid, "all of a transaction is atomic; leave that member out");
+        return fail(Errc::kInvalid, "all of a transaction is atomic; leave that member out");
     }
     return BatchRun{std::move(batch), unless_failed(batch_answer)};
 }
@@ -91,7 +88,7 @@ HttpTransactions::HttpTransactions(resp::RespService& service, AddressOf address
 
 // Returns how the ids of this reactor begin.
 std::string HttpTransactions::place() const {
-    world::World& world = service_.world();
+    World& world = service_.world();
     return fmt::format("{}-{}-", world.node().value, world.reactor().value);
 }
 
@@ -109,10 +106,10 @@ Result<void> HttpTransactions::check_room(const service::Login& login) const {
         return {};
     }
     service_.users().overloads.add(1);
-    return base::fail(Errc::kRetry,
-                      fmt::format("overloaded: a node keeps {} open transactions, and {} of one "
-                                  "user; commit or roll back some",
-                                  kOpenMax, kOpenOfUserMax));
+    return fail(Errc::kRetry,
+                "overloaded: a node keeps {} open transactions, and {} of one "
+                "user; commit or roll back some",
+                kOpenMax, kOpenOfUserMax);
 }
 
 Task<http::OrProblem<HttpReply>> HttpTransactions::begin(const HttpTurn& turn) {
@@ -137,7 +134,7 @@ Task<http::OrProblem<HttpReply>> HttpTransactions::begin(const HttpTurn& turn) {
 // Another user's transaction looks like one that has ended.
 http::OrProblem<HttpTransactions::Table::iterator> HttpTransactions::find(const HttpTurn& turn) {
     const ByteView id = turn.target.segments[3];
-    base::NodeId node;
+    NodeId node;
     const bool names_node =
         ByteView(std::from_chars(id.begin(), id.end(), node.value).ptr, id.end()).starts_with('-');
     const auto address = names_node && !id.starts_with(place()) ? address_of_(node) : std::nullopt;
@@ -204,7 +201,7 @@ Task<HttpReply> HttpTransactions::run(const HttpTurn& turn, http::HttpContext& c
 Task<void> HttpTransactions::end_idle_ones() {
     while (!open_.empty()) {
         co_await service_.world().sleep_for(std::chrono::seconds(1));
-        const time::MonoTime now = service_.world().mono_now();
+        const MonoTime now = service_.world().mono_now();
         lapsed_ += std::erase_if(open_, [now](const auto& each) {
             return each.second.lapses && *each.second.lapses <= now;
         });

@@ -6,12 +6,6 @@
 // ends with its commit, its rollback, its first error, or when it has been idle for too long.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "metrics/metrics_text.h"
 #include "node/clients/commands_route.h"
 
@@ -22,10 +16,10 @@ public:
     // Their memory counts as bytes in flight, which have limits for each user and for the node.
     static constexpr std::size_t kOpenMax = 4096;
     static constexpr std::size_t kOpenOfUserMax = 1024;
-    static constexpr time::Duration kIdleMax = std::chrono::seconds(30);
+    static constexpr Duration kIdleMax = std::chrono::seconds(30);
 
     // Returns the HTTP address of a node, which may be empty; nullopt if it is no member.
-    using AddressOf = std::function<std::optional<std::string>(base::NodeId)>;
+    using AddressOf = std::function<std::optional<std::string>(NodeId)>;
 
     // The service must outlive this, and this its routes.
     HttpTransactions(resp::RespService& service, AddressOf address_of);
@@ -38,10 +32,10 @@ private:
         service::Login login;
         std::uint64_t rights_version = 0;
         std::string keyspace;
-        model::KeyspaceId keyspace_id;
+        KeyspaceId keyspace_id;
         std::optional<resp::OpenSnapshot> snapshot = {};
         model::SessionToken session = {};
-        std::optional<time::MonoTime> lapses = {};  // nullopt while it serves a request.
+        std::optional<MonoTime> lapses = {};  // nullopt while it serves a request.
     };
     using Table = std::map<std::string, Open, std::less<>>;
     class Use;

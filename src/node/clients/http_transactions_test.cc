@@ -7,8 +7,6 @@ namespace distkv::node {
 namespace {
 
 using test::HttpClient;
-using world::World;
-using namespace std::chrono_literals;
 
 constexpr const char* kPlainCommands = "POST /v1/commands/default";
 constexpr const char* kGetA = R"({"command":["GET","a"]})";

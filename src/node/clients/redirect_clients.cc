@@ -1,14 +1,8 @@
 #include "node/clients/redirect_clients.h"
 
-#include <map>
-#include <string>
-#include <vector>
-
 #include "world/deadline.h"
 
 namespace distkv::node {
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -30,14 +24,14 @@ std::vector<std::string> successors(const Running& running) {
         return {};
     }
     std::map<directory::RegionId, std::vector<std::string>> by_region;
-    std::map<time::Duration, directory::RegionId> by_distance;
+    std::map<Duration, directory::RegionId> by_distance;
     for (const auto& [node, member] : directory.contents().members) {
         if (&member != self && member.state == directory::MemberState::kActive &&
             !member.info.endpoints.resp.empty() && running.probes.is_up(node) &&
             !running.probes.conditions_of(node).has(control::Condition::kStopping)) {
             by_region[member.region].push_back(member.info.endpoints.resp);
             by_distance.emplace(running.host.measured_round_trip(world::control_address(node))
-                                    .value_or(time::Duration::max()),
+                                    .value_or(Duration::max()),
                                 member.region);
         }
     }
@@ -49,9 +43,9 @@ std::vector<std::string> successors(const Running& running) {
 }  // namespace
 
 Task<void> redirect_clients_when_drained(Running& running) {
-    world::World& world = running.world;
+    World& world = running.world;
     std::vector<std::string> announced;
-    time::MonoTime again;
+    MonoTime again;
     while (!world.stopping()) {
         const auto now = is_drained(running) ? successors(running) : std::vector<std::string>();
         if (now != announced || (!now.empty() && world.mono_now() >= again)) {
@@ -68,7 +62,7 @@ Task<void> redirect_clients_when_drained(Running& running) {
 }
 
 Task<void> redirect_clients_before_stop(Running& running) {
-    world::World& world = running.world;
+    World& world = running.world;
     resp::Departure& departure = running.service.departure();
     departure.announce(successors(running), kStopNotice);
     const auto moved = co_await world::with_deadline(

@@ -1,11 +1,5 @@
 #include "node/clients/region_proxy.h"
 
-#include <algorithm>
-#include <map>
-#include <memory>
-#include <optional>
-#include <utility>
-
 #include "admin/http_call.h"
 #include "http/problem.h"
 #include "http/server.h"
@@ -21,7 +15,6 @@ namespace distkv::node {
 using http::Problem;
 using wire::HttpRequest;
 using wire::HttpRequestDecoder;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -34,11 +27,11 @@ constexpr service::UncheckedBytes::Budget kRoutedRequests{.name = "the requests 
                                                           .bytes_max = std::size_t{128} << 20};
 
 // A machine that is gone does not refuse a connection. This allows for one lost packet.
-constexpr time::Duration kConnectsWithin = 2s;
-constexpr time::Duration kHealthWithin = 2s;
-constexpr time::Duration kWatchEvery = 500ms;
+constexpr Duration kConnectsWithin = 2s;
+constexpr Duration kHealthWithin = 2s;
+constexpr Duration kWatchEvery = 500ms;
 // Longer than the resolver's own timeouts, or else abandoned lookups would pile up in its queue.
-constexpr time::Duration kResolvesWithin = 10min;
+constexpr Duration kResolvesWithin = 10min;
 
 // Each proxy adds this field to a request. That ends a loop, as when a proxy is its own node.
 constexpr wire::HttpField kVia{"Via", "1.1 distkv"};
@@ -67,7 +60,7 @@ Result<geo::Coordinates> place_of(const std::vector<WatchedNode>& nodes, std::st
 
 // Lookups wait for each other, and that of a stopped container may take many seconds. So only this
 // task resolves the name. A node that is ready keeps its address while its name fails.
-Task<void> follow_name(world::World& world, WatchedNode& node) {
+Task<void> follow_name(World& world, WatchedNode& node) {
     for (;; co_await world.sleep_for(kWatchEvery)) {
         const auto stream =
             co_await world::with_deadline(world.scheduler(), world.mono_now() + kResolvesWithin,
@@ -80,11 +73,11 @@ Task<void> follow_name(world::World& world, WatchedNode& node) {
     }
 }
 
-Task<Result<admin::HttpCallResult>> call_node(world::World& world, const WatchedNode& node,
-                                              admin::HttpQuestion question, time::Duration within,
+Task<Result<admin::HttpCallResult>> call_node(World& world, const WatchedNode& node,
+                                              admin::HttpQuestion question, Duration within,
                                               admin::HangsUp hangs_up = {}) {
     if (node.address.empty()) {
-        co_return base::fail(Errc::kRetry, node.endpoint + " cannot be reached");
+        co_return fail(Errc::kRetry, node.endpoint + " cannot be reached");
     }
     question.endpoint = node.tls_host.empty()
                             ? node.address
@@ -104,7 +97,7 @@ Task<Result<admin::HttpCallResult>> call_node(world::World& world, const Watched
 }
 
 // A new error is logged too: a node that was down may return with a wrong certificate.
-Task<void> follow_health(world::World& world, WatchedNode& node) {
+Task<void> follow_health(World& world, WatchedNode& node) {
     for (std::string last_error;;) {
         co_await world.sleep_for(kWatchEvery);
         const auto said =
@@ -134,7 +127,7 @@ bool travels(ByteView field) {
 // One client's connection. A request is held until all of it has come.
 class ProxySession final : public service::Session {
 public:
-    ProxySession(world::World& world, const std::vector<WatchedNode>& nodes,
+    ProxySession(World& world, const std::vector<WatchedNode>& nodes,
                  const std::function<bool()>& is_ready, std::string_view region_by_address,
                  world::Stream& stream, world::Tally unchecked)
         : world_(world),
@@ -228,7 +221,7 @@ private:
             here = *place;
         }
         const bool writes = request.method != "GET" && request.method != "HEAD";
-        Result<admin::HttpCallResult> said = base::fail(Errc::kRetry, "there are no nodes");
+        Result<admin::HttpCallResult> said = fail(Errc::kRetry, "there are no nodes");
         for (const WatchedNode* node : in_order(nodes_, here)) {
             said = co_await ask(*node, request);
             if (said ? said->status != kWrongNodeStatus
@@ -285,7 +278,7 @@ private:
         co_return sent.has_value();
     }
 
-    world::World& world_;
+    World& world_;
     const std::vector<WatchedNode>& nodes_;
     const std::function<bool()>& is_ready_;
     world::Stream& stream_;
@@ -299,7 +292,7 @@ private:
 
 }  // namespace
 
-RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
+RegionProxy::RegionProxy(World& world, service::Server::Options options,
                          const std::vector<ProxiedNode>& nodes, ClientNetworks networks,
                          std::function<bool()> is_ready)
     : world_(world),

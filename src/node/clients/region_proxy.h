@@ -5,10 +5,6 @@
 // that the first has done nothing.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <vector>
-
 #include "geo/geography.h"
 #include "node/settings/client_networks.h"
 #include "service/server.h"
@@ -34,9 +30,8 @@ public:
     // A client whose place is unknown gets the first node that lives. While `is_ready` says
     // no, /health answers 503, whatever the nodes would say.
     RegionProxy(
-        world::World& world, service::Server::Options options,
-        const std::vector<ProxiedNode>& nodes, ClientNetworks networks,
-        std::function<bool()> is_ready = [] { return true; });
+        World& world, service::Server::Options options, const std::vector<ProxiedNode>& nodes,
+        ClientNetworks networks, std::function<bool()> is_ready = [] { return true; });
 
     // See service::Server.
     Task<Result<void>> start() { return server_.start(); }
@@ -47,7 +42,7 @@ public:
     Task<void> watch();
 
 private:
-    world::World& world_;
+    World& world_;
     std::vector<WatchedNode> nodes_;
     ClientNetworks networks_;
     std::function<bool()> is_ready_;

@@ -12,8 +12,6 @@
 namespace distkv::node {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr const char* kProxy = "node-1:8009";
 
 struct Behind {
@@ -31,7 +29,7 @@ ProxiedNode at(const char* region, int port) {
         .region = region, .at = *geo::locate(region), .endpoint = "node-1:" + std::to_string(port)};
 }
 
-Task<void> serve_one(world::World& world, Behind& behind, std::unique_ptr<world::Stream> stream) {
+Task<void> serve_one(World& world, Behind& behind, std::unique_ptr<world::Stream> stream) {
     wire::HttpRequestDecoder decoder;
     wire::HttpRequest request;
     using Found = wire::HttpRequestDecoder::Found;
@@ -74,7 +72,7 @@ Task<void> serve_one(world::World& world, Behind& behind, std::unique_ptr<world:
     static_cast<void>(co_await stream->read(1));
 }
 
-Task<void> serve(world::World& world, Behind& behind) {
+Task<void> serve(World& world, Behind& behind) {
     auto listener = co_await world.streams().listen(behind.node.endpoint);
     EXPECT_TRUE(listener.has_value());
     world::Scope served(world.scheduler());
@@ -85,7 +83,7 @@ Task<void> serve(world::World& world, Behind& behind) {
 
 class TestClient {
 public:
-    explicit TestClient(world::World& world) : world_(world) {}
+    explicit TestClient(World& world) : world_(world) {}
 
     Task<std::string> ask(std::string method, std::string region = "") {
         admin::HttpQuestion question{
@@ -110,11 +108,11 @@ public:
     }
 
 private:
-    world::World& world_;
+    World& world_;
 };
 
 TEST(RegionProxy, TheNearestThatLivesServes) {
-    const bool ended = sim::run_on_one_node([](world::World& world) -> Task<void> {
+    const bool ended = sim::run_on_one_node([](World& world) -> Task<void> {
         Behind us{.region = "us-east", .node = at("us-east", 8010)};
         Behind asia{.region = "asia-pac", .node = at("asia-pac", 8012)};
         world::Scope scope(world.scheduler());
@@ -146,7 +144,7 @@ TEST(RegionProxy, TheNearestThatLivesServes) {
 }
 
 TEST(RegionProxy, WatchedNodesThatAreNotReadyAreAskedLast) {
-    const bool ended = sim::run_on_one_node([](world::World& world) -> Task<void> {
+    const bool ended = sim::run_on_one_node([](World& world) -> Task<void> {
         Behind us{.region = "us-east", .node = at("us-east", 8010)};
         Behind own{.region = "mine", .node = {"mine", {50, 8}, "node-1:8011"}};
         RegionProxy proxy(world, {.endpoint = kProxy}, {us.node, own.node}, {});
@@ -177,7 +175,7 @@ TEST(RegionProxy, WatchedNodesThatAreNotReadyAreAskedLast) {
 }
 
 TEST(RegionProxy, EndsALoop) {
-    const bool ended = sim::run_on_one_node([](world::World& world) -> Task<void> {
+    const bool ended = sim::run_on_one_node([](World& world) -> Task<void> {
         RegionProxy proxy(world, {.endpoint = kProxy}, {at("us-east", 8009)}, {});
         EXPECT_TRUE((co_await proxy.start()).has_value());
         TestClient client(world);
@@ -188,7 +186,7 @@ TEST(RegionProxy, EndsALoop) {
 }
 
 TEST(RegionProxy, UnfinishedBodiesShareABudget) {
-    EXPECT_TRUE(sim::run_on_one_node([](world::World& world) -> Task<void> {
+    EXPECT_TRUE(sim::run_on_one_node([](World& world) -> Task<void> {
         RegionProxy proxy(world, {.endpoint = kProxy}, {}, {});
         EXPECT_TRUE((co_await proxy.start()).has_value());
         const std::string head = "PUT /a HTTP/1.1\r\nHost: a\r\nContent-Length: 16000001\r\n\r\n";

@@ -1,8 +1,5 @@
 #include "node/clients/renames.h"
 
-#include <map>
-#include <string>
-
 #include "resp/session.h"
 
 namespace distkv::node {
@@ -10,7 +7,7 @@ namespace distkv::node {
 namespace {
 
 // A connection may have subscribed to a keyspace, or cache its keys, and have selected another.
-void close_connections_to(resp::RespService& service, model::KeyspaceId id) {
+void close_connections_to(resp::RespService& service, KeyspaceId id) {
     for (const auto& [number, session] : service.sessions().by_id) {
         resp::Connection& client = session->client();
         if (client.selected.contains(id) || (client.keyspace && client.keyspace->id == id)) {
@@ -23,7 +20,7 @@ void close_connections_to(resp::RespService& service, model::KeyspaceId id) {
 }  // namespace
 
 Task<void> follow_renames(Running& running) {
-    std::map<model::KeyspaceId, std::string> names;
+    std::map<KeyspaceId, std::string> names;
     for (;; co_await running.directory.copy().changed()) {
         const directory::State& state = running.directory.state();
         std::erase_if(names, [&state](const auto& at) {

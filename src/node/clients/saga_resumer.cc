@@ -1,24 +1,19 @@
 #include "node/clients/saga_resumer.h"
 
-#include <set>
-#include <utility>
-
 #include "world/deadline.h"
 #include "world/scope.h"
 #include "world/signal.h"
 
 namespace distkv::node {
 
-using base::GroupId;
-
 namespace {
 
-constexpr time::Duration kFindSagasEvery = std::chrono::seconds(1);
-constexpr time::Duration kFindSagasTimeout = std::chrono::seconds(5);  // For a page.
+constexpr Duration kFindSagasEvery = std::chrono::seconds(1);
+constexpr Duration kFindSagasTimeout = std::chrono::seconds(5);  // For a page.
 constexpr std::size_t kResumedAtOnceMax = 256;
 // Each failed turn of a parked saga makes the pause before the next one longer.
-constexpr time::Duration kParkedPauseGrowsBy = std::chrono::milliseconds(500);
-constexpr time::Duration kParkedPauseMax = std::chrono::seconds(30);
+constexpr Duration kParkedPauseGrowsBy = std::chrono::milliseconds(500);
+constexpr Duration kParkedPauseMax = std::chrono::seconds(30);
 
 std::vector<GroupId> homes_with_sagas(const Running& node) {
     std::vector<GroupId> homes;
@@ -49,7 +44,7 @@ public:
     }
 
 private:
-    using Name = std::pair<model::KeyspaceId, Bytes>;
+    using Name = std::pair<KeyspaceId, Bytes>;
 
     // It scans the replica here. The coordinator would ask later partitions too, and wake them.
     Task<Result<void>> look_at(GroupId group, std::set<Name>& found) {
@@ -81,7 +76,7 @@ private:
 
     // Parked sagas take turns, so their cost does not grow with their number.
     Task<void> retry_parked() {
-        time::Duration pause = kFindSagasEvery;
+        Duration pause = kFindSagasEvery;
         for (Name name;;) {
             if (sagas_.parked.empty()) {
                 pause = kFindSagasEvery;

@@ -23,11 +23,11 @@ std::size_t memory_of(const crdt::KeyState& cells) {
 }  // namespace
 
 // The first stamp is random, so that the versions of other nodes and starts do not match.
-Scratch::Scratch(world::World& world)
+Scratch::Scratch(World& world)
     : world_(world),
       interpreter_([&world] { return world.mono_now(); }),
       rng_(world.rng().fork("scratch")),
-      last_{time::Hlc{1 + rng_.below(std::uint64_t{1} << 48)}, {model::RegionId{1}, 1}} {}
+      last_{Hlc{1 + rng_.below(std::uint64_t{1} << 48)}, {model::RegionId{1}, 1}} {}
 
 Result<void> Scratch::core(model::KeyName& name, crdt::KeyState& into) {
     if (model::is_hidden(name.key)) {
@@ -86,7 +86,7 @@ void Scratch::vouch(const model::Context& context) const {
     if (context.certificate != nullptr) {
         consistency::add_part(*context.certificate, {.level = context.level,
                                                      .age_us = std::nullopt,
-                                                     .at = time::Hlc::at(world_.wall_now()),
+                                                     .at = Hlc::at(world_.wall_now()),
                                                      .node = world_.node()});
     }
     if (context.explanation != nullptr) {
@@ -95,11 +95,11 @@ void Scratch::vouch(const model::Context& context) const {
 }
 
 Result<model::Reply> Scratch::evaluate(const model::Request& request, std::vector<Bytes>& unswept) {
-    const time::Hlc now = time::Hlc::at(world_.wall_now());
+    const Hlc now = Hlc::at(world_.wall_now());
     model::VersionVector seen;
     seen.raise(last_);
     commands::Workspace keys(*this);
-    keys.begin(now, {time::Hlc{last_.hlc.word + 1}, last_.origin}, std::move(seen));
+    keys.begin(now, {Hlc{last_.hlc.word + 1}, last_.origin}, std::move(seen));
     model::Reply reply{.at = last_.hlc};
     TRY(commands::evaluate(keys, request, rng_.next(), reply));
     if (reply.watched_changed) {
@@ -159,14 +159,14 @@ void Scratch::erase(Entries::iterator entry) {
 }
 
 crdt::Type Scratch::type_of(const Entry& entry) const {
-    return crdt::type_at(entry.core, crdt::header_of(entry.core), time::Hlc::at(world_.wall_now()));
+    return crdt::type_at(entry.core, crdt::header_of(entry.core), Hlc::at(world_.wall_now()));
 }
 
 // A page has whole slots, and a cursor is the word of a place.
-service::ScanPage Scratch::scan(model::KeyspaceId keyspace, service::ScanFrom from) {
+service::ScanPage Scratch::scan(KeyspaceId keyspace, service::ScanFrom from) {
     service::ScanPage page;
-    model::SlotId slot{from.is_anywhere ? rng_.below(model::kSlots)
-                                        : model::ScanPlace{from.cursor}.slot().value};
+    SlotId slot{from.is_anywhere ? rng_.below(model::kSlots)
+                                 : model::ScanPlace{from.cursor}.slot().value};
     for (auto each = entries_.lower_bound({keyspace, slot});
          each != entries_.end() && each->first.keyspace == keyspace; ++each) {
         if (std::exchange(slot, each->first.slot) != each->first.slot &&
@@ -184,7 +184,7 @@ service::ScanPage Scratch::scan(model::KeyspaceId keyspace, service::ScanFrom fr
     return page;
 }
 
-model::KeyCount Scratch::count(model::KeyspaceId keyspace) {
+model::KeyCount Scratch::count(KeyspaceId keyspace) {
     model::KeyCount count;
     for (const auto& [name, entry] : entries_) {
         if (name.keyspace == keyspace && type_of(entry) != crdt::Type::kNone) {
@@ -196,7 +196,7 @@ model::KeyCount Scratch::count(model::KeyspaceId keyspace) {
     return count;
 }
 
-void Scratch::flush(model::KeyspaceId keyspace) {
+void Scratch::flush(KeyspaceId keyspace) {
     for (auto each = entries_.lower_bound({keyspace});
          each != entries_.end() && each->first.keyspace == keyspace;) {
         erase(each++);

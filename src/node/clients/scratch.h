@@ -3,7 +3,6 @@
 #pragma once
 
 #include <list>
-#include <map>
 
 #include "commands/workspace.h"
 #include "partition/write/gone_keys.h"
@@ -16,14 +15,14 @@ class Scratch final : commands::Source {
 public:
     static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
 
-    explicit Scratch(world::World& world);
+    explicit Scratch(World& world);
 
     // These are as those of service::Cluster, but never wait.
     Result<model::Reply> run(const model::Context& context, std::span<const model::Op> ops,
                              std::span<const model::Watched> watched = {});
-    service::ScanPage scan(model::KeyspaceId keyspace, service::ScanFrom from);
-    model::KeyCount count(model::KeyspaceId keyspace);
-    void flush(model::KeyspaceId keyspace);
+    service::ScanPage scan(KeyspaceId keyspace, service::ScanFrom from);
+    model::KeyCount count(KeyspaceId keyspace);
+    void flush(KeyspaceId keyspace);
     // Fills in the certificate and the explanation, as run() does.
     void vouch(const model::Context& context) const;
 
@@ -32,8 +31,8 @@ public:
 
 private:
     struct Name {
-        model::KeyspaceId keyspace;
-        model::SlotId slot = {};
+        KeyspaceId keyspace;
+        SlotId slot = {};
         Bytes key = {};
 
         auto operator<=>(const Name&) const = default;
@@ -49,9 +48,7 @@ private:
     Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
     Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                          crdt::KeyState& into) override;
-    [[nodiscard]] time::Hlc last_gone(ByteView key) const override {
-        return gone_.last_written(key);
-    }
+    [[nodiscard]] Hlc last_gone(ByteView key) const override { return gone_.last_written(key); }
     lua::Interpreter& interpreter() override { return interpreter_; }
 
     // Adds to `unswept` the keys that still hold elements of a former value.
@@ -60,12 +57,12 @@ private:
     void erase(Entries::iterator entry);
     [[nodiscard]] crdt::Type type_of(const Entry& entry) const;
 
-    world::World& world_;
+    World& world_;
     lua::Interpreter interpreter_;
     base::Rng rng_;
     // Stamps only count the writes. They are far below any time, so they mean nothing to a session.
     model::Dot last_;
-    model::KeyspaceId keyspace_;  // Of the running request.
+    KeyspaceId keyspace_;  // Of the running request.
     Entries entries_;
     std::list<const Name*> by_use_;  // The least recently used comes first.
     partition::LastWrites gone_;

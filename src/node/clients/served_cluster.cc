@@ -1,9 +1,5 @@
 #include "node/clients/served_cluster.h"
 
-#include <algorithm>
-#include <string>
-#include <utility>
-
 #include "base/version.h"
 #include "directory/splits/splits.h"
 #include "directory/spread.h"
@@ -15,10 +11,8 @@
 
 namespace distkv::node {
 
-using base::NodeId;
 using consistency::is_scratch;
 using consistency::needs_replicas;
-using model::KeyspaceId;
 using model::Op;
 using model::Reply;
 
@@ -73,8 +67,8 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
         {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
 }
 
-std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
-                                                       model::SlotId slot, ByteView key) {
+std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context, SlotId slot,
+                                                       ByteView key) {
     if (is_scratch(context.level) || recorder_.diverts_get()) {
         return std::nullopt;
     }
@@ -120,7 +114,7 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
         its != nullptr && !its->strictest_rules().has_transactions) {
         co_return consistency::needs_primary("BEGIN");
     }
-    time::Hlc as_of = std::max(now(), context.seen);
+    Hlc as_of = std::max(now(), context.seen);
     // With commit-wait, every write that has been answered is stamped below the true time.
     const auto waits = [this](KeyspaceId id) {
         return copy_.state().find(id) != nullptr && copy_.state().find(id)->commit_wait;
@@ -131,8 +125,8 @@ Task<Result<std::unique_ptr<service::Snapshot>>> ServedCluster::begin(model::Con
     co_return std::make_unique<ServedSnapshot>(txn_, copy_.state(), keyspace, as_of);
 }
 
-Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, Bytes key,
-                                                      time::Hlc until, std::uint64_t versions_max) {
+Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, Bytes key, Hlc until,
+                                                      std::uint64_t versions_max) {
     if (is_scratch(context.level)) {
         co_return needs_replicas("a read of the past");
     }
@@ -193,7 +187,7 @@ Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
     co_return page;
 }
 
-Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
+Task<Result<Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
     if (is_scratch(context.level)) {
         service::ScanPage all =
             CO_TRY(co_await scan_scratch(context.keyspace, {.keys_max = SIZE_MAX}));
@@ -204,7 +198,7 @@ Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
-        co_return time::Hlc{};
+        co_return Hlc{};
     }
     context.keyspace = *keyspace;
     co_return co_await families_.walk_keys(std::move(context), std::move(take));
@@ -224,19 +218,19 @@ Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) 
     co_return co_await families_.count_keys(std::move(context));
 }
 
-Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
+Task<Result<Hlc>> ServedCluster::flush(model::Context context) {
     if (is_scratch(context.level)) {
         co_return co_await reactors_.ask(world::kFirstReactor,
                                          [id = context.keyspace](ServedCluster& first) {
                                              first.scratch_.flush(id);
-                                             return time::Hlc{};
+                                             return Hlc{};
                                          });
     }
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (keyspace) {
         co_return co_await families_.flush(in_keyspace(std::move(context), *keyspace));
     }
-    co_return time::Hlc{};
+    co_return Hlc{};
 }
 
 std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
@@ -245,16 +239,16 @@ std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
         return {{.from = {0}, .until = {model::kSlots}}};
     }
     std::vector<model::SlotRange> slots;
-    for (const base::GroupId group : copy_.state().branches_in(*keyspace)) {
+    for (const GroupId group : copy_.state().branches_in(*keyspace)) {
         slots.push_back(copy_.state().find(group)->slots);
     }
     return slots;
 }
 
 // The partition that begins in the middle may have split again, but it keeps that stamp.
-std::optional<time::Hlc> ServedCluster::split_at(KeyspaceId chosen, model::SlotRange slots) {
+std::optional<Hlc> ServedCluster::split_at(KeyspaceId chosen, model::SlotRange slots) {
     const auto keyspace = databases_.known(chosen);
-    const model::SlotId middle = directory::upper_half(slots).from;
+    const SlotId middle = directory::upper_half(slots).from;
     const auto upper = keyspace ? copy_.state().branch_of(*keyspace, middle) : std::nullopt;
     const directory::Branch* const branch = upper ? copy_.state().find(*upper) : nullptr;
     return branch != nullptr && branch->slots.from > slots.from ? std::optional(branch->split_at)
@@ -267,18 +261,18 @@ Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
         query.keyspace = *keyspace;
         co_return co_await coordinator_.listen(query);
     }
-    const bool begins = query.after == time::Hlc{};
+    const bool begins = query.after == Hlc{};
     co_await world_.sleep_for(std::chrono::milliseconds(begins ? 0 : 200));
-    co_return model::EventPage{.until = std::max(query.after, time::Hlc{1}), .has_gap = begins};
+    co_return model::EventPage{.until = std::max(query.after, Hlc{1}), .has_gap = begins};
 }
 
 Result<service::Keyspace> ServedCluster::find_keyspace(ByteView name) {
     if (probes_.is_removed()) {
-        return base::fail(Errc::kRetry, "this node has been removed from its cluster; use another");
+        return fail(Errc::kRetry, "this node has been removed from its cluster; use another");
     }
     const directory::State& directory = copy_.state();
     if (!directory.exists()) {
-        return base::fail(Errc::kRetry, "this node does not know its cluster yet");
+        return fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     if (const auto number = service::database_named(name); number && *number != 0) {
         const KeyspaceId stand_in = Databases::stand_in(*number);
@@ -292,18 +286,17 @@ Result<service::Keyspace> ServedCluster::find_keyspace(ByteView name) {
             .on_partition = known ? directory.find(*known)->on_partition : model::OnPartition()};
     }
     const auto found = directory.keyspace_named(name);
-    if (!found && !copy_.was_current_since(time::MonoTime::min())) {
-        return base::fail(Errc::kRetry,
-                          "this node has just started, and may not know all keyspaces");
+    if (!found && !copy_.was_current_since(MonoTime::min())) {
+        return fail(Errc::kRetry, "this node has just started, and may not know all keyspaces");
     }
     if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive ||
         name.starts_with(directory::kViewPrefix)) {
-        return base::fail(Errc::kNotFound,
-                          "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
+        return fail(Errc::kNotFound,
+                    "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
     }
     if (orphans::listed_by(*directory.find(*found))) {
-        return base::fail(Errc::kNotFound, "'" + std::string(name) +
-                                               "' is closed to clients; use distkv orphans list");
+        return fail(Errc::kNotFound,
+                    "'" + std::string(name) + "' is closed to clients; use distkv orphans list");
     }
     return service::Keyspace{.id = *found,
                              .name = std::string(name),
@@ -316,11 +309,10 @@ Result<service::Keyspace> ServedCluster::find_numbered(std::uint64_t database) {
     if (const auto found = copy_.state().keyspace_numbered(database)) {
         return find_keyspace(copy_.state().find(*found)->name);
     }
-    if (!copy_.was_current_since(time::MonoTime::min())) {
-        return base::fail(Errc::kRetry,
-                          "this node has just started, and may not know all keyspaces");
+    if (!copy_.was_current_since(MonoTime::min())) {
+        return fail(Errc::kRetry, "this node has just started, and may not know all keyspaces");
     }
-    return base::fail(Errc::kNotFound, "no keyspace has that number");
+    return fail(Errc::kNotFound, "no keyspace has that number");
 }
 
 model::MemoryLimit ServedCluster::limit_of(KeyspaceId chosen) {
@@ -335,7 +327,7 @@ Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, service::LimitCha
     CO_TRY(co_await catch_up(budget));
     const directory::Keyspace* const keyspace = copy_.state().find(id);
     if (keyspace == nullptr) {
-        co_return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+        co_return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     const auto command =
         directory::set_policy(id, *keyspace, &directory::Policy::limit, change.of(keyspace->limit));
@@ -353,9 +345,9 @@ std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
         copies = std::min(copies, copies_certain(child));
     }
     const KeyspaceId keyspace = databases_.known(chosen).value_or(KeyspaceId());
-    for (const base::GroupId group : copy_.state().branches_in(keyspace)) {
+    for (const GroupId group : copy_.state().branches_in(keyspace)) {
         copies = std::min(copies, copies_in(*copy_.state().find(group)));
-        for (const base::GroupId peer : copy_.state().peers_of(group)) {
+        for (const GroupId peer : copy_.state().peers_of(group)) {
             copies = std::min(copies, copies_in(*copy_.state().find(peer)));
         }
     }
@@ -386,8 +378,8 @@ Result<std::vector<service::ServedSlots>> ServedCluster::topology(KeyspaceId cho
     if (!keyspace) {
         keyspace = copy_.state().keyspace_named(service::kDefaultKeyspace);
     }
-    for (const base::GroupId home : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
-        const base::GroupId group = copy_.state().writer_for(home, world_.node());
+    for (const GroupId home : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
+        const GroupId group = copy_.state().writer_for(home, world_.node());
         const directory::Branch& home_branch = *copy_.state().find(group);
         const NodeId leader = probes_.leader_of(group);
         service::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
@@ -405,18 +397,18 @@ Result<std::vector<service::ServedSlots>> ServedCluster::topology(KeyspaceId cho
             }
         };
         add_replicas(home_branch);
-        for (const base::GroupId branch : copy_.state().followers_of(group)) {
+        for (const GroupId branch : copy_.state().followers_of(group)) {
             add_replicas(*copy_.state().find(branch));  // Clients read where they are.
         }
         topology.push_back(std::move(served));
     }
     if (topology.empty()) {
-        return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+        return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     return topology;
 }
 
-std::optional<service::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, model::SlotId slot) {
+std::optional<service::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, SlotId slot) {
     const auto keyspace = databases_.known(chosen);
     const auto group = keyspace ? copy_.state().branch_of(*keyspace, slot) : std::nullopt;
     const NodeId leader =
@@ -426,7 +418,7 @@ std::optional<service::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, m
 
 service::NodeFacts ServedCluster::facts() {
     std::uint64_t members = 0;
-    std::optional<base::NodeId> silent;
+    std::optional<NodeId> silent;
     for (const auto& [node, member] : copy_.state().contents().members) {
         members += member.is_removed() ? 0 : 1;
         silent = member.is_removed() || probes_.is_up(node) ? silent : node;
@@ -461,12 +453,12 @@ Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budge
         co_return Result<void>();
     }
     const Errc code = done.error().code;
-    co_return base::fail(code == Errc::kRetry ? Errc::kUnknown : code, done.error().detail);
+    co_return fail(code == Errc::kRetry ? Errc::kUnknown : code, done.error().detail);
 }
 
 Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
     if (!co_await directory_.catch_up(budget)) {
-        co_return base::fail(Errc::kUnknown, "this node does not hear the metadata group");
+        co_return fail(Errc::kUnknown, "this node does not hear the metadata group");
     }
     // The question arrives behind the change, so all connections of this node then have it.
     static_cast<void>(co_await reactors_.ask_all([](ServedCluster&) { return true; }));
@@ -474,13 +466,13 @@ Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
 }
 
 Task<Result<model::ProposalId>> ServedCluster::new_id() {
-    const time::Hlc stamp = CO_TRY(co_await clock_.stamp());
+    const Hlc stamp = CO_TRY(co_await clock_.stamp());
     co_return model::ProposalId{world_.node().value, clock_.incarnation(), stamp.word};
 }
 
 // Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
-time::Hlc ServedCluster::now() {
-    return std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
+Hlc ServedCluster::now() {
+    return std::max(Hlc::at(clock_.stamping_wall()), clock_.last());
 }
 
 }  // namespace distkv::node

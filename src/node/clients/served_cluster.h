@@ -16,7 +16,7 @@ namespace distkv::node {
 
 class ServedCluster : public service::Cluster {
 public:
-    ServedCluster(world::World& world, clock::DurableClock& clock, const txn::Parts& txn,
+    ServedCluster(World& world, clock::DurableClock& clock, const txn::Parts& txn,
                   control::DirectoryClient& directory, const control::Probes& probes,
                   Databases databases)
         : world_(world),
@@ -40,51 +40,50 @@ public:
     [[nodiscard]] std::uint64_t expired_keys() const override {
         return txn_.partitions.writes.expired();
     }
-    std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
+    std::optional<model::ValueView> get_now(const model::Context& context, SlotId slot,
                                             ByteView key) override;
     Task<std::vector<Result<model::Done>>> run_each(model::Context context,
                                                     std::span<const model::Op> ops) override;
 
     Task<Result<std::unique_ptr<service::Snapshot>>> begin(model::Context context) override;
-    Task<Result<model::PastPage>> versions(model::Context context, Bytes key, time::Hlc until,
+    Task<Result<model::PastPage>> versions(model::Context context, Bytes key, Hlc until,
                                            std::uint64_t versions_max) override;
-    Result<service::Journal> journal_of(model::KeyspaceId chosen) override;
+    Result<service::Journal> journal_of(KeyspaceId chosen) override;
     Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) override {
         return coordinator_.read_journal(std::move(query));
     }
-    bool was_dropped(model::KeyspaceId chosen, model::Origin origin) override;
-    ByteView view_of(model::KeyspaceId keyspace) override;
+    bool was_dropped(KeyspaceId chosen, model::Origin origin) override;
+    ByteView view_of(KeyspaceId keyspace) override;
     Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from) override;
-    Task<Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    Task<Result<Hlc>> walk_keys(model::Context context, TakeKey take) override;
     Task<Result<model::KeyCount>> count_keys(model::Context context) override;
-    Task<Result<time::Hlc>> flush(model::Context context) override;
-    std::vector<model::KeyspaceId> children(model::KeyspaceId keyspace) override;
-    std::string home_of(model::KeyspaceId keyspace, ByteView key) override;
-    Result<void> check_is_here(model::KeyspaceId keyspace) override {
+    Task<Result<Hlc>> flush(model::Context context) override;
+    std::vector<KeyspaceId> children(KeyspaceId keyspace) override;
+    std::string home_of(KeyspaceId keyspace, ByteView key) override;
+    Result<void> check_is_here(KeyspaceId keyspace) override {
         return coordinator_.border().check_here(keyspace);
     }
-    std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
-    std::optional<time::Hlc> split_at(model::KeyspaceId keyspace, model::SlotRange slots) override;
+    std::vector<model::SlotRange> partitions(KeyspaceId keyspace) override;
+    std::optional<Hlc> split_at(KeyspaceId keyspace, model::SlotRange slots) override;
     Task<Result<model::EventPage>> listen(model::EventQuery query) override;
 
     Result<service::Keyspace> find_keyspace(ByteView name) override;
     Result<service::Keyspace> find_numbered(std::uint64_t database) override;
-    model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
-    Task<Result<void>> set_limit(model::KeyspaceId keyspace, service::LimitChange change,
+    model::MemoryLimit limit_of(KeyspaceId keyspace) override;
+    Task<Result<void>> set_limit(KeyspaceId keyspace, service::LimitChange change,
                                  time::Budget budget) override;
-    std::uint64_t copies_certain(model::KeyspaceId keyspace) override;
-    Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
-    std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
-                                                 model::SlotId slot) override;
+    std::uint64_t copies_certain(KeyspaceId keyspace) override;
+    Result<std::vector<service::ServedSlots>> topology(KeyspaceId keyspace) override;
+    std::optional<service::Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) override;
     service::NodeFacts facts() override;
     const model::SharedSettings& settings() override { return copy_.state().contents().settings; }
     Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                        time::Budget budget) override;
     Task<Result<model::ProposalId>> new_id() override;
     base::ClusterId id() override { return copy_.state().cluster().id; }
-    time::Hlc now() override;
+    Hlc now() override;
     const model::Losses& losses() override { return coordinator_.losses(); }
-    std::string region_of(base::NodeId node) override;
+    std::string region_of(NodeId node) override;
     // For a place without a region, returns the nearest region.
     Result<service::Region> find_region(ByteView name) override;
     service::Region region_of_client(ByteView address) override;
@@ -97,14 +96,13 @@ private:
                                                            std::span<const model::Op> ops);
     void note_subject(const model::Context& context, std::span<const model::Op> ops);
 
-    [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
+    [[nodiscard]] std::optional<service::Member> member(NodeId node);
     // served_scratch.cc
     Task<Result<model::Reply>> run_in_scratch(model::Context context, std::vector<model::Op> ops,
                                               std::vector<model::Watched> watched);
     Task<std::vector<Result<model::Done>>> run_each_in_scratch(model::Context context,
                                                                std::span<const model::Op> ops);
-    Task<Result<service::ScanPage>> scan_scratch(model::KeyspaceId keyspace,
-                                                 service::ScanFrom from);
+    Task<Result<service::ScanPage>> scan_scratch(KeyspaceId keyspace, service::ScanFrom from);
     Result<model::Reply> run_in_own_scratch(const model::Context& context,
                                             std::span<const model::Op> ops,
                                             std::span<const model::Watched> watched);
@@ -114,7 +112,7 @@ private:
     Task<std::vector<Result<model::Done>>> run_each_in_new(model::Context context,
                                                            std::span<const model::Op> ops);
 
-    world::World& world_;
+    World& world_;
     clock::DurableClock& clock_;
     const txn::Parts& txn_;
     coordinator::Coordinator& coordinator_;

@@ -1,6 +1,5 @@
 // Says what a keyspace has beside its keys: a journal, a view, children, homes and regions.
 
-#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
@@ -8,38 +7,35 @@
 
 namespace distkv::node {
 
-using model::KeyspaceId;
-
 Result<service::Journal> ServedCluster::journal_of(KeyspaceId chosen) {
     const KeyspaceId id = databases_.known(chosen).value_or(KeyspaceId());
     const directory::Keyspace* const keyspace = copy_.state().find(id);
     if ((keyspace == nullptr || keyspace->journal_ms == 0) &&
-        !copy_.was_current_since(time::MonoTime::min())) {
-        return base::fail(Errc::kRetry,
-                          "this node has just started, and may not know all settings");
+        !copy_.was_current_since(MonoTime::min())) {
+        return fail(Errc::kRetry, "this node has just started, and may not know all settings");
     }
     if (keyspace == nullptr) {
-        return base::fail(Errc::kNotFound, "the keyspace does not exist, so it has no journal");
+        return fail(Errc::kNotFound, "the keyspace does not exist, so it has no journal");
     }
     service::Journal journal{id, keyspace->name, copy_.state().revision(),
                              keyspace->strictest_mode()};
     if (keyspace->journal_ms == 0) {
-        journal.is_kept = base::fail(
-            Errc::kInvalid, fmt::format("keyspace '{0}' has no journal; `distkv keyspace set {0} "
-                                        "journal=24h` begins one",
-                                        keyspace->name));
+        journal.is_kept = fail(Errc::kInvalid,
+                               "keyspace '{0}' has no journal; `distkv keyspace set {0} "
+                               "journal=24h` begins one",
+                               keyspace->name);
     } else if (rules_of(journal.mode).merges) {
         const auto homes = copy_.state().branches_in(id);
         const auto active = std::ranges::count_if(
-            homes, [this](base::GroupId home) { return copy_.state().find(home)->rules().merges; });
+            homes, [this](GroupId home) { return copy_.state().find(home)->rules().merges; });
         if (active == std::ssize(homes)) {
             journal.regions = keyspace->regions;
             std::ranges::rotate(journal.regions,
                                 std::ranges::find(journal.regions, coordinator_.active_region(id)));
         } else if (active > 0) {
             journal.is_kept =
-                base::fail(Errc::kInvalid,
-                           "TRYAGAIN the keyspace is changing its mode; feeds go on after that");
+                fail(Errc::kInvalid,
+                     "TRYAGAIN the keyspace is changing its mode; feeds go on after that");
         }
     }
     for (const auto& [number, child] : keyspace->children) {
@@ -83,7 +79,7 @@ ByteView ServedCluster::view_of(KeyspaceId keyspace) {
     return found == nullptr ? ByteView() : found->view;
 }
 
-std::string ServedCluster::region_of(base::NodeId node) {
+std::string ServedCluster::region_of(NodeId node) {
     const directory::Member* const member = copy_.state().find(node);
     return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
 }

@@ -1,6 +1,4 @@
 // Records the steps of requests whose clients have not asked for that (node/explain/recorder.h).
-#include <algorithm>
-#include <utility>
 
 #include "commands/words.h"
 #include "node/clients/served_cluster.h"
@@ -40,7 +38,7 @@ void ServedCluster::note_subject(const model::Context& context, std::span<const 
     if (!ops.empty() && (subject.command.empty() || (writes && !subject.writes))) {
         subject = {.command = command_behind((writes ? *write : ops.back()).action),
                    .writes = writes,
-                   .keyspace = databases_.known(context.keyspace).value_or(model::KeyspaceId()),
+                   .keyspace = databases_.known(context.keyspace).value_or(KeyspaceId()),
                    .level = context.level,
                    .write_level = context.write_level};
     }

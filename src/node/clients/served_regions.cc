@@ -1,8 +1,5 @@
 #include "node/clients/served_regions.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/status/safety.h"
 #include "directory/branch.h"
 #include "model/slot.h"
@@ -14,16 +11,15 @@ namespace distkv::node {
 using service::PlanetFacts;
 using service::RegionFacts;
 using service::Spread;
-using namespace std::chrono_literals;
 
 namespace {
 
 // The timeout for counting keys: an overview with a gap is better than none.
-constexpr time::Duration kCountFor = 1s;
+constexpr Duration kCountFor = 1s;
 
 }  // namespace
 
-std::string ServedRegions::region_of(base::NodeId node) const {
+std::string ServedRegions::region_of(NodeId node) const {
     const directory::Member* const member = copy_.state().find(node);
     return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
 }
@@ -40,15 +36,15 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(const directory::Bra
 
 // A region has a write for certain if its branch has said so, or if the voters outside of it are
 // no majority.
-Spread ServedRegions::spread_of(model::KeyspaceId keyspace, ByteView key,
-                                std::uint64_t replicated_to, model::RegionId writer) {
+Spread ServedRegions::spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+                                model::RegionId writer) {
     keyspace = databases_.known(keyspace).value_or(keyspace);
     auto group =
         copy_.state().branch_of(copy_.state().holder_of(keyspace, key), model::slot_of(key));
     if (!group) {
         return {};
     }
-    for (const base::GroupId peer : copy_.state().peers_of(*group)) {
+    for (const GroupId peer : copy_.state().peers_of(*group)) {
         if (copy_.state().find(peer)->region == writer) {
             group = peer;
         }
@@ -60,12 +56,12 @@ Spread ServedRegions::spread_of(model::KeyspaceId keyspace, ByteView key,
                                  : regions.at(home_branch.region).name,
                   .acknowledged = {},
                   .on_the_way = {}};
-    for (const base::GroupId branch : copy_.state().followers_of(*group)) {
+    for (const GroupId branch : copy_.state().followers_of(*group)) {
         const model::RegionId region = copy_.state().find(branch)->region;
         const bool has_it = (replicated_to >> region.value & 1U) != 0;
         (has_it ? spread.acknowledged : spread.on_the_way).push_back(regions.at(region).name);
     }
-    for (const base::GroupId peer : copy_.state().peers_of(*group)) {
+    for (const GroupId peer : copy_.state().peers_of(*group)) {
         spread.on_the_way.push_back(regions.at(copy_.state().find(peer)->region).name);
     }
     const std::size_t all = directory::wanted_voters(home_branch);
@@ -79,14 +75,14 @@ Spread ServedRegions::spread_of(model::KeyspaceId keyspace, ByteView key,
 }
 
 Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
-    const time::MonoTime now = world_.mono_now();
+    const MonoTime now = world_.mono_now();
     const time::Budget each = time::Budget::starting(now, std::min(kCountFor, budget.left(now)));
     struct Part {
         std::map<std::string, std::size_t> voters;
         std::optional<std::uint64_t> keys;
     };
-    std::map<base::GroupId, Part> parts;
-    const auto count = [&](base::GroupId group, Part& part) -> Task<void> {
+    std::map<GroupId, Part> parts;
+    const auto count = [&](GroupId group, Part& part) -> Task<void> {
         const auto keys = co_await coordinator_.count_keys_of(group, each);
         part.keys = keys ? std::optional(*keys) : std::nullopt;
     };
@@ -111,7 +107,7 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
     }
     PlanetFacts facts;
     for (const auto& [group, part] : parts) {
-        const auto is_sent = [this](base::GroupId branch) {
+        const auto is_sent = [this](GroupId branch) {
             return !copy_.state().is_paused(*copy_.state().find(branch));
         };
         facts.replicates = facts.replicates || part.voters.size() > 1 ||

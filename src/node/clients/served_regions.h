@@ -2,9 +2,6 @@
 // of themselves.
 #pragma once
 
-#include <map>
-#include <string>
-
 #include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
 #include "node/clients/databases.h"
@@ -14,7 +11,7 @@ namespace distkv::node {
 
 class ServedRegions : public service::Regions {
 public:
-    ServedRegions(world::World& world, coordinator::Coordinator& coordinator,
+    ServedRegions(World& world, coordinator::Coordinator& coordinator,
                   const control::DirectoryCopy& copy, const control::Probes& probes,
                   const Databases& databases)
         : world_(world),
@@ -24,17 +21,17 @@ public:
           databases_(databases) {}
 
     std::string here() override { return region_of(world_.node()); }
-    service::Spread spread_of(model::KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+    service::Spread spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
                               model::RegionId writer) override;
     Task<service::PlanetFacts> facts(time::Budget budget) override;
 
 private:
-    [[nodiscard]] std::string region_of(base::NodeId node) const;
+    [[nodiscard]] std::string region_of(NodeId node) const;
     // Counts the partition's voters in each region.
     [[nodiscard]] std::map<std::string, std::size_t> voters_of(
         const directory::Branch& branch) const;
 
-    world::World& world_;
+    World& world_;
     coordinator::Coordinator& coordinator_;
     const control::DirectoryCopy& copy_;
     const control::Probes& probes_;

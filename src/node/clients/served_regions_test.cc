@@ -7,8 +7,6 @@
 namespace distkv::node {
 namespace {
 
-using world::World;
-
 TEST(ServedRegions, ANodeAloneIsARegion) {
     test::beside_a_node("", [](World& world) -> Task<void> {
         const auto ask = [&world](std::string method, std::string target,

@@ -42,7 +42,7 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_scratch(model:
     co_return done;
 }
 
-Task<Result<service::ScanPage>> ServedCluster::scan_scratch(model::KeyspaceId keyspace,
+Task<Result<service::ScanPage>> ServedCluster::scan_scratch(KeyspaceId keyspace,
                                                             service::ScanFrom from) {
     return reactors_.ask(world::kFirstReactor,
                          [=](ServedCluster& first) { return first.scratch_.scan(keyspace, from); });

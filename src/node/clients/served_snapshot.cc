@@ -1,13 +1,11 @@
 #include "node/clients/served_snapshot.h"
 
-#include <utility>
-
 #include "node/clients/children.h"
 #include "partition/write/ticks.h"
 
 namespace distkv::node {
 
-txn::Snapshot& ServedSnapshot::snapshot_in(model::KeyspaceId holder) {
+txn::Snapshot& ServedSnapshot::snapshot_in(KeyspaceId holder) {
     return snapshot_ ? *snapshot_
                      : snapshot_.emplace(parts_, holder, partition::end_of_tick(as_of_));
 }
@@ -18,8 +16,7 @@ Task<Result<model::Reply>> ServedSnapshot::run(std::vector<model::Op> ops, time:
     co_return co_await snapshot.run(std::move(ops), budget);
 }
 
-Task<Result<time::Hlc>> ServedSnapshot::commit(model::Context context,
-                                               service::Isolation isolation) {
+Task<Result<Hlc>> ServedSnapshot::commit(model::Context context, service::Isolation isolation) {
     if (consistency::is_scratch(context.level)) {
         co_return consistency::needs_replicas("COMMIT");
     }

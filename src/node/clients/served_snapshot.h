@@ -1,8 +1,6 @@
 // An interactive transaction of a client. Its first command decides in which child it runs.
 #pragma once
 
-#include <optional>
-
 #include "service/snapshot.h"
 #include "txn/snapshot.h"
 
@@ -10,21 +8,21 @@ namespace distkv::node {
 
 class ServedSnapshot final : public service::Snapshot {
 public:
-    ServedSnapshot(const txn::Parts& parts, const directory::State& state,
-                   model::KeyspaceId keyspace, time::Hlc as_of)
+    ServedSnapshot(const txn::Parts& parts, const directory::State& state, KeyspaceId keyspace,
+                   Hlc as_of)
         : parts_(parts), state_(state), keyspace_(keyspace), as_of_(as_of) {}
 
     Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget) override;
-    Task<Result<time::Hlc>> commit(model::Context context, service::Isolation isolation) override;
+    Task<Result<Hlc>> commit(model::Context context, service::Isolation isolation) override;
     [[nodiscard]] std::size_t bytes() const override { return snapshot_ ? snapshot_->bytes() : 0; }
 
 private:
-    txn::Snapshot& snapshot_in(model::KeyspaceId holder);
+    txn::Snapshot& snapshot_in(KeyspaceId holder);
 
     const txn::Parts& parts_;
     const directory::State& state_;
-    model::KeyspaceId keyspace_;
-    time::Hlc as_of_;
+    KeyspaceId keyspace_;
+    Hlc as_of_;
     std::optional<txn::Snapshot> snapshot_;
 };
 

@@ -1,5 +1,4 @@
 // Whatever another node lists is read or refused, and its waterfall adds up.
-#include "base/check.h"
 #include "node/explain/waterfall.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

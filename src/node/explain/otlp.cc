@@ -1,8 +1,5 @@
 #include "node/explain/otlp.h"
 
-#include <utility>
-
-#include "base/format.h"
 #include "base/version.h"
 
 namespace distkv::node {
@@ -76,7 +73,7 @@ void add_spans(const KeptRequest& request, const admin::Waterfall& waterfall, Js
     }
 }
 
-std::string otlp_body(Json::Array spans, base::NodeId node, const std::string& region) {
+std::string otlp_body(Json::Array spans, NodeId node, const std::string& region) {
     const Json::Array resource{
         attribute("service.name", "distkv"), attribute("service.version", base::kVersion),
         attribute("service.instance.id", to_string(node)), attribute("cloud.region", region)};

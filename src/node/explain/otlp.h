@@ -11,6 +11,6 @@ void add_spans(const KeptRequest& request, const admin::Waterfall& waterfall,
                wire::Json::Array& spans);
 
 // Returns the body of a POST to /v1/traces.
-std::string otlp_body(wire::Json::Array spans, base::NodeId node, const std::string& region);
+std::string otlp_body(wire::Json::Array spans, NodeId node, const std::string& region);
 
 }  // namespace distkv::node

@@ -1,10 +1,6 @@
 #include "node/explain/recorder.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/fields.h"
-#include "base/format.h"
 #include "node/settings/settings.h"
 
 namespace distkv::node {
@@ -45,8 +41,8 @@ Result<std::vector<KeptRequest>> decode_kept_requests(ByteView bytes) {
 }
 
 std::optional<KeptRequest> Recorder::finish(service::Recording recording) {
-    const time::MonoTime now = world_.mono_now();
-    const time::Duration took = now - recording.began;
+    const MonoTime now = world_.mono_now();
+    const Duration took = now - recording.began;
     const bool is_slow = took >= options_.slow && options_.per_second > 0;
     const bool is_sampled =
         !recording.is_asked_for && !is_slow &&
@@ -59,7 +55,7 @@ std::optional<KeptRequest> Recorder::finish(service::Recording recording) {
                                : is_sampled ? Kept::kSampled
                                             : Kept::kAsked,
                         .node = world_.node(),
-                        .began = time::Hlc::at(world_.wall_now() - took),
+                        .began = Hlc::at(world_.wall_now() - took),
                         .span = model::Span::of(recording.began, now),
                         .how = std::move(recording.how),
                         .error = std::move(recording.error),

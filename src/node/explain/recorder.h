@@ -4,13 +4,6 @@
 // operations in each second, and keeps those that turn out slow.
 #pragma once
 
-#include <array>
-#include <deque>
-#include <optional>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "admin/api/requests.h"
 #include "model/context.h"
 #include "service/recording.h"
@@ -22,7 +15,7 @@ struct Settings;
 
 struct TraceOptions {
     std::uint64_t per_second = 0;  // 0: nothing is recorded unless a client asks.
-    time::Duration slow = time::Duration::max();
+    Duration slow = Duration::max();
     std::string otlp = {};  // The collector's endpoint; empty: none.
 };
 TraceOptions trace_options(const Settings& settings);
@@ -30,8 +23,8 @@ TraceOptions trace_options(const Settings& settings);
 struct KeptRequest {
     service::TraceId id = {};
     admin::Kept why = admin::Kept::kAsked;
-    base::NodeId node = {};
-    time::Hlc began = {};  // By the wall clock of that node.
+    NodeId node = {};
+    Hlc began = {};  // By the wall clock of that node.
     model::Span span = {};
     model::Explanation how = {};
     std::optional<std::string> error = {};
@@ -49,7 +42,7 @@ public:
     static constexpr std::size_t kKeptMax = 64;  // For each reason, so samples displace no others.
     static constexpr std::size_t kUnsentMax = 1024;
 
-    explicit Recorder(world::World& world) : world_(world) {}
+    explicit Recorder(World& world) : world_(world) {}
 
     void set_options(TraceOptions options) { options_ = std::move(options); }
     [[nodiscard]] const TraceOptions& options() const { return options_; }
@@ -85,7 +78,7 @@ public:
 private:
     void keep(KeptRequest request);
 
-    world::World& world_;
+    World& world_;
     TraceOptions options_;
     std::uint64_t credit_ = 0;  // The operations that may still be recorded in this second.
     bool wants_sample_ = false;

@@ -1,10 +1,7 @@
 #include "node/explain/requests.h"
 
-#include <algorithm>
 #include <iterator>
-#include <utility>
 
-#include "base/format.h"
 #include "node/explain/otlp.h"
 
 namespace distkv::node {
@@ -13,8 +10,8 @@ using admin::ListRequests;
 
 namespace {
 
-constexpr time::Duration kKeptListedWithin = std::chrono::seconds(1);
-constexpr time::Duration kCollectorTimeout = std::chrono::seconds(5);
+constexpr Duration kKeptListedWithin = std::chrono::seconds(1);
+constexpr Duration kCollectorTimeout = std::chrono::seconds(5);
 constexpr std::size_t kRequestsOfAnExport = 16;  // Clients wait while their JSON is made.
 
 Task<std::vector<KeptRequest>> kept_by_node(Running& running, ListRequests wanted) {
@@ -30,8 +27,7 @@ Task<std::vector<KeptRequest>> kept_by_node(Running& running, ListRequests wante
 
 Result<void> check_listing(const ListRequests& wanted) {
     if (wanted.limit == 0 || wanted.limit > ListRequests::kLimitMax) {
-        return base::fail(Errc::kInvalid, fmt::format("limit must be a number from 1 to {}",
-                                                      ListRequests::kLimitMax));
+        return fail(Errc::kInvalid, "limit must be a number from 1 to {}", ListRequests::kLimitMax);
     }
     return {};
 }
@@ -75,7 +71,7 @@ Task<Result<admin::RequestList>> Requests::list(const ListRequests& wanted) {
     CO_TRY(check_listing(wanted));
     admin::RequestList all;
     std::vector<KeptRequest> found = co_await kept_by_node(running_, wanted);
-    const auto ask = [&](base::NodeId node) -> Task<void> {
+    const auto ask = [&](NodeId node) -> Task<void> {
         const auto answer =
             co_await running_.calls.ask(world::control_address(node), peer::Service::kRequests,
                                         admin::to_json(wanted).line(), kKeptListedWithin);
@@ -130,7 +126,7 @@ Task<void> Requests::export_unsent() {
         for (const KeptRequest& request : some) {
             add_spans(request, waterfall(request), spans);
         }
-        const base::NodeId here = running_.world.node();
+        const NodeId here = running_.world.node();
         const Result<void> posted =
             co_await post(otlp_body(std::move(spans), here, running_.served.region_of(here)));
         (posted ? exported_ : not_exported_) += some.size();
@@ -153,7 +149,7 @@ Task<Result<void>> Requests::post(std::string body) {
         running_.world, std::move(question),
         time::Budget::starting(running_.world.mono_now(), kCollectorTimeout)));
     if (said.status / 100 != 2) {
-        co_return base::fail(Errc::kRetry, fmt::format("the collector says {}", said.status));
+        co_return fail(Errc::kRetry, "the collector says {}", said.status);
     }
     co_return Result<void>();
 }

@@ -1,9 +1,5 @@
 #include "node/explain/waterfall.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/format.h"
 #include "directory/places/pins.h"
 #include "directory/region_names.h"
 #include "time/duration_text.h"
@@ -31,7 +27,7 @@ std::string company_text(std::uint64_t requests) {
     return requests > 1 ? ", together with " + count_text(requests - 1, "other request") : "";
 }
 
-std::string failure_text(const base::Error& error) {
+std::string failure_text(const Error& error) {
     if (!error.detail.empty()) {
         return error.detail;
     }
@@ -169,8 +165,7 @@ private:
     };
 
     // Adds a row, cut to fit. Returns the level of the rows within it.
-    Level add(Level& level, WaterfallStep row, base::NodeId node, Span span = {},
-              time::Hlc at = {}) {
+    Level add(Level& level, WaterfallStep row, NodeId node, Span span = {}, Hlc at = {}) {
         const std::uint64_t end = std::max(level.left.from_us, level.left.until_us);
         span.from_us = std::clamp(span.from_us, level.left.from_us, end);
         span.until_us = std::clamp(span.until_us, span.from_us, end);
@@ -182,7 +177,7 @@ private:
         row.region = name_of(region_of(node));
         row.start_us = span.from_us - request_.span.from_us;
         row.took_us = row.own_us = span.micros();
-        row.stamp = at == time::Hlc{} ? std::nullopt : std::optional(to_string(at));
+        row.stamp = at == Hlc{} ? std::nullopt : std::optional(to_string(at));
         if (level.parent) {
             row.depth = rows_[*level.parent].depth + 1;
             rows_[*level.parent].own_us -= row.took_us;
@@ -260,7 +255,7 @@ private:
         set_light(within, step.error ? 0 : round_trip(step.node, region_of(step.asked)));
     }
 
-    void add_partition(Level& level, const Step& step, base::NodeId node) {
+    void add_partition(Level& level, const Step& step, NodeId node) {
         const Step& attempt = attempt_ == nullptr ? step : *attempt_;
         WaterfallStep row{"partition", fmt::format("Raft group {} {} the request", step.group,
                                                    step.error ? "failed" : "ran")};
@@ -321,14 +316,14 @@ private:
         row.light_us = light_us <= row.own_us ? light_us : 0;
     }
 
-    [[nodiscard]] std::uint64_t round_trip(base::NodeId from, model::RegionId to) const {
+    [[nodiscard]] std::uint64_t round_trip(NodeId from, model::RegionId to) const {
         const auto& regions = directory_.cluster().regions;
         if (!regions.contains(region_of(from)) || !regions.contains(to)) {
             return 0;
         }
         const auto way = directory::light_floor(regions.at(region_of(from)), regions.at(to));
         return static_cast<std::uint64_t>(
-            2 * share_ * static_cast<double>(time::to_micros(way.value_or(time::Duration()))));
+            2 * share_ * static_cast<double>(time::to_micros(way.value_or(Duration()))));
     }
 
     // The round trip to the nearest majority of the group. Only a global one spans regions.
@@ -346,7 +341,7 @@ private:
     }
 
     [[nodiscard]] bool attempt_failed() const { return attempt_ != nullptr && attempt_->error; }
-    [[nodiscard]] model::RegionId region_of(base::NodeId node) const {
+    [[nodiscard]] model::RegionId region_of(NodeId node) const {
         const directory::Member* const member = directory_.find(node);
         return member == nullptr ? model::RegionId() : member->region;
     }

@@ -1,8 +1,7 @@
 // What a node needs to let others in. See docs/decisions/0035-safe-by-default.md.
 #pragma once
 
-#include <functional>
-#include <string>
+#include "base/prelude.h"
 
 namespace distkv::node {
 

@@ -1,18 +1,11 @@
 #include "node/joining/identity.h"
 
-#include <algorithm>
-#include <array>
-
 #include "base/crc32c.h"
 #include "base/digits.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "directory/words.h"
 #include "geo/geography.h"
 
 namespace distkv::node {
-
-using base::fail;
 
 namespace {
 
@@ -36,14 +29,14 @@ std::string checksum_line(ByteView lines) {
 // Whether the identity can be written so that it can be read back.
 bool is_sound(const Identity& identity) {
     const auto is_seat = [](const control::Seat& seat) {
-        return seat.node != base::NodeId{} && directory::is_endpoint(seat.endpoint);
+        return seat.node != NodeId{} && directory::is_endpoint(seat.endpoint);
     };
     if (identity.incarnation == directory::Incarnation{} || !identity.member) {
         return identity.incarnation != directory::Incarnation{};
     }
     const Membership& member = *identity.member;
     return member.cluster != base::ClusterId{} && directory::is_name(member.cluster_name) &&
-           member.node != base::NodeId{} && directory::is_name(member.region) &&
+           member.node != NodeId{} && directory::is_name(member.region) &&
            member.feature_level >= 1 && member.seats.size() <= directory::kNodesMax &&
            std::ranges::all_of(member.seats, is_seat);
 }
@@ -82,7 +75,7 @@ void read_line(std::string_view line, Identity& identity) {
     } else if (what == "locked") {
         member.is_locked = true;
     } else if (what == "seat") {
-        const base::NodeId node{number_of(take_until(line, ' '))};
+        const NodeId node{number_of(take_until(line, ' '))};
         const raft::ReplicaId replica{number_of(take_until(line, ' '))};
         member.seats.push_back({.node = node, .replica = replica, .endpoint = std::string(line)});
     }
@@ -96,13 +89,12 @@ Result<void> check(const Identity& identity, const Settings& settings) {
     }
     const Membership& member = *identity.member;
     if (const std::uint64_t known = feature_level_known(settings); member.feature_level > known) {
-        return fail(Errc::kInvalid,
-                    fmt::format("{} has been at feature level {}, and this node knows only {}{}",
-                                settings.data, member.feature_level, known,
-                                settings.feature_level_max == 0
-                                    ? ": its program is too old; use a later one"
-                                    : " (cluster.feature_level_max); use " +
-                                          std::to_string(member.feature_level)));
+        return fail(
+            Errc::kInvalid, "{} has been at feature level {}, and this node knows only {}{}",
+            settings.data, member.feature_level, known,
+            settings.feature_level_max == 0
+                ? ": its program is too old; use a later one"
+                : " (cluster.feature_level_max); use " + std::to_string(member.feature_level));
     }
     const auto other = [&settings](const std::string& name, const std::string& is,
                                    const std::string& said) {
@@ -126,7 +118,7 @@ Result<void> check(const Identity& identity, const Settings& settings) {
     return {};
 }
 
-Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
+Task<Result<Identity>> prepare(World& world, const std::string& data) {
     const auto names = co_await world.disk().list("");
     if (!names && names.error().code != Errc::kNotFound) {
         co_return std::unexpected(names.error());
@@ -179,9 +171,9 @@ Result<Identity> decode_identity(ByteView text) {
     const std::uint64_t format = number_of(take_until(lines, '\n').substr(kTitle.size()));
     if (format != kFormat) {
         return fail(Errc::kInvalid,
-                    fmt::format("the directory has format {}, and this program reads only format "
-                                "{}. Use the program that wrote it, or an empty directory",
-                                format, kFormat));
+                    "the directory has format {}, and this program reads only format "
+                    "{}. Use the program that wrote it, or an empty directory",
+                    format, kFormat);
     }
     Identity identity;
     while (!lines.empty()) {
@@ -193,7 +185,7 @@ Result<Identity> decode_identity(ByteView text) {
     return identity;
 }
 
-Task<Result<Identity>> open_identity(world::World& world, Settings settings) {
+Task<Result<Identity>> open_identity(World& world, Settings settings) {
     const auto text = co_await world.disk().read_all(kFile, kFileBytesMax);
     if (!text && text.error().code == Errc::kNotFound) {
         co_return co_await prepare(world, settings.data);
@@ -207,7 +199,7 @@ Task<Result<Identity>> open_identity(world::World& world, Settings settings) {
     co_return identity;
 }
 
-Task<Result<void>> save_identity(world::World& world, Identity identity) {
+Task<Result<void>> save_identity(World& world, Identity identity) {
     if (!is_sound(identity)) {  // Some of it came from other nodes.
         co_return fail(Errc::kInvalid, "the identity is not valid: " + encode(identity));
     }

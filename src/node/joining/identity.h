@@ -27,11 +27,6 @@
 // first and the last line as they are.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "control/question.h"
 #include "directory/contents.h"
 #include "node/settings/settings.h"
@@ -42,7 +37,7 @@ namespace distkv::node {
 struct Membership {
     base::ClusterId cluster;
     std::string cluster_name;
-    base::NodeId node;
+    NodeId node;
     std::string region;
     std::uint64_t feature_level = 1;
     // Its cluster asked for a password when this node last ran on loopback only, or `insecure`. A
@@ -63,11 +58,11 @@ struct Identity {
 
 // Reads the directory's identity, or prepares one if it is empty. Returns kInvalid if the directory
 // is foreign, of a later version, or at odds with the settings; kCorrupt if it is damaged.
-Task<Result<Identity>> open_identity(world::World& world, Settings settings);
+Task<Result<Identity>> open_identity(World& world, Settings settings);
 
 // Call this before the node does anything as a member. After an error the file may hold either the
 // old identity or the new one.
-Task<Result<void>> save_identity(world::World& world, Identity identity);
+Task<Result<void>> save_identity(World& world, Identity identity);
 
 std::string encode(const Identity& identity);
 Result<Identity> decode_identity(ByteView text);

@@ -1,20 +1,15 @@
 // Tests the identity of a data directory, also after crashes and damage.
 #include "node/joining/identity.h"
 
-#include <functional>
-
 #include <gtest/gtest.h>
 
 #include "base/crc32c.h"
-#include "base/mutant.h"
 #include "sim/one_node.h"
 
 namespace distkv::node {
 namespace {
 
 using sim::Planet;
-using world::World;
-using namespace std::chrono_literals;
 
 Settings settings_of(const std::string& region = "eu-west", const std::string& cluster = "") {
     Settings settings;
@@ -249,7 +244,7 @@ Crashes crash_at_many_moments() {
         Planet planet(sim::one_calm_node(20s, seed),
                       [&](World& world) { return live(world, life); });
         sim::Node& node = planet.node({1});
-        const time::Duration crash_after = 1us + 17us * seed;
+        const Duration crash_after = 1us + 17us * seed;
         planet.stage().events.schedule_in(crash_after, [&] {
             node.crash();
             ++(!life.said          ? crashes.before_any

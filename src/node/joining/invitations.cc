@@ -1,17 +1,12 @@
 #include "node/joining/invitations.h"
 
-#include <algorithm>
-
 #include "admin/api/cluster.h"
 #include "admin/routes/routes.h"
-#include "base/format.h"
 #include "http/caller.h"
 #include "node/joining/token.h"
 #include "time/duration_text.h"
 
 namespace distkv::node {
-
-using base::fail;
 
 namespace {
 
@@ -32,7 +27,7 @@ struct TokenRecord {
 
 // Changes the record of a token. If there is none, `edit` gets `blank`, which lasts until then.
 Task<Result<void>> edit_token(SecretsKeeper& keeper, std::string id, TokenRecord blank,
-                              time::WallTime until, time::Budget budget,
+                              WallTime until, time::Budget budget,
                               std::function<Result<void>(TokenRecord&, bool is_new)> edit) {
     const std::string name = admin::expiring_name(kJoinTokenKind, id);
     const auto changes = [&]() -> Result<SecretsKeeper::Changes> {
@@ -41,7 +36,7 @@ Task<Result<void>> edit_token(SecretsKeeper& keeper, std::string id, TokenRecord
         admin::Expiring setting = admin::Expiring::in(all.text_of(name));
         TokenRecord record = admin::from_json<TokenRecord>(setting.text).value_or(blank);
         TRY(edit(record, is_new));
-        setting = {is_new ? time::Hlc::at(until) : setting.until, admin::to_json(record).line()};
+        setting = {is_new ? Hlc::at(until) : setting.until, admin::to_json(record).line()};
         if (setting.setting() == all.text_of(name)) {
             return {};
         }
@@ -58,9 +53,8 @@ Task<Result<admin::Invitation>> invite(const Gate& gate, admin::InviteNode reque
     const std::uint64_t uses = request.uses.value_or(1);
     if (request.seconds == 0 || request.seconds > admin::kTokenSecondsMax || uses == 0 ||
         uses > directory::kNodesMax) {
-        co_return fail(Errc::kInvalid,
-                       fmt::format("seconds: must be from 1 to {}; uses: from 1 to {}",
-                                   admin::kTokenSecondsMax, directory::kNodesMax));
+        co_return fail(Errc::kInvalid, "seconds: must be from 1 to {}; uses: from 1 to {}",
+                       admin::kTokenSecondsMax, directory::kNodesMax);
     }
     const time::Budget budget =
         CO_TRY(co_await admin::confirm_caller(parts.directory, parts.service, call));
@@ -81,9 +75,9 @@ Task<Result<admin::Invitation>> invite(const Gate& gate, admin::InviteNode reque
             return admin::all_expiring(keeper.settings(), kJoinTokenKind).size() < kJoinTokensMax
                        ? Result<void>()
                        : fail(Errc::kInvalid,
-                              fmt::format("{} tokens have not expired yet, and "
-                                          "that is the limit; make one with more uses",
-                                          kJoinTokensMax));
+                              "{} tokens have not expired yet, and "
+                              "that is the limit; make one with more uses",
+                              kJoinTokensMax);
         };
         CO_TRY(co_await edit_token(keeper, *invitation.id, blank, token.expires, budget, has_room));
     }
@@ -128,7 +122,7 @@ Task<Result<admin::Changed>> revoke_token(const Gate& gate, admin::RevokeJoinTok
         done.changed = !std::exchange(record.is_revoked, true);
         return {};
     };
-    const time::WallTime latest =
+    const WallTime latest =
         parts.service.cluster().now().physical() + std::chrono::seconds(admin::kTokenSecondsMax);
     CO_TRY(co_await edit_token(gate.keeper, request.id, TokenRecord(), latest, budget, revoke));
     co_return done;
@@ -151,12 +145,11 @@ Task<Result<void>> use_token(const Gate& gate, std::string token, std::string in
         co_return Result<void>();
     }
     const JoinToken said = CO_TRY(verify_join_token(token, keeper.secret()));
-    if (const time::Duration ago = service.cluster().now().physical() - said.expires;
-        ago > time::Duration::zero()) {
-        co_return fail(
-            Errc::kInvalid,
-            fmt::format("cluster.token expired {} ago; `distkv cluster add` makes a new one",
-                        time::to_text(ago)));
+    if (const Duration ago = service.cluster().now().physical() - said.expires;
+        ago > Duration::zero()) {
+        co_return fail(Errc::kInvalid,
+                       "cluster.token expired {} ago; `distkv cluster add` makes a new one",
+                       time::to_text(ago));
     }
     if (!keeper.may_record()) {
         co_return Result<void>();
@@ -169,10 +162,9 @@ Task<Result<void>> use_token(const Gate& gate, std::string token, std::string in
         }
         const bool is_first_call = !std::ranges::contains(record.used_by, incarnation);
         if (record.is_revoked || (is_first_call && record.used_by.size() >= said.uses)) {
-            return fail(Errc::kInvalid,
-                        fmt::format("cluster.token {}; `distkv cluster add` makes a new one",
-                                    record.is_revoked ? "has been revoked"
-                                                      : "has admitted as many nodes as it may"));
+            return fail(
+                Errc::kInvalid, "cluster.token {}; `distkv cluster add` makes a new one",
+                record.is_revoked ? "has been revoked" : "has admitted as many nodes as it may");
         }
         record.used_by.insert(record.used_by.end(), is_first_call ? 1 : 0, incarnation);
         return {};

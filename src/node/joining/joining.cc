@@ -1,24 +1,19 @@
 #include "node/joining/joining.h"
 
 #include <charconv>
-#include <utility>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "directory/region_names.h"
 #include "node/joining/invitations.h"
 #include "node/joining/meeting.h"
 
 namespace distkv::node {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kJoinAttemptTimeout = 5s;
-constexpr time::Duration kAskAgainAfter = 500ms;
-constexpr time::Duration kTellAgainAfter = 30s;
+constexpr Duration kJoinAttemptTimeout = 5s;
+constexpr Duration kAskAgainAfter = 500ms;
+constexpr Duration kTellAgainAfter = 30s;
 
 std::string hex(const directory::Incarnation& incarnation) {
     return base::hex(Bytes(incarnation.bytes.begin(), incarnation.bytes.end()));
@@ -161,7 +156,7 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
             .region = region ? directory.state().cluster().regions.at(*region).name : ask.region,
             .info = ask.info,
             // The node announces its endpoints itself once it runs.
-            .said = time::Hlc{1}},
+            .said = Hlc{1}},
         budget));
     const directory::Cluster& cluster = directory.state().cluster();
     std::vector<control::Seat> seats = directory.addresses().seats();
@@ -205,7 +200,7 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
     const directory::Incarnation incarnation = CO_TRY(incarnation_in(asked.incarnation));
     CO_TRY(check_knows_cluster(gate));
     CO_TRY(co_await check_token(gate, asked.token, incarnation, call));
-    const base::NodeId node = asked.request.node;
+    const NodeId node = asked.request.node;
     const auto check_joins = [&]() -> Result<SecretsKeeper::Changes> {
         const directory::Member* const member = keeper.parts().directory.state().find(node);
         if (keeper.admission().keyring == nullptr || member == nullptr ||
@@ -227,7 +222,7 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
             admin::change_from(keeper.settings(), report.name, report.text)};
         // A node that has crashed asks again with another key. Only the last one may count.
         const admin::SecretsReport former = state.reports[node];
-        const base::NodeId owner = state.member_with(keeper.parts().directory.state(), made.key);
+        const NodeId owner = state.member_with(keeper.parts().directory.state(), made.key);
         if ((!former.key.empty() && state.revoked.size() >= kRevokedMax) ||
             state.revoked.contains(made.key) || (owner != directory::kNoNode && owner != node)) {
             return fail(Errc::kInvalid, "that key is not new, or too many have been revoked");
@@ -244,17 +239,15 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
 }
 
 // Tries the endpoints in turn. Returns the body of the first answer.
-Task<Result<std::string>> ask_until_answered(world::World& world,
-                                             std::vector<std::string> endpoints,
+Task<Result<std::string>> ask_until_answered(World& world, std::vector<std::string> endpoints,
                                              admin::HttpQuestion question, time::Budget budget) {
-    base::Error last{Errc::kRetry, "no node was asked"};
+    Error last{Errc::kRetry, "no node was asked"};
     std::string why;  // For this round: each endpoint, and what was wrong there.
     std::string told;
-    time::MonoTime told_at{};
+    MonoTime told_at{};
     for (std::size_t n = 0; !budget.spent(world.mono_now()); ++n) {
         const std::string& endpoint = endpoints[n % endpoints.size()];
-        const time::Duration patience =
-            std::min(kJoinAttemptTimeout, budget.left(world.mono_now()));
+        const Duration patience = std::min(kJoinAttemptTimeout, budget.left(world.mono_now()));
         question.endpoint = endpoint;
         const auto said = co_await admin::http_call(
             world, question, time::Budget::starting(world.mono_now(), patience));
@@ -264,7 +257,7 @@ Task<Result<std::string>> ask_until_answered(world::World& world,
         if (said && said->status >= 400 && said->status < 500) {
             co_return fail(Errc::kInvalid, endpoint + " refuses this node: " + said->problem());
         }
-        last = said ? base::Error{Errc::kRetry, endpoint + ": " + said->problem()} : said.error();
+        last = said ? Error{Errc::kRetry, endpoint + ": " + said->problem()} : said.error();
         why += (why.empty() ? "" : "; ") + last.detail;
         if ((n + 1) % endpoints.size() == 0) {
             if (why != told || world.mono_now() - told_at >= kTellAgainAfter) {
@@ -288,17 +281,17 @@ std::vector<http::HttpRoute> join_routes(const Gate& gate) {
     return all;
 }
 
-Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
-                                   JoinAsk ask, time::Budget budget) {
+Task<Result<Admitted>> ask_to_join(World& world, std::vector<std::string> endpoints, JoinAsk ask,
+                                   time::Budget budget) {
     const admin::HttpQuestion question = admin::question_for(kJoin, {std::move(ask)}, "");
     const std::string body =
         CO_TRY(co_await ask_until_answered(world, endpoints, question, budget));
     co_return decode_admitted(body);
 }
 
-Task<Result<std::string>> ask_for_certificate(world::World& world,
-                                              std::vector<std::string> endpoints, JoinAsk ask,
-                                              CertificateRequest request, time::Budget budget) {
+Task<Result<std::string>> ask_for_certificate(World& world, std::vector<std::string> endpoints,
+                                              JoinAsk ask, CertificateRequest request,
+                                              time::Budget budget) {
     const admin::HttpQuestion question =
         admin::question_for(kCertify, {ask.token, hex(ask.incarnation), std::move(request)}, "");
     const std::string body =

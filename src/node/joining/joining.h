@@ -5,10 +5,6 @@
 // It needs a token (token.h), unless the cluster has neither TLS for clients nor a password.
 #pragma once
 
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "http/route.h"
 #include "node/joining/admission.h"
 #include "node/joining/identity.h"
@@ -44,12 +40,12 @@ struct Gate;
 std::vector<http::HttpRoute> join_routes(const Gate& gate);
 
 // Tries the endpoints in turn until one answers. Returns kInvalid if the cluster refuses the node.
-Task<Result<Admitted>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
-                                   JoinAsk ask, time::Budget budget);
+Task<Result<Admitted>> ask_to_join(World& world, std::vector<std::string> endpoints, JoinAsk ask,
+                                   time::Budget budget);
 // The next step for a node that was admitted, makes its own certificate, and was not given the
 // authority's key. Returns the certificate with its chain.
-Task<Result<std::string>> ask_for_certificate(world::World& world,
-                                              std::vector<std::string> endpoints, JoinAsk ask,
-                                              CertificateRequest request, time::Budget budget);
+Task<Result<std::string>> ask_for_certificate(World& world, std::vector<std::string> endpoints,
+                                              JoinAsk ask, CertificateRequest request,
+                                              time::Budget budget);
 
 }  // namespace distkv::node

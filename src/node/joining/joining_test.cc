@@ -8,9 +8,6 @@
 namespace distkv::node {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 JoinAsk ask_of(std::uint8_t incarnation, std::string token = "") {
     return {.token = std::move(token),
             .incarnation = {.bytes = {incarnation, 0xab}},
@@ -64,12 +61,12 @@ TEST(Joining, AnIncarnationIsToldTheSameHoweverOftenItAsks) {
         const auto second = co_await ask_to_join(world, endpoints, ask_of(2), budget(world));
         const auto again = co_await ask_to_join(world, endpoints, ask_of(2), budget(world));
         const auto third = co_await ask_to_join(world, endpoints, ask_of(3), budget(world));
-        EXPECT_EQ(second->member.node, base::NodeId{2});
+        EXPECT_EQ(second->member.node, NodeId{2});
         EXPECT_EQ(second->member.cluster, directory::ClusterId{7});
         EXPECT_EQ(second->member.seats.at(0).endpoint, "node-1:7400");
         EXPECT_EQ(second->secrets.secret, "open");
         EXPECT_EQ(again->member.node, second->member.node);
-        EXPECT_EQ(third->member.node, base::NodeId{3});
+        EXPECT_EQ(third->member.node, NodeId{3});
     });
 }
 
@@ -80,7 +77,7 @@ Task<std::string> refusal_of(World& world, JoinAsk ask) {
 
 TEST(Joining, AWrongTokenOrTlsSettingIsRefused) {
     test::beside_a_node("ours", [](World& world) -> Task<void> {
-        const time::MonoTime begin = world.mono_now();
+        const MonoTime begin = world.mono_now();
         const JoinToken valid{"", world.wall_now() + 1h};
         for (const std::string& token :
              {std::string("ours"), valid.signed_with("theirs"), valid.signed_with("ours") + "A"}) {
@@ -92,7 +89,7 @@ TEST(Joining, AWrongTokenOrTlsSettingIsRefused) {
         EXPECT_TRUE((co_await refusal_of(world, secured)).contains("speak no TLS"));
         EXPECT_LT(world.mono_now() - begin, 5s) << "a refusal is final";
         const auto third = co_await ask_to_join(world, {test::kHttp}, ask_of(2), budget(world));
-        EXPECT_EQ(third->member.node, base::NodeId{2}) << "those who were refused got no number";
+        EXPECT_EQ(third->member.node, NodeId{2}) << "those who were refused got no number";
     });
 }
 

@@ -1,22 +1,16 @@
 #include "node/joining/meeting.h"
 
-#include <utility>
-
 #include "admin/api/operation.h"
-#include "base/format.h"
 #include "node/secrets/keeper.h"
 #include "wire/digest.h"
 #include "world/endpoint.h"
 
 namespace distkv::node {
 
-using base::fail;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kMeetTimeout = 2s;
-constexpr time::Duration kMeetAgainAfter = 1s;
+constexpr Duration kMeetTimeout = 2s;
+constexpr Duration kMeetAgainAfter = 1s;
 
 struct MeetRequest {
     std::string cluster;
@@ -35,7 +29,7 @@ constexpr admin::Operation<MeetRequest, MeetAnswer> kMeet{
 
 Task<Result<void>> meet_at(const SecretsKeeper& keeper, const Meeting& meeting,
                            std::string endpoint) {
-    world::World& world = keeper.parts().world;
+    World& world = keeper.parts().world;
     control::DirectoryClient& directory = keeper.parts().directory;
     const MeetRequest request{to_string(meeting.cluster), keeper.secret(),
                               seat_infos(directory.addresses().seats())};
@@ -56,21 +50,20 @@ Task<Result<void>> meet_at(const SecretsKeeper& keeper, const Meeting& meeting,
 std::vector<SeatInfo> seat_infos(const std::vector<control::Seat>& seats) {
     std::vector<SeatInfo> infos;
     for (const control::Seat& seat : seats) {
-        infos.push_back({seat.node, seat.replica, seat.endpoint,
-                         seat.said == time::Hlc{} ? std::nullopt
-                                                  : std::optional(std::to_string(seat.said.word))});
+        infos.push_back(
+            {seat.node, seat.replica, seat.endpoint,
+             seat.said == Hlc{} ? std::nullopt : std::optional(std::to_string(seat.said.word))});
     }
     return infos;
 }
 
 Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos) {
     if (infos.size() > control::kSeatsMax) {
-        return fail(Errc::kInvalid,
-                    fmt::format("seats: at most {} are allowed", control::kSeatsMax));
+        return fail(Errc::kInvalid, "seats: at most {} are allowed", control::kSeatsMax);
     }
     std::vector<control::Seat> seats;
     for (const SeatInfo& info : infos) {
-        if (info.node == base::NodeId{} || !world::parse_endpoint(info.endpoint)) {
+        if (info.node == NodeId{} || !world::parse_endpoint(info.endpoint)) {
             return fail(Errc::kInvalid,
                         "seats: each needs a node, and an endpoint like \"host:1\"");
         }
@@ -100,7 +93,7 @@ http::HttpRoute meet_route(Meeting meeting, const SecretsKeeper& keeper) {
 }
 
 Task<void> find_others(const SecretsKeeper& keeper, Meeting meeting) {
-    world::World& world = keeper.parts().world;
+    World& world = keeper.parts().world;
     std::string told;
     while (!keeper.parts().directory.is_fresh() && !meeting.endpoints.empty()) {
         std::string why;

@@ -4,9 +4,6 @@
 // may have no majority just then.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/fields.h"
 #include "control/directory_client.h"
 #include "http/route.h"
@@ -15,7 +12,7 @@ namespace distkv::node {
 
 // A control::Seat as JSON. `said` is a string: many JSON readers keep only 53 bits of a number.
 struct SeatInfo {
-    base::NodeId node;
+    NodeId node;
     raft::ReplicaId replica;
     std::string endpoint;
     std::optional<std::string> said;  // Left out if it is unknown.

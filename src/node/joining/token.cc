@@ -5,7 +5,6 @@
 #include "access/passwords.h"
 #include "access/tokens.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "wire/digest.h"
 
 namespace distkv::node {
@@ -51,11 +50,11 @@ Result<JoinToken> verify_join_token(std::string_view token, std::string_view sec
         access::Signer({}, key).verify(access::Purpose::kJoin, signed_part_of(token)).value_or(""));
     std::int64_t expires = 0;
     if (!(body >> expires) || secret.empty()) {
-        return base::fail(Errc::kInvalid,
-                          "cluster.token is missing, is damaged, belongs to another cluster, or is "
-                          "older than this one's secrets; `distkv cluster add` makes one");
+        return fail(Errc::kInvalid,
+                    "cluster.token is missing, is damaged, belongs to another cluster, or is "
+                    "older than this one's secrets; `distkv cluster add` makes one");
     }
-    JoinToken said{fingerprint_in(token), time::WallTime(time::Duration(expires))};
+    JoinToken said{fingerprint_in(token), WallTime(Duration(expires))};
     body >> said.uses >> said.serial;  // At the end of the text this changes nothing.
     return said;
 }

@@ -8,10 +8,6 @@
 // records who has used a token (invitations.h).
 #pragma once
 
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::node {
@@ -20,7 +16,7 @@ inline constexpr std::string_view kJoinTokenKind = "join";  // See admin::expiri
 
 struct JoinToken {
     std::string fingerprint;
-    time::WallTime expires;
+    WallTime expires;
     std::uint64_t uses = 1;
     // Tells tokens apart. Without it the token has the form of release 1.0, which counts no uses.
     std::string serial = {};

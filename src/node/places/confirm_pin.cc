@@ -2,20 +2,15 @@
 //
 //     inside    replicas have logged the policy ──► directory flushed ─────────────► ConfirmPin
 //     outside   replicas are gone ──► directory flushed ──► store, log rewritten ──► ConfirmPin
-#include <algorithm>
 
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "node/places/places.h"
 
 namespace distkv::node {
 
-using base::GroupId;
-using model::KeyspaceId;
-
 namespace {
 
-constexpr time::Duration kLookAtDiskEvery = std::chrono::milliseconds(50);
+constexpr Duration kLookAtDiskEvery = std::chrono::milliseconds(50);
 
 bool has_logged(const Running& node, KeyspaceId keyspace, std::uint64_t policy_version) {
     return std::ranges::all_of(node.store.machines(), [&](const auto& at) {
@@ -64,7 +59,7 @@ Task<Result<void>> flush_directory(Running& node) {
     node.host.flush_soon(directory::kDirectoryGroup);
     while (node.host.flushed(directory::kDirectoryGroup) < applied) {
         if (budget.spent(node.world.mono_now())) {
-            co_return base::fail(Errc::kRetry, "the cluster's metadata is not flushed");
+            co_return fail(Errc::kRetry, "the cluster's metadata is not flushed");
         }
         co_await node.world.sleep_for(kLookAtDiskEvery);
     }
@@ -85,7 +80,7 @@ Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace) {
                          : !may_have_replica(there, keyspace);
     };
     if (co_await node.reactors.ask_all(is_ready) != std::vector(node.world.reactor_count(), true)) {
-        co_return base::fail(Errc::kRetry, "a replica here is not ready");
+        co_return fail(Errc::kRetry, "a replica here is not ready");
     }
     CO_TRY(co_await flush_directory(node));
     if (!is_inside && !MUTANT(node_confirms_a_pin_uncleaned)) {
@@ -95,7 +90,7 @@ Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace) {
         }
     }
     const directory::ConfirmPin command{keyspace, version, node.world.node(),
-                                        time::Hlc::at(node.clock.stamping_wall())};
+                                        Hlc::at(node.clock.stamping_wall())};
     static_cast<void>(CO_TRY(co_await node.directory.submit(
         command, time::Budget::starting(node.world.mono_now(), time::kDefaultTimeout))));
     co_return Result<void>();

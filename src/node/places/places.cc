@@ -1,23 +1,17 @@
 #include "node/places/places.h"
 
-#include <algorithm>
-#include <set>
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/prefix_search.h"
-#include "base/mutant.h"
 #include "directory/places/pins.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 
 namespace distkv::node {
 
-using model::KeyspaceId;
-
 namespace {
 
-constexpr time::Duration kLookAtPlacesEvery = std::chrono::milliseconds(250);
-constexpr time::Duration kSaveLedgerEvery = std::chrono::seconds(5);
+constexpr Duration kLookAtPlacesEvery = std::chrono::milliseconds(250);
+constexpr Duration kSaveLedgerEvery = std::chrono::seconds(5);
 
 bool has_ledger(const Running& node) {
     return node.world.is_first_reactor() &&
@@ -126,7 +120,7 @@ Task<void> keep_places(Running& node, admin::RegionWatch& watch) {
     }
 }
 
-Task<void> save_ledger(Running& node, admin::RegionWatch& watch, time::MonoTime due) {
+Task<void> save_ledger(Running& node, admin::RegionWatch& watch, MonoTime due) {
     if (has_ledger(node)) {
         const auto saved =
             co_await world::with_deadline(node.world.scheduler(), due, watch.save_ledger());

@@ -1,5 +1,4 @@
 // The leader of the directory gathers what the sundials need, and carries out their moves.
-#include <algorithm>
 #include <ranges>
 
 #include "directory/places/pins.h"
@@ -9,18 +8,17 @@
 
 namespace distkv::node {
 
-using model::KeyspaceId;
 using model::RegionId;
 
 namespace {
 
-constexpr time::Duration kLookAtSunEvery = std::chrono::seconds(1);
+constexpr Duration kLookAtSunEvery = std::chrono::seconds(1);
 constexpr std::uint64_t kKeepsUpWithinUs = 5'000'000;
 
 bool keeps_up(const Running& node, KeyspaceId id, RegionId region,
               const admin::RegionReports& reports) {
     const directory::State& state = node.directory.state();
-    const auto is_fresh = [&](base::GroupId group) {
+    const auto is_fresh = [&](GroupId group) {
         return std::ranges::any_of(reports, [group](const auto& at) {
             const auto found = at.second.branches.find(group);
             return found != at.second.branches.end() && found->second.is_whole &&
@@ -35,9 +33,9 @@ bool keeps_up(const Running& node, KeyspaceId id, RegionId region,
                    !node.probes.conditions_of(replica.node).bar_leading();
         });
     };
-    const std::vector<base::GroupId> groups =
+    const std::vector<GroupId> groups =
         state.branches_in(id, state.find(id)->regions.empty() ? RegionId{} : region);
-    return !groups.empty() && std::ranges::all_of(groups, [&](base::GroupId group) {
+    return !groups.empty() && std::ranges::all_of(groups, [&](GroupId group) {
         const directory::Branch& branch = *state.find(group);
         return has_voter_there(branch) && !state.is_paused(branch) &&
                (branch.is_home() || is_fresh(group));
@@ -47,10 +45,10 @@ bool keeps_up(const Running& node, KeyspaceId id, RegionId region,
 Daylight daylight_of(const Running& node, KeyspaceId id, const admin::RegionReports& reports,
                      const admin::HotList& heat) {
     const directory::State& state = node.directory.state();
-    const auto region_of = [&state](base::NodeId one) {
+    const auto region_of = [&state](NodeId one) {
         return state.find(one) == nullptr ? RegionId{} : state.find(one)->region;
     };
-    Daylight seen{node.world.mono_now(), time::Hlc::at(node.clock.stamping_wall())};
+    Daylight seen{node.world.mono_now(), Hlc::at(node.clock.stamping_wall())};
     for (const RegionId region : state.find(id)->places()) {
         if (keeps_up(node, id, region, reports)) {
             seen.keeping_up.insert(region);

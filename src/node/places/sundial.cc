@@ -9,10 +9,10 @@ using model::RegionId;
 namespace {
 
 // One report may be lost. A region that is missing for longer begins again.
-constexpr time::Duration kSunGapMax = std::chrono::seconds(5);
-constexpr time::Duration kSunMemoryMax = std::chrono::minutes(10);
+constexpr Duration kSunGapMax = std::chrono::seconds(5);
+constexpr Duration kSunMemoryMax = std::chrono::minutes(10);
 
-RegionId scheduled(const directory::Sun& sun, time::Hlc wall) {
+RegionId scheduled(const directory::Sun& sun, Hlc wall) {
     const std::uint64_t minute = wall.micros() / 60'000'000 % directory::kMinutesOfDay;
     const auto next = sun.schedule.upper_bound(minute);
     return std::prev(next == sun.schedule.begin() ? sun.schedule.end() : next)->second;
@@ -49,7 +49,7 @@ RegionId better_by_load(RegionId home, const Daylight& seen) {
 
 // Among many reads, the sample of some seconds may have few writes or none. Such noise must not
 // restart the patience, so the writes of several looks are added up. Only their ratios matter.
-Daylight Sundial::with_recent_writes(Daylight seen, time::Duration span) {
+Daylight Sundial::with_recent_writes(Daylight seen, Duration span) {
     writes_.emplace_back(seen.now, std::exchange(seen.writes_per_s, {}));
     while (seen.now - writes_.front().first > std::min(span, kSunMemoryMax)) {
         writes_.pop_front();
@@ -69,7 +69,7 @@ std::optional<RegionId> Sundial::look(const directory::Keyspace& keyspace, const
         keeping_up_.try_emplace(region, Spell{seen.now, seen.now}).first->second.last = seen.now;
     }
     const directory::Sun& sun = keyspace.sun;
-    const time::Duration patience = std::chrono::milliseconds(sun.patience_ms);
+    const Duration patience = std::chrono::milliseconds(sun.patience_ms);
     const RegionId home = keyspace.places().front();
     const RegionId wanted = sun.follows_load
                                 ? better_by_load(home, with_recent_writes(seen, patience / 5))

@@ -2,20 +2,14 @@
 // directory tells it what it sees, about once a second. A new leader begins with a new one.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <optional>
-#include <set>
-#include <utility>
-
 #include "directory/contents.h"
 #include "time/instant.h"
 
 namespace distkv::node {
 
 struct Daylight {
-    time::MonoTime now;
-    time::Hlc wall;
+    MonoTime now;
+    Hlc wall;
     std::set<model::RegionId> keeping_up = {};  // These have all partitions, and can write.
     std::map<model::RegionId, std::uint64_t> writes_per_s = {};  // By where they come from.
     std::map<std::pair<model::RegionId, model::RegionId>, std::uint64_t> round_trips_us = {};
@@ -33,16 +27,16 @@ public:
 
 private:
     struct Spell {  // Something has been so from `since` until `last`.
-        time::MonoTime since;
-        time::MonoTime last;
+        MonoTime since;
+        MonoTime last;
     };
 
-    Daylight with_recent_writes(Daylight seen, time::Duration span);
+    Daylight with_recent_writes(Daylight seen, Duration span);
 
-    std::deque<std::pair<time::MonoTime, std::map<model::RegionId, std::uint64_t>>> writes_;
+    std::deque<std::pair<MonoTime, std::map<model::RegionId, std::uint64_t>>> writes_;
     std::map<model::RegionId, Spell> keeping_up_;
     model::RegionId better_;  // Than the home, by load; 0: none.
-    time::MonoTime better_since_{};
+    MonoTime better_since_{};
 };
 
 }  // namespace distkv::node

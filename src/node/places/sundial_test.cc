@@ -6,7 +6,6 @@ namespace distkv::node {
 namespace {
 
 using model::RegionId;
-using namespace std::chrono_literals;
 
 constexpr RegionId kEast{1};
 constexpr RegionId kWest{2};
@@ -14,8 +13,8 @@ constexpr RegionId kWest{2};
 // Both regions keep up, and are 80 ms apart. It begins at midnight.
 struct SunDay {
     // Returns how long it took until a move was due; nullopt if none was.
-    std::optional<time::Duration> wait(time::Duration longest) {
-        for (time::Duration waited{}; waited <= longest; waited += 1s) {
+    std::optional<Duration> wait(Duration longest) {
+        for (Duration waited{}; waited <= longest; waited += 1s) {
             if (const auto to = sundial.look(keyspace, seen)) {
                 EXPECT_NE(*to, keyspace.regions.front());
                 std::ranges::reverse(keyspace.regions);
@@ -29,7 +28,7 @@ struct SunDay {
     }
 
     directory::Keyspace keyspace{.regions = {kEast, kWest}};
-    Daylight seen{.wall = time::Hlc::at(time::WallTime(20'000 * 24h)),
+    Daylight seen{.wall = Hlc::at(WallTime(20'000 * 24h)),
                   .keeping_up = {kEast, kWest},
                   .round_trips_us = {{{kEast, kWest}, 80'000}}};
     Sundial sundial;

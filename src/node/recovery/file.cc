@@ -1,8 +1,5 @@
 #include "node/recovery/file.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "control/directory_machine.h"
@@ -16,7 +13,7 @@ constexpr const char* kRecoveryFile = "recovery";
 
 }  // namespace
 
-Task<Result<void>> save_recovery(world::World& world, Recovery recovery) {
+Task<Result<void>> save_recovery(World& world, Recovery recovery) {
     const Bytes bytes = encode(recovery);
     base::Encoder out;
     out.fixed(base::crc32c(bytes));
@@ -24,7 +21,7 @@ Task<Result<void>> save_recovery(world::World& world, Recovery recovery) {
     co_return co_await world.disk().replace(kRecoveryFile, std::move(out).take());
 }
 
-Task<Result<std::optional<Recovery>>> load_recovery(world::World& world) {
+Task<Result<std::optional<Recovery>>> load_recovery(World& world) {
     auto file = co_await world.disk().read_all(kRecoveryFile, 2 * kRecoveryBytesMax);
     if (!file && file.error().code == Errc::kNotFound) {
         co_return std::optional<Recovery>();
@@ -33,14 +30,14 @@ Task<Result<std::optional<Recovery>>> load_recovery(world::World& world) {
     base::Decoder in(bytes);
     const auto checksum = in.fixed<std::uint32_t>();
     if (!checksum || *checksum != base::crc32c(in.rest())) {
-        co_return base::fail(
+        co_return fail(
             Errc::kCorrupt,
             "the file `recovery` in the data directory is damaged; copy it from another survivor");
     }
     co_return std::optional(CO_TRY(decode_recovery(in.rest())));
 }
 
-Task<Result<Identity>> finish_recovery(world::World& world, Identity identity) {
+Task<Result<Identity>> finish_recovery(World& world, Identity identity) {
     const std::optional<Recovery> recovery = CO_TRY(co_await load_recovery(world));
     Membership& self = *identity.member;
     if (!recovery || recovery->from != self.cluster || !recovery->keeps(self.node)) {

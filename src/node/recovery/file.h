@@ -11,10 +11,10 @@
 
 namespace distkv::node {
 
-Task<Result<void>> save_recovery(world::World& world, Recovery recovery);
-Task<Result<std::optional<Recovery>>> load_recovery(world::World& world);
+Task<Result<void>> save_recovery(World& world, Recovery recovery);
+Task<Result<std::optional<Recovery>>> load_recovery(World& world);
 
 // Call it at each start of a member, before run(). Returns the identity to run with.
-Task<Result<Identity>> finish_recovery(world::World& world, Identity identity);
+Task<Result<Identity>> finish_recovery(World& world, Identity identity);
 
 }  // namespace distkv::node

@@ -1,16 +1,10 @@
 #include "node/recovery/recovery.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/format.h"
 #include "directory/splits/splits.h"
 #include "multiraft/machine.h"
 
 namespace distkv::node {
-
-using base::fail;
-using base::NodeId;
 
 namespace {
 
@@ -93,8 +87,7 @@ Result<SurvivorState> decode_survivor_state(ByteView bytes) {
     return base::from_bytes<SurvivorState>(bytes);
 }
 
-Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterId id,
-                               time::Hlc now) {
+Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterId id, Hlc now) {
     const NodeId asked = states.front().node;
     const base::ClusterId from = states.front().directory.cluster.id;
     for (const SurvivorState& each : states) {
@@ -152,9 +145,9 @@ Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here)
     for (const NodeId other : here.hears) {
         if (!recovery.keeps(other)) {
             return fail(Errc::kInvalid,
-                        fmt::format("{} still hears node {}, which would be given up: make that "
-                                    "node's HTTP port reachable, or stop it and wait a few seconds",
-                                    name, other));
+                        "{} still hears node {}, which would be given up: make that "
+                        "node's HTTP port reachable, or stop it and wait a few seconds",
+                        name, other);
         }
     }
     return {};

@@ -1,10 +1,6 @@
 // What `distkv cluster recover` hears from the survivors, and what it decides (decision 26). Pure.
 #pragma once
 
-#include <optional>
-#include <set>
-#include <vector>
-
 #include "directory/recover.h"
 
 namespace distkv::node {
@@ -27,7 +23,7 @@ struct Recovery {
     LogEnd end;  // The end of the log that `directory` was made from.
     directory::Contents directory;
 
-    [[nodiscard]] bool keeps(base::NodeId node) const;
+    [[nodiscard]] bool keeps(NodeId node) const;
     bool operator==(const Recovery&) const = default;
 };
 Bytes encode(const Recovery& recovery);
@@ -39,13 +35,13 @@ Result<Recovery> decode_recovery(ByteView bytes);
 //     bytes recovery (empty: none), then `hears` and `whole`, each as a count and varints;
 //     in version 2 a count, and the group and the two slots of each in `logged`
 struct SurvivorState {
-    base::NodeId node;
+    NodeId node;
     LogEnd end;
     raft::Membership members;
     directory::Contents directory;  // After its whole log, committed or not.
     std::optional<Recovery> taken;  // The last recovery that the node has taken.
-    std::set<base::NodeId> hears;
-    std::set<base::GroupId> whole;       // Its replicas that are not known to wait for a copy.
+    std::set<NodeId> hears;
+    std::set<GroupId> whole;             // Its replicas that are not known to wait for a copy.
     directory::LoggedSlots logged = {};  // Its replicas that have split, unknown to `directory`.
 
     bool operator==(const SurvivorState&) const = default;
@@ -56,8 +52,7 @@ Result<SurvivorState> decode_survivor_state(ByteView bytes);
 // `survivors` are all nodes that answer; the first one names the cluster. Returns the recovery
 // that only some of them have finished, else a new one with that id. An error says why a recovery
 // must not happen.
-Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id,
-                               time::Hlc now);
+Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id, Hlc now);
 
 // Refuses a recovery that is not meant for this node as it is now.
 Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here);

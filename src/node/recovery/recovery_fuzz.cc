@@ -1,8 +1,6 @@
 // Any remnant, with the recovery in it, is read or refused; planning from it never crashes.
 #include "node/recovery/recovery.h"
 
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     if (const auto survivor =

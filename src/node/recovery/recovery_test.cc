@@ -12,8 +12,8 @@ namespace {
 
 constexpr base::ClusterId kBurnt{7};
 constexpr base::ClusterId kReborn{9};
-constexpr base::GroupId kEastHome{2};
-constexpr base::GroupId kWestBranch{3};
+constexpr GroupId kEastHome{2};
+constexpr GroupId kWestBranch{3};
 
 // Node 1 in the east is the only voter and the home. Nodes 2 and 3 in the west are its standby.
 SurvivorState left_on(std::uint64_t node, LogEnd end = {2, 20}) {
@@ -31,7 +31,7 @@ SurvivorState left_on(std::uint64_t node, LogEnd end = {2, 20}) {
         directory::Activate{{2}},
         directory::Activate{{3}},
         directory::SetRegions{{1}, 1, {directory::RegionId{1}, directory::RegionId{2}}},
-        directory::OpenBranches{{1}, {2}, {{base::NodeId{2}, base::NodeId{3}}}},
+        directory::OpenBranches{{1}, {2}, {{NodeId{2}, NodeId{3}}}},
         directory::SetStandbys{kEastHome, 1, 0, {}, {kWestBranch}},
         directory::SetStandbys{kEastHome, 1, 1, {kWestBranch}, {kWestBranch}}};
     directory::State state;
@@ -56,7 +56,7 @@ std::string why_no_recovery(std::vector<SurvivorState> survivors) {
 TEST(Recovery, IsRefusedWhileTheMajorityAnswersOrIsHeard) {
     EXPECT_TRUE(why_no_recovery({left_on(2), left_on(1)}).starts_with("a majority"));
     SurvivorState hears = left_on(3);
-    hears.hears = {base::NodeId{1}};
+    hears.hears = {NodeId{1}};
     EXPECT_TRUE(why_no_recovery({left_on(2), hears}).starts_with("node 3 still hears node 1"));
     SurvivorState stranger = left_on(1);
     stranger.directory.cluster.id = {8};
@@ -105,7 +105,7 @@ TEST(Recovery, IsReadAsItWasWritten) {
     SurvivorState survivor = left_on(2);
     survivor.taken = recovery_of_the_west();
     survivor.whole = {kWestBranch};
-    survivor.hears = {base::NodeId{3}};
+    survivor.hears = {NodeId{3}};
     const auto sized = [](const Bytes& bytes) {
         base::Encoder out;
         out.bytes(bytes);
@@ -120,7 +120,7 @@ TEST(Recovery, IsReadAsItWasWritten) {
 }
 
 TEST(Recovery, ANodeWithAMajorityRefusesIt) {
-    test::beside_a_node("majority", [](world::World& world) -> Task<void> {
+    test::beside_a_node("majority", [](World& world) -> Task<void> {
         const auto budget = time::Budget::starting(world.mono_now(), std::chrono::seconds(10));
         admin::HttpQuestion question{.endpoint = test::kHttp, .target = kRecoveryPath};
         const admin::HttpCallResult told =

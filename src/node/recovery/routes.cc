@@ -1,8 +1,5 @@
 #include "node/recovery/routes.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/api/operation.h"
 #include "directory/splits/splits.h"
 #include "node/recovery/file.h"
@@ -14,13 +11,13 @@ using http::HttpReply;
 namespace {
 
 // A read of the directory takes two round trips, of at most 350 ms each.
-constexpr time::Duration kMajorityAnswersWithin = std::chrono::seconds(1);
+constexpr Duration kMajorityAnswersWithin = std::chrono::seconds(1);
 
 // A replica without a leader counts too: after a restart its copy may be in its log, not yet
 // applied.
-std::set<base::GroupId> whole_replicas(const Running& running) {
-    std::set<base::GroupId> whole;
-    for (const base::GroupId group : running.host.groups()) {
+std::set<GroupId> whole_replicas(const Running& running) {
+    std::set<GroupId> whole;
+    for (const GroupId group : running.host.groups()) {
         const partition::StoreMachine* const here = running.store.find(group);
         if (here != nullptr && (running.host.find(group)->core.leader() == raft::kNobody ||
                                 (here->now().state.is_decided() && here->now().has_copy()))) {
@@ -34,7 +31,7 @@ std::set<base::GroupId> whole_replicas(const Running& running) {
 // that the directory has decided the split.
 Task<Result<directory::LoggedSlots>> logged_slots(Running& running) {
     directory::LoggedSlots all;
-    for (const base::GroupId group : running.host.groups()) {
+    for (const GroupId group : running.host.groups()) {
         const auto here = running.partitions.replicas.here(group);
         if (!here || running.host.log().find(group) == nullptr) {
             continue;
@@ -68,11 +65,11 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     auto whole = co_await running.reactors.ask_all(&whole_replicas);
     auto logged = co_await running.reactors.ask_all(&logged_slots);
     if (std::min(whole.size(), logged.size()) < running.world.reactor_count()) {
-        co_return base::fail(Errc::kRetry, "an event loop thread of this node does not answer");
+        co_return fail(Errc::kRetry, "an event loop thread of this node does not answer");
     }
     const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
     if (group == nullptr) {
-        co_return base::fail(Errc::kRetry, "this node has no replica of the metadata group");
+        co_return fail(Errc::kRetry, "this node has no replica of the metadata group");
     }
     directory::State state = running.directory.state();
     SurvivorState survivor{
@@ -82,7 +79,7 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
         .taken = std::move(taken),
         .hears = running.probes.hears_of(),
         .whole = {}};
-    for (std::set<base::GroupId>& some : whole) {
+    for (std::set<GroupId>& some : whole) {
         survivor.whole.merge(some);
     }
     const std::uint64_t last =
@@ -100,7 +97,7 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
         }
     }
     if (!state.exists()) {
-        co_return base::fail(Errc::kRetry, "this node does not know its cluster yet");
+        co_return fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     survivor.directory = state.contents();
     for (directory::LoggedSlots& some : logged) {
@@ -128,8 +125,8 @@ public:
     Task<Result<HttpReply>> operator()(admin::Call& call) {
         Result<Recovery> recovery = decode_recovery(call.turn.request.body);
         if (!recovery) {
-            co_return base::fail(Errc::kInvalid,
-                                 "the body is not a recovery; use `distkv cluster recover`");
+            co_return fail(Errc::kInvalid,
+                           "the body is not a recovery; use `distkv cluster recover`");
         }
         CO_TRY(co_await take(*std::move(recovery)));
         co_return http::http_json("{}\n");
@@ -137,22 +134,21 @@ public:
 
 private:
     Task<Result<void>> take(Recovery recovery) {
-        world::World& world = running_.world;
+        World& world = running_.world;
         if (co_await running_.directory.catch_up(
                 time::Budget::starting(world.mono_now(), kMajorityAnswersWithin))) {
-            co_return base::fail(Errc::kInvalid,
-                                 "a majority of the metadata group's voters answers");
+            co_return fail(Errc::kInvalid, "a majority of the metadata group's voters answers");
         }
         if (!start_again_) {
-            co_return base::fail(Errc::kInvalid, "only nodes of `distkv server` can be recovered");
+            co_return fail(Errc::kInvalid, "only nodes of `distkv server` can be recovered");
         }
         const SurvivorState here = CO_TRY(co_await survivor_state_of(running_));
         if (here.taken != recovery) {
             CO_TRY(check_recovery(recovery, here));
             if (std::exchange(saves_, true)) {
-                co_return base::fail(Errc::kInvalid,
-                                     "this node has begun another recovery; restart it if it does "
-                                     "not restart by itself");
+                co_return fail(Errc::kInvalid,
+                               "this node has begun another recovery; restart it if it does "
+                               "not restart by itself");
             }
             CO_TRY(co_await save_recovery(world, std::move(recovery)));
         }

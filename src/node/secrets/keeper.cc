@@ -1,15 +1,11 @@
 #include "node/secrets/keeper.h"
 
-#include <algorithm>
 #include <ranges>
 #include <tuple>
-#include <utility>
 
 #include "access/passwords.h"
 #include "access/tokens.h"
 #include "audit/signing_key.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "node/joining/token.h"
 
 namespace distkv::node {
@@ -18,17 +14,15 @@ using admin::Authority;
 using admin::SecretsReport;
 using admin::SecretsState;
 using admin::Trust;
-using base::NodeId;
 using enum admin::SecretsStep;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kSignerAnswersWithin = 3s;
+constexpr Duration kSignerAnswersWithin = 3s;
 // A replacement does not wait for a node that has been silent for this long.
-constexpr time::Duration kAwayAfter = 5s;
+constexpr Duration kAwayAfter = 5s;
 // Time alone makes certificates due, and lets settings expire.
-constexpr time::Duration kLookAtSecretsAnyway = 10min;
+constexpr Duration kLookAtSecretsAnyway = 10min;
 // A session token lasts through this many replacements.
 constexpr std::size_t kFormerKeysMax = 16;
 
@@ -69,7 +63,7 @@ std::string SecretsKeeper::draw_secret() const {
 
 // It wakes together with other timers, and does more than compare only if something has changed.
 Task<void> SecretsKeeper::run() {
-    world::World& world = parts_.world;
+    World& world = parts_.world;
     Keyring* const keyring = admission_.keyring;
     const auto inputs = [&] {
         return std::tuple(settings().version, admin::count_removals(parts_.directory.state()),
@@ -321,7 +315,7 @@ SecretsKeeper::Changes SecretsKeeper::tidy(const SecretsState& state) const {
             changes.push_back(SecretsState::store_report(node, left));
         }
     }
-    const time::Hlc now = parts_.service.cluster().now();
+    const Hlc now = parts_.service.cluster().now();
     for (const auto& [name, text] : settings().texts) {
         if (name.starts_with(access::kExpiringPrefix) && admin::Expiring::in(text).until < now) {
             changes.push_back({name, std::nullopt, model::SettingChange::Only::kIfUnchanged, text});
@@ -356,9 +350,9 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
         // A node's files may go on naming them: its own certificate needs one until it has a new
         // one, and the operator's settings are not ours to change.
         for (const Authority& old : trust.authorities | std::views::drop(1)) {
-            const time::Hlc until = admission_.keyring->describe(old.certificate)
-                                        .value_or(Keyring::Certificate{.expires = time::kHlcMax})
-                                        .expires;
+            const Hlc until = admission_.keyring->describe(old.certificate)
+                                  .value_or(Keyring::Certificate{.expires = time::kHlcMax})
+                                  .expires;
             const admin::Expiring revoked{until, "a former authority"};
             changes.push_back(
                 {admin::expiring_name(admin::kRevokedKey, old.key), revoked.setting()});
@@ -399,12 +393,12 @@ Task<Result<void>> SecretsKeeper::submit(Changes changes) {
 Task<Result<void>> SecretsKeeper::change(std::function<Result<Changes>()> decide,
                                          time::Budget budget) {
     if (!may_record()) {
-        co_return base::fail(Errc::kInvalid, "this needs feature level 2; upgrade all nodes first");
+        co_return fail(Errc::kInvalid, "this needs feature level 2; upgrade all nodes first");
     }
     service::Cluster& cluster = parts_.service.cluster();
     for (;;) {
         if (const Result<void> current = co_await cluster.change_settings({}, budget); !current) {
-            co_return base::fail(Errc::kRetry, current.error().detail);
+            co_return fail(Errc::kRetry, current.error().detail);
         }
         Changes changes = CO_TRY(decide());
         const Result<void> done = co_await cluster.change_settings(std::move(changes), budget);
@@ -435,7 +429,7 @@ Task<Result<std::string>> SecretsKeeper::ask_signers(std::optional<CertificateRe
         "one";
     for (const NodeId node : holders) {
         const Question question{state.trust.authorities.front().key, request};
-        Result<Bytes> answer = base::fail(Errc::kUnknown, "");
+        Result<Bytes> answer = fail(Errc::kUnknown, "");
         if (!is_away(node)) {
             answer =
                 co_await parts_.calls.ask(world::control_address(node), peer::Service::kSigners,
@@ -449,7 +443,7 @@ Task<Result<std::string>> SecretsKeeper::ask_signers(std::optional<CertificateRe
             "good, remove them and run `distkv secrets replace --signers N`",
             admin::plain_text(admin::to_json(holders)));
     }
-    co_return base::fail(Errc::kRetry, why);
+    co_return fail(Errc::kRetry, why);
 }
 
 Task<Result<Bytes>> SecretsKeeper::serve(NodeId from, Bytes bytes) {
@@ -462,7 +456,7 @@ Task<Result<Bytes>> SecretsKeeper::serve(NodeId from, Bytes bytes) {
     if (admission_.keyring == nullptr || trust.authorities.empty() ||
         trust.authorities.front().key != question.authority || !is_allowed ||
         !admin::is_member(directory, from)) {
-        co_return base::fail(Errc::kRetry, "this node does not sign that");
+        co_return fail(Errc::kRetry, "this node does not sign that");
     }
     const auto answer = [question, authority = trust.authorities.front()](Keyring& ring) {
         return question.request ? ring.sign(authority, *question.request)

@@ -7,9 +7,6 @@
 // the others for that: they know its old key, and its old authority has signed their new one.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/secrets/trust.h"
 #include "control/directory_client.h"
 #include "control/probes/probes.h"
@@ -26,7 +23,7 @@ inline constexpr std::size_t kRevokedMax = 1000;
 class SecretsKeeper {
 public:
     struct Parts {
-        world::World& world;
+        World& world;
         control::DirectoryClient& directory;
         control::Probes& probes;
         peer::Calls& calls;
@@ -44,7 +41,7 @@ public:
     [[nodiscard]] const model::SharedSettings& settings() const;
     // Whether the cluster's feature level allows the records of trust.h.
     [[nodiscard]] bool may_record() const;
-    [[nodiscard]] bool is_away(base::NodeId node) const;
+    [[nodiscard]] bool is_away(NodeId node) const;
     [[nodiscard]] std::string draw_secret() const;
 
     // All are empty for a node without TLS.
@@ -72,7 +69,7 @@ private:
     Task<Result<void>> submit(Changes changes);
 
     Task<Result<std::string>> ask_signers(std::optional<CertificateRequest> request);
-    Task<Result<Bytes>> serve(base::NodeId from, Bytes bytes);
+    Task<Result<Bytes>> serve(NodeId from, Bytes bytes);
 
     // Calls `work` with the keyring, on a thread that may block.
     template <class Work>

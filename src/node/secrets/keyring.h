@@ -6,16 +6,12 @@
 // The others are called on that reactor.
 #pragma once
 
-#include <set>
-#include <string>
-#include <vector>
-
 #include "admin/secrets/trust.h"
 
 namespace distkv::node {
 
 struct CertificateRequest {
-    base::NodeId node;
+    NodeId node;
     std::string public_key;
     std::vector<std::string> hosts;
     admin::Fields fields() {
@@ -30,7 +26,7 @@ public:
     struct Certificate {
         std::string name;
         std::string key;  // A digest of its public key. Authorities are known by that, too.
-        time::Hlc expires;
+        Hlc expires;
         bool is_authority = false;
     };
     [[nodiscard]] virtual Result<Certificate> describe(const std::string& text) const = 0;
@@ -41,7 +37,7 @@ public:
         std::string authorities;          // Those that it trusts, as PEM.
         std::string issuer;               // The one of them that has signed `own`, if any.
         std::string signs_for;            // The one of them whose key it holds, if any.
-        time::Hlc renew_at = {};          // At half of its life; 0 if it lacks a host.
+        Hlc renew_at = {};                // At half of its life; 0 if it lacks a host.
         bool admits_users = false;        // See admin::SecretsReport.
         std::string fingerprint;          // For a join token.
         std::string password;             // The first one, if it is still in its file.

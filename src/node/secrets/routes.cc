@@ -2,27 +2,23 @@
 // keepers of all nodes do the rest, so nothing depends on the caller or on this node afterwards.
 #include "admin/routes/routes.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "access/tokens.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "node/secrets/keeper.h"
 
 namespace distkv::node {
 
 using admin::SecretsState;
 using admin::SecretsStatus;
-using base::fail;
-using base::NodeId;
 
 namespace {
 
 // Each replacement that is begun anew adds an authority that all nodes must trust.
 constexpr std::size_t kAuthoritiesMax = 8;
 
-std::string date_of(time::Hlc stamp) {
+std::string date_of(Hlc stamp) {
     return time::to_string(stamp.physical()).substr(0, std::size("2027-01-09") - 1);
 }
 
@@ -95,9 +91,9 @@ Result<void> check_signers(const SecretsKeeper& keeper, SecretsState& state,
         if (!admin::is_member(keeper.parts().directory.state(), node) ||
             state.reports[node].brings_certificate || std::ranges::count(signers, node) > 1) {
             return fail(Errc::kInvalid,
-                        fmt::format("node {} cannot sign: it is no member, brings its own "
-                                    "certificate, or is named twice",
-                                    node));
+                        "node {} cannot sign: it is no member, brings its own "
+                        "certificate, or is named twice",
+                        node);
         }
     }
     return {};
@@ -122,9 +118,9 @@ Result<void> choose_signers(const SecretsKeeper& keeper, SecretsState& state,
     for (const NodeId node : std::views::keys(directory.contents().members)) {
         if (admin::is_member(directory, node) && state.reports[node].key.empty()) {
             return fail(Errc::kInvalid,
-                        fmt::format("node {} has not told its key yet, so it might be locked out "
-                                    "afterwards; start or remove it first",
-                                    node));
+                        "node {} has not told its key yet, so it might be locked out "
+                        "afterwards; start or remove it first",
+                        node);
         }
     }
     trust.signers = std::move(signers);
@@ -200,12 +196,12 @@ Task<Result<admin::RevokedCertificate>> revoke(SecretsKeeper& keeper,
         }
         if (state.revoked.size() >= kRevokedMax && !state.revoked.contains(it.key)) {
             return fail(Errc::kInvalid,
-                        fmt::format("at most {} certificates can be revoked; replace their "
-                                    "authority instead",
-                                    kRevokedMax));
+                        "at most {} certificates can be revoked; replace their "
+                        "authority instead",
+                        kRevokedMax);
         }
         // A login token that it has fetched may outlast a certificate.
-        const time::Hlc until = std::max(it.expires, state.revoked[it.key].until);
+        const Hlc until = std::max(it.expires, state.revoked[it.key].until);
         return SecretsKeeper::Changes{
             {admin::expiring_name(admin::kRevokedKey, it.key),
              admin::Expiring{until, it.name.substr(0, 64)}.setting()},

@@ -2,11 +2,6 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
-#include <optional>
-#include <span>
-#include <utility>
-
 #include "base/digits.h"
 #include "base/log.h"
 #include "directory/region_names.h"
@@ -51,8 +46,7 @@ IpAddress begin_of(IpAddress address, std::size_t bits) {
 
 Result<ClientNetwork> parse_network(std::string_view text) {
     const auto instead = [text](const std::string& right) {
-        return base::fail(Errc::kInvalid,
-                          right + " instead of " + base::quoted(text.substr(0, 100)));
+        return fail(Errc::kInvalid, right + " instead of " + base::quoted(text.substr(0, 100)));
     };
     text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
     const std::string_view network = text.substr(0, text.find(' '));
@@ -82,8 +76,7 @@ Result<ClientNetwork> parse_network(std::string_view text) {
 
 Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& texts) {
     if (texts.size() > kClientNetworksMax) {
-        return base::fail(Errc::kInvalid,
-                          "at most " + std::to_string(kClientNetworksMax) + " networks");
+        return fail(Errc::kInvalid, "at most " + std::to_string(kClientNetworksMax) + " networks");
     }
     ClientNetworks networks;
     for (const std::string& text : texts) {
@@ -91,9 +84,9 @@ Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& tex
         for (const ClientNetwork& other : networks) {
             if (other.address == network.address && other.bits == network.bits &&
                 other.region != network.region) {
-                return base::fail(Errc::kInvalid, "one region instead of " + other.region +
-                                                      " and " + network.region + " for " +
-                                                      to_text(network.address));
+                return fail(Errc::kInvalid, "one region instead of " + other.region + " and " +
+                                                network.region + " for " +
+                                                to_text(network.address));
             }
         }
         networks.push_back(std::move(network));

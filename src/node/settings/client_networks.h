@@ -3,13 +3,7 @@
 // An IPv4 address written as IPv6 (::ffff:10.0.0.1) counts as IPv4.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::node {
 

@@ -1,15 +1,11 @@
 // The only file that knows the parser of TOML, which takes seconds to compile.
-#include <algorithm>
 #include <tuple>
 
 #include <toml++/toml.h>
 
-#include "base/format.h"
 #include "node/settings/table.h"
 
 namespace distkv::node {
-
-using base::fail;
 
 namespace {
 
@@ -60,18 +56,17 @@ void collect(const toml::table& table, const std::string& section, std::vector<S
 Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
                                 const Environment& environment) {
     if (toml_text.size() > kSettingsBytesMax) {
-        return fail(Errc::kInvalid, fmt::format("{} has {} bytes; the maximum is {}", file,
-                                                toml_text.size(), kSettingsBytesMax));
+        return fail(Errc::kInvalid, "{} has {} bytes; the maximum is {}", file, toml_text.size(),
+                    kSettingsBytesMax);
     }
     std::vector<Said> said;
     try {
         collect(toml::parse(toml_text), "", said);
     } catch (const toml::parse_error& error) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format(
-                "{}:{}: {}; strings need quotes, and docs/examples/node.toml shows the rest", file,
-                error.source().begin.line, error.description()));
+        return fail(Errc::kInvalid,
+
+                    "{}:{}: {}; strings need quotes, and docs/examples/node.toml shows the rest",
+                    file, error.source().begin.line, error.description());
     }
     // The parser orders them by name, but errors should follow the order of the file.
     std::ranges::sort(said, {}, [](const Said& each) { return std::tie(each.line, each.name); });

@@ -1,9 +1,5 @@
 #include "node/settings/memory.h"
 
-#include <algorithm>
-
-#include "base/format.h"
-#include "base/limits.h"
 #include "service/users.h"
 
 namespace distkv::node {
@@ -38,9 +34,10 @@ Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offer
     const std::uint64_t least = reactors > 1 ? reactors * kReactorBytes : kMemoryBytesMin;
     MemoryShares shares{.limit = set_or(settings.memory_bytes, std::max(offered, least))};
     if (shares.limit < least) {
-        return base::fail(Errc::kInvalid, fmt::format("memory.limit is too small for {} event loop "
-                                                      "threads (node.reactors); use {}MiB or more",
-                                                      reactors, least >> 20));
+        return fail(Errc::kInvalid,
+                    "memory.limit is too small for {} event loop "
+                    "threads (node.reactors); use {}MiB or more",
+                    reactors, least >> 20);
     }
     const std::uint64_t in_flight =
         shares.limit < kReactorBytes
@@ -67,11 +64,10 @@ Result<MemoryShares> divide_memory(const Settings& settings, std::uint64_t offer
     shares.keys = set_or(settings.keys_bytes, is_by_hand ? kOmittedCacheBytes : keys);
     const std::uint64_t caches = shares.cache + shares.keys;
     if (caches > room && settings.memory_bytes != 0) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("memory.limit of {}MiB leaves {}MiB for memory.cache and memory.keys, "
-                        "which take {}MiB; raise it, or lower those two or limits.in_flight",
-                        shares.limit >> 20, room >> 20, caches >> 20));
+        return fail(Errc::kInvalid,
+                    "memory.limit of {}MiB leaves {}MiB for memory.cache and memory.keys, "
+                    "which take {}MiB; raise it, or lower those two or limits.in_flight",
+                    shares.limit >> 20, room >> 20, caches >> 20);
     }
     shares.limit = std::max(shares.limit, working + ((shares.writes + caches) / 4 * 7));
     return shares;

@@ -2,9 +2,6 @@
 // behind the numbers, and docs/operate/memory.md shows the results.
 #pragma once
 
-#include <cstdint>
-
-#include "base/result.h"
 #include "node/settings/settings.h"
 
 namespace distkv::node {

@@ -2,9 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/format.h"
-#include "base/limits.h"
-
 namespace distkv::node {
 namespace {
 

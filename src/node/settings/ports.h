@@ -1,7 +1,7 @@
 // Where a node listens. 0: nowhere, or not known yet.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::node {
 

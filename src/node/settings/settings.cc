@@ -1,13 +1,8 @@
 #include "node/settings/settings.h"
 
-#include <algorithm>
-#include <array>
 #include <bit>
-#include <utility>
 
-#include "base/check.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "base/suggestion.h"
 #include "node/settings/table.h"
 #include "world/endpoint.h"
@@ -270,7 +265,7 @@ Result<Settings> Settling::finish() {
     for (const std::string& mistake : mistakes_) {
         all += (all.empty() ? "" : "\n") + mistake;
     }
-    return base::fail(Errc::kInvalid, all);
+    return fail(Errc::kInvalid, all);
 }
 
 }  // namespace

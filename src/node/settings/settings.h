@@ -3,14 +3,7 @@
 // [listen] is DISTKV_LISTEN_RESP, `insecure` is DISTKV_INSECURE, and a list has commas.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "base/log.h"
-#include "base/result.h"
 #include "directory/contents.h"
 #include "node/settings/client_networks.h"
 #include "node/settings/ports.h"

@@ -2,11 +2,6 @@
 // a message.
 #include "node/settings/settings.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 namespace {
 
 using distkv::node::Settings;

@@ -1,13 +1,7 @@
 #include "node/settings/table.h"
 
-#include <algorithm>
-#include <array>
 #include <charconv>
-#include <optional>
-#include <utility>
 
-#include "base/format.h"
-#include "base/limits.h"
 #include "base/overloaded.h"
 #include "directory/region_names.h"
 #include "directory/words.h"

@@ -2,13 +2,6 @@
 // effect. Only for this folder.
 #pragma once
 
-#include <cstdint>
-#include <span>
-#include <string>
-#include <string_view>
-#include <variant>
-#include <vector>
-
 #include "node/settings/settings.h"
 
 namespace distkv::node {

@@ -1,16 +1,11 @@
 #include "node/views/build.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/status/safety.h"
-#include "base/format.h"
 #include "directory/views.h"
 
 namespace distkv::node {
 
-using model::KeyspaceId;
 using service::View;
 
 namespace {
@@ -21,12 +16,12 @@ Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
     const service::Keyspace source = CO_TRY(node.served.find_keyspace(view.source));
     const service::Journal journal = CO_TRY(node.served.journal_of(source.id));
     if (view.start.keyspace != KeyspaceId{} && view.start.keyspace != journal.keyspace) {
-        co_return base::fail(Errc::kInvalid,
-                             "another keyspace has the name of its source; `distkv view rebuild` "
-                             "would follow that");
+        co_return fail(Errc::kInvalid,
+                       "another keyspace has the name of its source; `distkv view rebuild` "
+                       "would follow that");
     }
     if (source.is_view) {
-        co_return base::fail(Errc::kInvalid, "a view cannot be a source; name the source of that");
+        co_return fail(Errc::kInvalid, "a view cannot be a source; name the source of that");
     }
     service::Feed feed(node.world, node.served,
                        {.context = {.keyspace = journal.keyspace}, .pattern = view.pattern});
@@ -52,7 +47,7 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
     const directory::State& state = node.directory.state();
     const directory::Keyspace* const other = state.find(like);
     if (other == nullptr || other->state != directory::KeyspaceState::kActive) {
-        return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+        return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     wanted.replication = other->replication_factor;
     wanted.is_global = other->is_global();
@@ -77,10 +72,10 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
     policy.source = view.start.keyspace;
     policy.view = view.encode();
     if (policy.view.size() > directory::kViewBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("a view and its library have at most {} bytes; give the "
-                                      "functions a library of their own",
-                                      directory::kViewBytesMax));
+        return fail(Errc::kInvalid,
+                    "a view and its library have at most {} bytes; give the "
+                    "functions a library of their own",
+                    directory::kViewBytesMax);
     }
     return create;
 }
@@ -100,7 +95,7 @@ Task<Result<void>> create_view(Running& node, std::string name, View view, std::
     }
     command = directory::DropKeyspace{made.keyspace};
     static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(command), budget)));
-    co_return base::fail(Errc::kInvalid, "the source has just been renamed; use its new name");
+    co_return fail(Errc::kInvalid, "the source has just been renamed; use its new name");
 }
 
 Task<Result<void>> rebuild_view(Running& node, KeyspaceId old, std::optional<KeyspaceId> begun,
@@ -111,16 +106,16 @@ Task<Result<void>> rebuild_view(Running& node, KeyspaceId old, std::optional<Key
                               .partitions = keyspace == nullptr ? 1 : keyspace->partitions};
     auto create = CO_TRY(plan_view(node, std::move(wanted), view, old));
     if (successor_of(node.directory.state(), old) != begun) {
-        co_return base::fail(Errc::kInvalid, "another rebuild has just begun or ended; ask again");
+        co_return fail(Errc::kInvalid, "another rebuild has just begun or ended; ask again");
     }
     static_cast<void>(CO_TRY(co_await node.directory.submit(std::move(create), budget)));
     co_return co_await node.directory.catch_up(budget);
 }
 
 bool is_led(const Running& node, KeyspaceId keyspace) {
-    return std::ranges::all_of(
-        node.directory.state().branches_in(keyspace),
-        [&](base::GroupId home) { return node.probes.leader_of(home) != base::NodeId{}; });
+    return std::ranges::all_of(node.directory.state().branches_in(keyspace), [&](GroupId home) {
+        return node.probes.leader_of(home) != NodeId{};
+    });
 }
 
 std::optional<KeyspaceId> successor_of(const directory::State& state, KeyspaceId view) {

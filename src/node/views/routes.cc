@@ -1,12 +1,8 @@
 #include "node/views/routes.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/api/views.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/routes/routes.h"
-#include "base/format.h"
 #include "base/glob.h"
 #include "commands/words.h"
 #include "http/caller.h"
@@ -21,14 +17,12 @@ using admin::Changed;
 using admin::KeyspaceRequest;
 using admin::ViewInfo;
 using admin::ViewStage;
-using base::fail;
-using model::KeyspaceId;
 using service::View;
 
 namespace {
 
 constexpr std::uint64_t kViewPartitionsMax = 64;  // Each query of an index asks them all.
-constexpr time::Duration kViewAnswersWithin = std::chrono::seconds(2);
+constexpr Duration kViewAnswersWithin = std::chrono::seconds(2);
 
 // A view shows what its source has, whatever the rights on single keys there.
 Result<void> check_may_copy(Call& call, const View& view) {
@@ -46,9 +40,8 @@ Result<void> take_library(Running& node, View& view) {
     for (std::string* const name : {&view.reducer, &view.route}) {
         const auto found = node.service.libraries().find_function(*name);
         if (!found && !name->empty()) {
-            return fail(Errc::kInvalid,
-                        fmt::format("there is no function {}; load it with FUNCTION LOAD",
-                                    commands::in_quotes(*name)));
+            return fail(Errc::kInvalid, "there is no function {}; load it with FUNCTION LOAD",
+                        commands::in_quotes(*name));
         }
         if (found && !view.sha.empty() && view.sha != found->library->sha) {
             return fail(Errc::kInvalid, "the function and the route must be in one library");
@@ -74,8 +67,7 @@ Result<View> view_defined_by(const admin::ViewDefinition& asked) {
                     "have a field and text");
     }
     if (!std::has_single_bit(asked.partitions) || asked.partitions > kViewPartitionsMax) {
-        return fail(Errc::kInvalid,
-                    fmt::format("partitions: give a power of two up to {}", kViewPartitionsMax));
+        return fail(Errc::kInvalid, "partitions: give a power of two up to {}", kViewPartitionsMax);
     }
     static_cast<void>(TRY(base::Glob::parse(asked.match)));
     return View{.source = asked.from,

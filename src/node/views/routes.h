@@ -1,8 +1,6 @@
 // Answers the operations of admin/api/views.h.
 #pragma once
 
-#include <vector>
-
 #include "admin/status/region_watch.h"
 #include "node/assembly.h"
 

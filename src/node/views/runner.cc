@@ -1,12 +1,6 @@
 #include "node/views/runner.h"
 
-#include <algorithm>
-#include <map>
-#include <set>
-#include <utility>
-
 #include "admin/keyspaces/new_keyspace.h"
-#include "base/format.h"
 #include "commands/words.h"
 #include "directory/views.h"
 #include "model/slot.h"
@@ -16,24 +10,22 @@
 
 namespace distkv::node {
 
-using model::KeyspaceId;
 using service::Feed;
 using service::FeedCursor;
 using service::ViewCursor;
 using service::ViewPartition;
 using service::ViewState;
-using namespace std::chrono_literals;
 
 namespace {
 
 // Marks move the cursors at least so often. A session that waits for a mark waits for that.
-constexpr time::Duration kViewMovesEvery = 250ms;
-constexpr time::Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
-constexpr time::Duration kParkedViewPauseMax = 64s;
-constexpr time::Duration kViewStepTimeout = 5s;
-constexpr time::Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
-constexpr time::Duration kViewSilenceMax = 20s;     // It outlasts a failover.
-constexpr time::Duration kRegionFollowsWithin = 1s;
+constexpr Duration kViewMovesEvery = 250ms;
+constexpr Duration kViewTriesAgainAfter = 2s;  // After a failure that may last.
+constexpr Duration kParkedViewPauseMax = 64s;
+constexpr Duration kViewStepTimeout = 5s;
+constexpr Duration kReplacedViewStays = 10s;  // Reads that have found it still end.
+constexpr Duration kViewSilenceMax = 20s;     // It outlasts a failover.
+constexpr Duration kRegionFollowsWithin = 1s;
 constexpr std::size_t kViewBatchChanges = 4096;
 constexpr std::size_t kViewRequestBytes = std::size_t{128} << 10;  // Unless one step is larger.
 constexpr std::size_t kViewRequestSteps = 500;
@@ -41,7 +33,7 @@ constexpr std::size_t kViewRequestSteps = 500;
 // Orders cursors. The keys of one slot are scanned in an order that their places do not show.
 auto progress_of(const FeedCursor& cursor) {
     return cursor.scan ? std::pair(cursor.scan->place.slot(), FeedCursor::Place())
-                       : std::pair(model::SlotId{model::kSlots}, cursor.next);
+                       : std::pair(SlotId{model::kSlots}, cursor.next);
 }
 
 // Returns a cursor that no partition is behind. It has the trail of the one that is furthest, so
@@ -226,13 +218,13 @@ private:
         if (const Result<void> made = co_await std::move(making); !made) {
             why += "; no rebuild can begin: " + made.error().detail;
         }
-        co_return base::fail(Errc::kInvalid, std::move(why));
+        co_return fail(Errc::kInvalid, std::move(why));
     }
 
     // A successor that has died with its region may have had no standby yet. It begins again.
     Task<Result<void>> watch_successor() {
         const std::optional<KeyspaceId> begun = successor_of(directory(), id_);
-        const time::MonoTime now = node_.world.mono_now();
+        const MonoTime now = node_.world.mono_now();
         if (!begun || is_led(node_, *begun)) {
             successor_led_at_ = now;
         }
@@ -326,10 +318,8 @@ private:
                 co_return moved;
             }
             if (!moved && end == first + 1) {
-                co_return base::fail(
-                    Errc::kInvalid,
-                    fmt::format("stream {}: {}", commands::in_quotes(lane.steps[first].key),
-                                moved.error().detail));
+                co_return fail(Errc::kInvalid, "stream {}: {}",
+                               commands::in_quotes(lane.steps[first].key), moved.error().detail);
             }
             most = moved ? most : (end - first) / 2;
             first = moved ? end : first;
@@ -354,7 +344,7 @@ private:
         const model::Reply reply =
             CO_TRY(co_await node_.served.run(context_in(keyspace), std::move(ops), {}));
         if (!CO_TRY(commands::has_advanced(reply.answers.at(0)))) {
-            co_return base::fail(Errc::kRetry, "another runner has moved the view");
+            co_return fail(Errc::kRetry, "another runner has moved the view");
         }
         partition.stored.cursor = std::move(batch.until);
         partition.cursor = std::move(cursor);
@@ -391,7 +381,7 @@ private:
         if (!old) {
             co_return Result<void>();
         }
-        const time::MonoTime now = node_.world.mono_now();
+        const MonoTime now = node_.world.mono_now();
         old_silent_since_ =
             is_led(node_, *old) ? std::nullopt : std::optional(old_silent_since_.value_or(now));
         if (now - old_silent_since_.value_or(now) >= kViewSilenceMax) {  // It has long stood still.
@@ -401,7 +391,7 @@ private:
         const service::View its_view = CO_TRY(definition_of(*old));
         ViewState its =
             CO_TRY(co_await service::read_view(node_.served, context_in(*old), its_view));
-        time::Hlc reached = its.newest();
+        Hlc reached = its.newest();
         for (ViewPartition& partition : its.partitions) {
             ViewCursor cursor = partition.cursor;
             cursor.is_frozen = true;
@@ -435,11 +425,11 @@ private:
     service::View view_;
     std::set<KeyspaceId>& parked_;  // The views of this reactor that cannot go on.
     Result<void> applied_;          // The outcome of the last batch.
-    time::Duration pause_ = kViewTriesAgainAfter;
-    time::MonoTime rests_until_{};
+    Duration pause_ = kViewTriesAgainAfter;
+    MonoTime rests_until_{};
     ViewState state_;  // As this runner has last read or written it.
-    time::MonoTime successor_led_at_ = node_.world.mono_now();
-    std::optional<time::MonoTime> old_silent_since_;  // Of the view that this one is to replace.
+    MonoTime successor_led_at_ = node_.world.mono_now();
+    std::optional<MonoTime> old_silent_since_;  // Of the view that this one is to replace.
     lua::Interpreter lua_{[this] { return node_.world.mono_now(); }};
 };
 

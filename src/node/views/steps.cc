@@ -1,10 +1,6 @@
 #include "node/views/steps.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/copies/pieces.h"
 #include "commands/copies/shown.h"
 #include "commands/streams/events.h"
@@ -58,15 +54,14 @@ ViewSteps events_in(const model::Change& change) {
 
 }  // namespace
 
-Task<Result<ViewSteps>> steps_for(world::World& world, lua::Interpreter& interpreter,
-                                  const View& view, const service::Feed::Item& item) {
+Task<Result<ViewSteps>> steps_for(World& world, lua::Interpreter& interpreter, const View& view,
+                                  const service::Feed::Item& item) {
     const model::Change& change = item.change;
     if (view.is_index()) {
         co_return steps_of_index(view, change);
     }
     const auto in_stream = [&change](ByteView what) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("stream {}: {}", commands::in_quotes(change.key), what));
+        return fail(Errc::kInvalid, "stream {}: {}", commands::in_quotes(change.key), what);
     };
     // The view lacks archived events if the scan may have come too late for them, or of a COPY.
     const bool is_new = change.is_whole && change.event != "archive" && change.event != "recall";

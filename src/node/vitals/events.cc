@@ -1,22 +1,19 @@
 #include "node/vitals/events.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "admin/api/nodes.h"
-#include "base/format.h"
 #include "http/caller.h"
 
 namespace distkv::node {
 
 using directory::Event;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr std::size_t kNotesUnderWayMax = 64;
-constexpr time::Duration kNoteWithin = 1min;  // It outlasts an election.
-constexpr time::Duration kWatchHealthEvery = 1s;
+constexpr Duration kNoteWithin = 1min;  // It outlasts an election.
+constexpr Duration kWatchHealthEvery = 1s;
 constexpr std::string_view kIsWell = "is well again";
 
 static_assert(std::to_underlying(admin::EventKind::kChange) ==
@@ -67,7 +64,7 @@ bool changes_cluster(const http::HttpRoute& route) {
 }
 
 // Continues a sentence after "node 3". Empty if it is too early to say.
-std::string_view health_text(const control::Probes& probes, base::NodeId node,
+std::string_view health_text(const control::Probes& probes, NodeId node,
                              const directory::Member& member) {
     if (probes.reports(node, control::Condition::kDiskHangs)) {
         return "has a disk that hangs";
@@ -120,7 +117,7 @@ Task<void> submit_event(Running& node, Event event) {
 
 EventNotes::EventNotes(Running& node) : node_(node) {
     node.service.note_change = [this](std::string user, std::string text) {
-        note({.at = time::Hlc::at(node_.world.wall_now()),
+        note({.at = Hlc::at(node_.world.wall_now()),
               .text = std::move(text),
               .user = std::move(user)});
     };
@@ -142,7 +139,7 @@ void EventNotes::add_to(std::vector<http::HttpRoute>& routes) {
     for (http::HttpRoute& route : routes | std::views::filter(changes_cluster)) {
         route.answer = [this, plain = route](const http::HttpTurn& turn) -> Task<http::HttpReply> {
             // It has the time of the request, and so stands before what that has caused.
-            const time::Hlc at = time::Hlc::at(node_.world.wall_now());
+            const Hlc at = Hlc::at(node_.world.wall_now());
             http::HttpReply reply = co_await plain.answer(turn);
             if (reply.status < 300 && !reply.body.starts_with(R"({"changed":false)")) {
                 note({.at = at,
@@ -156,7 +153,7 @@ void EventNotes::add_to(std::vector<http::HttpRoute>& routes) {
 }
 
 Task<void> EventNotes::run() {
-    std::map<base::NodeId, std::string> said;  // The last event about each node's health.
+    std::map<NodeId, std::string> said;  // The last event about each node's health.
     std::uint64_t term = 0;
     while (node_.world.is_first_reactor()) {
         co_await node_.world.sleep_aligned(kWatchHealthEvery);
@@ -180,7 +177,7 @@ Task<void> EventNotes::run() {
                 member.state == directory::MemberState::kJoining) {
                 continue;
             }
-            const Event event{time::Hlc::at(node_.world.wall_now()), directory::EventKind::kHealth,
+            const Event event{Hlc::at(node_.world.wall_now()), directory::EventKind::kHealth,
                               fmt::format("node {} {}", id, now), id};
             if (note(event)) {
                 said[id] = event.text;

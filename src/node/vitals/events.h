@@ -3,8 +3,6 @@
 // fails the change itself. The price is that a node that crashes right after a change may lose it.
 #pragma once
 
-#include <map>
-
 #include "node/assembly.h"
 
 namespace distkv::node {

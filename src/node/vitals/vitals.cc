@@ -1,24 +1,20 @@
 #include "node/vitals/vitals.h"
 
-#include <algorithm>
 #include <cmath>
 #include <numeric>
 #include <ranges>
 
 #include "admin/status/cluster_info.h"
-#include "base/format.h"
 #include "resp/command_table.h"
 #include "resp/session.h"
 
 namespace distkv::node {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kSampleVitalsEvery = 10s;
+constexpr Duration kSampleVitalsEvery = 10s;
 constexpr std::size_t kVitalsSamplesMax = 1h / kSampleVitalsEvery;
-constexpr time::Duration kVitalsWithin = 1500ms;
+constexpr Duration kVitalsWithin = 1500ms;
 constexpr std::size_t kListedClientsMax = 200;
 constexpr std::size_t kClientNameBytesMax = 128;
 
@@ -28,13 +24,13 @@ constexpr char kAskClients = 'c';
 constexpr char kAskToClose = 'x';
 
 // Three decimals keep the JSON short.
-double rate_of(double amount, time::Duration within) {
+double rate_of(double amount, Duration within) {
     return std::round(1000 * amount / time::to_seconds(within)) / 1000;
 }
 
 // Fills in the requests that `now` has beyond `before`, and their percentiles.
 void count_requests(const metrics::Histogram& before, const metrics::Histogram& now,
-                    time::Duration within, admin::NodeSample& sample) {
+                    Duration within, admin::NodeSample& sample) {
     std::vector<std::uint64_t> up_to;  // Each bucket with all before it.
     std::uint64_t all = 0;
     for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
@@ -52,7 +48,7 @@ void count_requests(const metrics::Histogram& before, const metrics::Histogram& 
 }
 
 std::vector<admin::ClientInfo> newest_clients(Running& node) {
-    const time::MonoTime now = node.world.mono_now();
+    const MonoTime now = node.world.mono_now();
     std::vector<admin::ClientInfo> found;
     for (const auto& [id, session] : node.service.sessions().by_id | std::views::reverse |
                                          std::views::take(kListedClientsMax)) {
@@ -115,31 +111,31 @@ Task<std::optional<Vitals::Reading>> Vitals::read_node() {
     co_return each.size() == node_.world.reactor_count() ? std::optional(sum) : std::nullopt;
 }
 
-time::Duration Vitals::cpu_time() const {
+Duration Vitals::cpu_time() const {
     const service::ProcessFacts process = node_.service.process().value_or(service::ProcessFacts());
     return process.user_time + process.system_time;
 }
 
 // All nodes take their samples at the same times of day, so a chart can put them side by side.
 Task<void> Vitals::run() {
-    world::World& world = node_.world;
+    World& world = node_.world;
     Reading before;
-    time::MonoTime began = world.mono_now();
-    time::Duration cpu = cpu_time();
+    MonoTime began = world.mono_now();
+    Duration cpu = cpu_time();
     while (world.is_first_reactor()) {
-        const time::Duration wall = world.wall_now().time_since_epoch();
-        const time::Duration due = ((wall + 1s) / kSampleVitalsEvery + 1) * kSampleVitalsEvery;
+        const Duration wall = world.wall_now().time_since_epoch();
+        const Duration due = ((wall + 1s) / kSampleVitalsEvery + 1) * kSampleVitalsEvery;
         co_await world.sleep_for(due - wall);
         const std::optional<Reading> now = co_await read_node();
         if (!now) {
             continue;
         }
-        const time::Duration took = world.mono_now() - began;
-        const time::Duration busy = cpu_time() - cpu;
+        const Duration took = world.mono_now() - began;
+        const Duration busy = cpu_time() - cpu;
         admin::NodeSample sample{
             .at_s = static_cast<std::uint64_t>(due / 1s),
             .errors_per_s = rate_of(static_cast<double>(now->errors - before.errors), took),
-            .lag_us = now->lag.transform([](time::Duration lag) { return time::to_micros(lag); }),
+            .lag_us = now->lag.transform([](Duration lag) { return time::to_micros(lag); }),
             .disk_free_bytes = node_.room.free_bytes(),
             .cpu_cores = rate_of(time::to_seconds(busy), took)};
         count_requests(before.times, now->times, took, sample);
@@ -207,23 +203,22 @@ Task<Result<Bytes>> Vitals::serve(Bytes question) {
             node_.service.sessions().reactor_of(id), std::bind_front(close_client, id)));
         co_return admin::to_json(admin::Changed{was_open}).line();
     }
-    co_return base::fail(Errc::kInvalid, "this node does not know that question; upgrade it");
+    co_return fail(Errc::kInvalid, "this node does not know that question; upgrade it");
 }
 
 // ---- For operators
 
 template <class Answer>
-Task<Result<Answer>> Vitals::ask(base::NodeId node, char letter, wire::Json request) {
+Task<Result<Answer>> Vitals::ask(NodeId node, char letter, wire::Json request) {
     const directory::Member* const member = node_.directory.state().find(node);
     if (member == nullptr || member->is_removed()) {
-        co_return base::fail(Errc::kInvalid, fmt::format("the cluster has no node {}", node));
+        co_return fail(Errc::kInvalid, "the cluster has no node {}", node);
     }
     if (member->info.feature_level < model::kFeatureLevel2) {
-        co_return base::fail(Errc::kInvalid,
-                             fmt::format("node {} is too old to say that; upgrade it", node));
+        co_return fail(Errc::kInvalid, "node {} is too old to say that; upgrade it", node);
     }
     if (!node_.probes.is_up(node)) {
-        co_return base::fail(Errc::kRetry, fmt::format("node {} is not responding", node));
+        co_return fail(Errc::kRetry, "node {} is not responding", node);
     }
     co_return admin::from_json<Answer>(
         CO_TRY(co_await node_.calls.ask(world::control_address(node), peer::Service::kVitals,

@@ -4,8 +4,6 @@
 // A question (peer::Service::kVitals) is one letter and the request in JSON. So is the answer.
 #pragma once
 
-#include <deque>
-
 #include "admin/api/nodes.h"
 #include "node/assembly.h"
 #include "node/staleness.h"
@@ -26,14 +24,14 @@ private:
         metrics::Histogram times;
         std::uint64_t errors = 0;
         std::uint64_t connections = 0;
-        std::optional<time::Duration> lag = {};
+        std::optional<Duration> lag = {};
     };
     Reading read_reactor();
     Task<std::optional<Reading>> read_node();  // nullopt: a reactor has not answered.
-    [[nodiscard]] time::Duration cpu_time() const;
+    [[nodiscard]] Duration cpu_time() const;
 
     template <class Answer>
-    Task<Result<Answer>> ask(base::NodeId node, char letter, wire::Json request);
+    Task<Result<Answer>> ask(NodeId node, char letter, wire::Json request);
     Task<Result<Bytes>> serve(Bytes question);
     Task<admin::NodeVitals> own_vitals();
     Task<admin::ClientList> own_clients();

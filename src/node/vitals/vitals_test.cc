@@ -4,10 +4,8 @@
 namespace distkv::node {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(Vitals, SamplesCountTheRequestsOfClientsAndReachBackAnHour) {
-    const auto talk = [](world::World& world) -> Task<void> {
+    const auto talk = [](World& world) -> Task<void> {
         test::HttpClient client{world};
         co_await world.sleep_for(70min);
         for (int i = 0; i < 50; ++i) {
@@ -34,7 +32,7 @@ TEST(Vitals, SamplesCountTheRequestsOfClientsAndReachBackAnHour) {
 }
 
 TEST(EventNotes, NameOnlyChangesThatHappenedAndNoSecret) {
-    test::beside_a_node("", [](world::World& world) -> Task<void> {
+    test::beside_a_node("", [](World& world) -> Task<void> {
         test::HttpClient client{world};
         const std::pair<const char*, const char*> requests[] = {
             {"POST /v1/commands/default",

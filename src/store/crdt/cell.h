@@ -19,14 +19,7 @@
 //     amount: signed varint whole part; with bit 4 also 8 bytes, the real part as IEEE 754
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
 #include "base/codec.h"
-#include "base/result.h"
 #include "crdt/field.h"
 #include "model/version_vector.h"
 
@@ -42,7 +35,7 @@ struct Amount {
 
 // How much of another cell's amount was taken away, by a writer that saw it at that stamp.
 struct Absorbed {
-    time::Hlc at;
+    Hlc at;
     Amount amount;
 
     bool operator==(const Absorbed&) const = default;
@@ -65,7 +58,7 @@ struct Cell {
     model::VersionVector clears;
 
     Amount amount;
-    time::Hlc began;  // When its owner began adding: a cell that was collected begins anew.
+    Hlc began;  // When its owner began adding: a cell that was collected begins anew.
     Absorptions absorbed;
 
     std::uint64_t expires_ms = 0;  // Only the value of a hash's field has one. 0: it stays.

@@ -1,9 +1,6 @@
 // Decodes arbitrary bytes as a cell, a setting and a summary. Nothing may crash. What is decoded
 // encodes to the same bytes, and a cell that passes the check can be merged, even twice.
-#include <cstddef>
-#include <cstdint>
 
-#include "base/check.h"
 #include "crdt/merge.h"
 
 namespace {

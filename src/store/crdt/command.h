@@ -7,7 +7,7 @@
 namespace distkv::crdt {
 
 // Whether the key exists with this type. Fails with kInvalid if it has another type.
-inline Result<bool> exists_as(const KeyState& state, Type type, time::Hlc now) {
+inline Result<bool> exists_as(const KeyState& state, Type type, Hlc now) {
     const Type found = type_at(state, now);
     if (found != type) {
         TRY(expect_type(state, type, now));

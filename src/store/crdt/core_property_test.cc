@@ -38,7 +38,7 @@ Effects one_effect(const KeyState& state, const Writer& writer, std::uint64_t di
     return {set_value(state, tag, element, writer, std::to_string(dice))};
 }
 
-Command any_effect(base::Rng& rng, std::size_t /*key*/, time::Hlc /*now*/) {
+Command any_effect(base::Rng& rng, std::size_t /*key*/, Hlc /*now*/) {
     const std::uint64_t dice = rng.below(100);
     const Tag tag = kTags[rng.below(std::size(kTags))];
     return {.run = [dice, tag](const KeyState& state, const Writer& writer) {

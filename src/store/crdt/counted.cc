@@ -1,17 +1,11 @@
 #include "crdt/counted.h"
 
-#include <array>
 #include <charconv>
 #include <cmath>
-#include <string>
-#include <utility>
 
-#include "base/check.h"
 #include "crdt/elements.h"
 
 namespace distkv::crdt {
-
-using base::fail;
 
 std::optional<std::int64_t> parse_integer(ByteView text) {
     std::int64_t value = 0;

@@ -2,9 +2,6 @@
 // missing, readers see the sum. If it is no number, concurrent increments do not show.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "crdt/writer.h"
 
 namespace distkv::crdt {

@@ -2,21 +2,15 @@
 
 #include <bit>
 #include <cmath>
-#include <string>
-#include <utility>
 
 #include "base/codec.h"
-#include "base/format.h"
-#include "base/limits.h"
 
 namespace distkv::crdt {
 
-using base::fail;
-
 Result<void> check_value(ByteView value) {
     if (value.size() > base::limits::kValueBytesMax) {
-        return fail(Errc::kInvalid, fmt::format("a value of {} bytes, at most {}", value.size(),
-                                                base::limits::kValueBytesMax));
+        return fail(Errc::kInvalid, "a value of {} bytes, at most {}", value.size(),
+                    base::limits::kValueBytesMax);
     }
     return {};
 }

@@ -7,9 +7,6 @@
 // Tag::kStrictMember, the remove-wins set, the removal wins.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-
 #include "crdt/writer.h"
 
 namespace distkv::crdt {

@@ -3,8 +3,6 @@
 // no index.
 #pragma once
 
-#include <map>
-
 #include "crdt/command.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
@@ -15,7 +13,7 @@ namespace distkv::crdt {
 using Elements = std::map<Bytes, Bytes>;
 
 // Returns the elements that show, with their values. A score is written as std::to_string does.
-inline Elements elements_of(const KeyState& state, Tag tag, time::Hlc now) {
+inline Elements elements_of(const KeyState& state, Tag tag, Hlc now) {
     Elements all;
     const Header header = header_of(state);
     for (const auto& [field, cell] : state.all()) {

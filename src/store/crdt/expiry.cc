@@ -19,7 +19,7 @@ Result<Outcome<bool>> persist(const KeyState& state, const Writer& writer) {
     return Outcome<bool>{true, {set_expiry(state, writer, ExpirySetting::Kind::kPersists, 0)}};
 }
 
-Expiry expiry_of(const KeyState& state, time::Hlc now) {
+Expiry expiry_of(const KeyState& state, Hlc now) {
     if (type_at(state, now) == Type::kNone) {
         return {};
     }

@@ -2,9 +2,6 @@
 // setting that has seen others replaces them.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
@@ -22,6 +19,6 @@ struct Expiry {
 
     bool operator==(const Expiry&) const = default;
 };
-Expiry expiry_of(const KeyState& state, time::Hlc now);
+Expiry expiry_of(const KeyState& state, Hlc now);
 
 }  // namespace distkv::crdt

@@ -1,7 +1,5 @@
 #include "crdt/field.h"
 
-#include "base/check.h"
-
 namespace distkv::crdt {
 
 std::string_view name_of(Type type) {

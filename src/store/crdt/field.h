@@ -7,11 +7,7 @@
 #pragma once
 
 #include <compare>
-#include <cstddef>
-#include <cstdint>
-#include <string_view>
 
-#include "base/bytes.h"
 #include "model/origin.h"
 
 namespace distkv::crdt {

@@ -1,12 +1,7 @@
 #include "crdt/header.h"
 
-#include <algorithm>
 #include <iterator>
-#include <span>
-#include <utility>
-#include <vector>
 
-#include "base/check.h"
 #include "base/fields.h"
 
 namespace distkv::crdt {

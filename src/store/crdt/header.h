@@ -23,12 +23,6 @@
 //     in version 2, two more vectors: `begun` and `deleted`
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <optional>
-#include <vector>
-
-#include "base/result.h"
 #include "crdt/key_state.h"
 
 namespace distkv::crdt {
@@ -44,7 +38,7 @@ struct ExpirySetting {
         kEnded = 4,
     };
     Kind kind = Kind::kLifted;
-    time::Hlc set;
+    Hlc set;
     std::uint64_t at_ms = 0;
     model::VersionVector seen;
 
@@ -92,10 +86,10 @@ struct Header {
     FieldExpiry fields = {};         // From the summary, not from the header's cells.
 
     // A hash also expires with its last field.
-    [[nodiscard]] bool expired(time::Hlc now) const {
+    [[nodiscard]] bool expired(Hlc now) const {
         return std::min(expires_ms.value_or(UINT64_MAX), fields.all_ms) <= now.micros() / 1000;
     }
-    [[nodiscard]] bool has_expired_fields(time::Hlc now) const {
+    [[nodiscard]] bool has_expired_fields(Hlc now) const {
         return fields.first_ms <= now.micros() / 1000;
     }
     // When time alone will first change the key. UINT64_MAX: never.

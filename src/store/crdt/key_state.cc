@@ -1,10 +1,5 @@
 #include "crdt/key_state.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::crdt {
 
 namespace {

@@ -2,12 +2,6 @@
 // fields are, so that the cells of one element stand side by side.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <span>
-#include <utility>
-#include <vector>
-
 #include "crdt/cell.h"
 #include "crdt/summary.h"
 

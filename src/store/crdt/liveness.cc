@@ -1,9 +1,6 @@
 #include "crdt/liveness.h"
 
-#include <algorithm>
 #include <limits>
-
-#include "base/check.h"
 
 namespace distkv::crdt {
 
@@ -141,11 +138,11 @@ bool has_renewal(const KeyState& state) {
     return shows(state.group(Tag::kRenewal), kNoHeader);
 }
 
-Type type_at(const KeyState& state, time::Hlc now) {
+Type type_at(const KeyState& state, Hlc now) {
     return type_at(state, header_of(state), now);
 }
 
-Type type_at(const KeyState& state, const Header& header, time::Hlc now) {
+Type type_at(const KeyState& state, const Header& header, Hlc now) {
     if (header.expired(now)) {
         return Type::kNone;
     }
@@ -173,8 +170,8 @@ std::uint64_t value_bytes(const KeyState& state, const Header& header) {
     return sizeof(std::int64_t);
 }
 
-time::Hlc last_written(const KeyState& state) {
-    time::Hlc last = state.summary.written.newest();
+Hlc last_written(const KeyState& state) {
+    Hlc last = state.summary.written.newest();
     for (const Effect& each : state.all()) {
         last = std::max(last, each.cell.dot.hlc);
     }

@@ -2,9 +2,6 @@
 // the header, says that it was seen and replaced. What shows is made of the cells that are not.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "crdt/header.h"
 #include "crdt/key_state.h"
 
@@ -46,14 +43,14 @@ bool has_debris(const KeyState& state);
 bool has_renewal(const KeyState& state);
 
 // The type that clients see at that moment; kNone if there is no such key.
-Type type_at(const KeyState& state, time::Hlc now);
-Type type_at(const KeyState& state, const Header& header, time::Hlc now);  // header_of(state)
+Type type_at(const KeyState& state, Hlc now);
+Type type_at(const KeyState& state, const Header& header, Hlc now);  // header_of(state)
 
 // For a key that exists: a string's length, 8 for a counter, or the bytes of all elements.
 std::uint64_t value_bytes(const KeyState& state, const Header& header);
 
 // The newest stamp of the key, of its elements too.
-time::Hlc last_written(const KeyState& state);
+Hlc last_written(const KeyState& state);
 
 // Counts the living elements of a whole state.
 Summary summarize(const KeyState& state);

@@ -1,13 +1,8 @@
 #include "crdt/merge.h"
 
-#include <algorithm>
 #include <bit>
-#include <utility>
 
-#include "base/check.h"
 #include "base/codec.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "crdt/position.h"
 #include "crdt/types/bounded_counter.h"
 #include "crdt/types/sibling_values.h"
@@ -49,8 +44,7 @@ Result<void> check_contents(const Field& field, const Cell& cell) {
 
 Result<void> check_cell(const Field& field, const Cell& cell) {
     const auto bad = [&](std::string_view what) {
-        return base::fail(Errc::kCorrupt, fmt::format("a cell under tag {}: {}",
-                                                      static_cast<int>(field.tag), what));
+        return fail(Errc::kCorrupt, "a cell under tag {}: {}", static_cast<int>(field.tag), what);
     };
     if (!is_known(field.tag) || field.tag == Tag::kSummary) {
         return bad("no cell has that tag");
@@ -61,7 +55,7 @@ Result<void> check_cell(const Field& field, const Cell& cell) {
     if (field.owner != (is_shared(field.tag) ? model::Origin{} : cell.dot.origin)) {
         return bad("not written by its owner");
     }
-    if (cell.dot.hlc == time::Hlc{}) {
+    if (cell.dot.hlc == Hlc{}) {
         return bad("without a timestamp");
     }
     if (is_amount(field.tag) != (cell.kind == Kind::kAmount)) {

@@ -1,8 +1,6 @@
 // Merges effects, and finds cells that no reader can need any more.
 #pragma once
 
-#include <vector>
-
 #include "crdt/liveness.h"
 
 namespace distkv::crdt {

@@ -1,7 +1,6 @@
 // Random histories catch the planted bugs: each test finds a seed on which the regions differ.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "crdt/counted.h"
 #include "crdt/subjects_test.h"
 #include "crdt/types/string.h"
@@ -11,10 +10,9 @@ namespace {
 
 // Returns by how much the agreed counter exceeds the increments that the regions made.
 std::int64_t excess_of_increments(std::uint64_t seed, int steps) {
-    const Regions regions = run_together({.seed = seed, .regions = 4, .dies = true}, steps,
-                                         [](base::Rng&, std::size_t, time::Hlc) {
-                                             return Command{.run = texts_of(string_increment, 1)};
-                                         });
+    const Regions regions = run_together(
+        {.seed = seed, .regions = 4, .dies = true}, steps,
+        [](base::Rng&, std::size_t, Hlc) { return Command{.run = texts_of(string_increment, 1)}; });
     const auto text = string_get(regions.state(0), regions.now(0));
     return *parse_integer(**text) - static_cast<std::int64_t>(regions.writes());
 }
@@ -30,7 +28,7 @@ TEST(PlantedBug, EveryIncrementCountsOnce) {
 std::string differences_of(Regions::Options options) {
     const auto subjects = all_subjects();
     Regions regions(options);
-    regions.run(1000, [&](base::Rng& rng, std::size_t key, time::Hlc now) {
+    regions.run(1000, [&](base::Rng& rng, std::size_t key, Hlc now) {
         return subjects[key]->next(rng, now);
     });
     return regions.differences();

@@ -1,16 +1,10 @@
 #include "crdt/position.h"
 
-#include <algorithm>
-#include <array>
 #include <bit>
-#include <utility>
 
-#include "base/check.h"
 #include "base/codec.h"
 
 namespace distkv::crdt {
-
-using base::fail;
 
 namespace {
 

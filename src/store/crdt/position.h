@@ -31,11 +31,7 @@
 #pragma once
 
 #include <compare>
-#include <cstdint>
-#include <vector>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "model/origin.h"
 
 namespace distkv::crdt {

@@ -1,9 +1,6 @@
 #include "crdt/position.h"
 
-#include <algorithm>
-#include <functional>
 #include <limits>
-#include <set>
 
 #include <gtest/gtest.h>
 

@@ -1,14 +1,8 @@
 #include "crdt/regions_test.h"
 
-#include <algorithm>
-#include <set>
 #include <sstream>
-#include <utility>
 
 #include <gtest/gtest.h>
-
-#include "base/check.h"
-#include "base/mutant.h"
 
 namespace distkv::crdt::test {
 
@@ -75,9 +69,9 @@ Regions::Regions(Options options) : options_(options), rng_(options.seed) {
     }
 }
 
-time::Hlc Regions::now_of(const Region& region) const {
-    const time::Hlc wall{(wall_micros_ + region.skew_micros) << time::Hlc::kCounterBits};
-    return std::max(wall, time::Hlc{region.clock.word + 1});
+Hlc Regions::now_of(const Region& region) const {
+    const Hlc wall{(wall_micros_ + region.skew_micros) << Hlc::kCounterBits};
+    return std::max(wall, Hlc{region.clock.word + 1});
 }
 
 std::string Regions::write(std::size_t region, std::size_t key, const Command& command) {
@@ -163,7 +157,7 @@ void Regions::deliver_all() {
 void Regions::begin_candidate() {
     candidate_.emplace();
     for (const auto& [origin, log] : logs_) {
-        time::Hlc least{UINT64_MAX};
+        Hlc least{UINT64_MAX};
         for (std::size_t i = 0; i < regions_.size(); ++i) {
             least = lives(i) ? std::min(least, regions_[i].seen.of(origin)) : least;
         }

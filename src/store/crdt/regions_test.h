@@ -6,14 +6,6 @@
 // computed from the true state of all regions.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "base/rng.h"
 #include "crdt/merge.h"
 #include "crdt/writer.h"
@@ -35,7 +27,7 @@ struct Batch {
 // replies are compared as texts.
 struct Command {
     std::function<Result<Outcome<std::string>>(const KeyState&, const Writer&)> run;
-    std::function<std::string(time::Hlc now)> model;
+    std::function<std::string(Hlc now)> model;
 };
 
 // A type's random commands on one key, and its model. `read` shows all that clients can see.
@@ -47,15 +39,15 @@ public:
     virtual ~Subject() = default;
 
     // `now` is close to the writer's time. Expiries are drawn around it.
-    virtual Command next(base::Rng& rng, time::Hlc now) = 0;
-    [[nodiscard]] virtual std::string read(const KeyState& state, time::Hlc now) const = 0;
-    [[nodiscard]] virtual std::string read_model(time::Hlc now) const = 0;
+    virtual Command next(base::Rng& rng, Hlc now) = 0;
+    [[nodiscard]] virtual std::string read(const KeyState& state, Hlc now) const = 0;
+    [[nodiscard]] virtual std::string read_model(Hlc now) const = 0;
 };
 
 struct Region {
     model::Origin origin;
     std::uint64_t skew_micros = 0;
-    time::Hlc clock;
+    Hlc clock;
     std::vector<KeyState> keys;
     model::VersionVector seen;
     std::map<model::Origin, std::size_t> taken;  // How many batches of each origin.
@@ -76,7 +68,7 @@ public:
     explicit Regions(Options options);
 
     // Takes random steps: a write by `next`, a delivery, a repetition, a collection or a fault.
-    using Next = std::function<Command(base::Rng& rng, std::size_t key, time::Hlc now)>;
+    using Next = std::function<Command(base::Rng& rng, std::size_t key, Hlc now)>;
     void run(int steps, const Next& next);
 
     // These steps are for scripted tests. write() returns the reply, or "error: " and the error.
@@ -98,7 +90,7 @@ public:
     [[nodiscard]] const KeyState& state(std::size_t region, std::size_t key = 0) const {
         return regions_[region].keys[key];
     }
-    [[nodiscard]] time::Hlc now(std::size_t region) const { return now_of(regions_[region]); }
+    [[nodiscard]] Hlc now(std::size_t region) const { return now_of(regions_[region]); }
     [[nodiscard]] std::uint64_t writes() const { return writes_; }  // Less the lost ones.
 
 private:
@@ -108,7 +100,7 @@ private:
         std::map<model::Origin, std::size_t> lengths;
     };
 
-    [[nodiscard]] time::Hlc now_of(const Region& region) const;
+    [[nodiscard]] Hlc now_of(const Region& region) const;
     [[nodiscard]] bool lives(std::size_t region) const { return dead_ != region; }
     [[nodiscard]] std::size_t available(const model::Origin& origin) const;
     void step(const Next& next);

@@ -1,9 +1,6 @@
 // One region's copy of one key, for tests that script the order of writes and deliveries.
 #pragma once
 
-#include <cstdint>
-#include <utility>
-
 #include <gtest/gtest.h>
 
 #include "base/codec.h"
@@ -22,8 +19,8 @@ public:
     model::VersionVector seen;
     Effects log;  // All that it ever wrote, in order.
 
-    [[nodiscard]] time::Hlc now() const { return {clock_}; }
-    void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << time::Hlc::kCounterBits; }
+    [[nodiscard]] Hlc now() const { return {clock_}; }
+    void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << Hlc::kCounterBits; }
 
     // Runs a command, merges its effects into this replica, and returns its outcome.
     auto run(const auto& command, const auto&... arguments) {
@@ -59,7 +56,7 @@ public:
     }
 
 private:
-    std::uint64_t clock_ = std::uint64_t{1'700'000'000'000'000} << time::Hlc::kCounterBits;
+    std::uint64_t clock_ = std::uint64_t{1'700'000'000'000'000} << Hlc::kCounterBits;
     std::map<model::Origin, std::size_t> pulled_;
 };
 

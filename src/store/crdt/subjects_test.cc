@@ -1,8 +1,5 @@
 #include "crdt/subjects_test.h"
 
-#include <algorithm>
-#include <utility>
-
 #include <gtest/gtest.h>
 
 #include "crdt/counted.h"
@@ -40,18 +37,16 @@ class StringSubject final : public TypedSubject<std::optional<Bytes>> {
         if (rng.below(3) == 0) {
             const Bytes value = random_text(rng);
             const bool keeps = rng.below(4) == 0;
-            return {texts_of(string_set, value, StringSet{.keeps_ttl = keeps}),
-                    [=, this](time::Hlc) {
+            return {texts_of(string_set, value, StringSet{.keeps_ttl = keeps}), [=, this](Hlc) {
                         content_ = value;
                         expires_ms_ = keeps ? expires_ms_ : std::nullopt;
                         return std::string("1");
                     }};
         }
         const std::int64_t by = random_step(rng);
-        return {texts_of(string_increment, by),
-                [=, this](time::Hlc) { return add_to(content_, by); }};
+        return {texts_of(string_increment, by), [=, this](Hlc) { return add_to(content_, by); }};
     }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+    [[nodiscard]] std::string read_own(const KeyState& state, Hlc now) const override {
         return read_text(string_get(state, now));
     }
     [[nodiscard]] std::string show(const std::optional<Bytes>& content) const override {
@@ -63,9 +58,9 @@ class FlagSubject final : public TypedSubject<bool> {
     Command own(Rng& rng) override {
         const bool on = rng.below(2) == 0;
         return {texts_of(on ? flag_enable : flag_disable),
-                [=, this](time::Hlc) { return text_of(std::exchange(content_, on) != on); }};
+                [=, this](Hlc) { return text_of(std::exchange(content_, on) != on); }};
     }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+    [[nodiscard]] std::string read_own(const KeyState& state, Hlc now) const override {
         return read_text(flag_is_enabled(state, now));
     }
     [[nodiscard]] std::string show(const bool& content) const override { return text_of(content); }
@@ -83,13 +78,13 @@ private:
         const std::uint64_t dice = rng.below(3);
         if (dice == 0) {
             return {texts_of(removing(tag_, element)),
-                    [=, this](time::Hlc) { return text_of(content_.erase(element)); }};
+                    [=, this](Hlc) { return text_of(content_.erase(element)); }};
         }
         if (dice == 1 && tag_ == Tag::kMapField) {
             return add_to_field(element, random_step(rng));
         }
         if (dice == 1 && tag_ == Tag::kScore) {
-            return {texts_of(adding_to_score(element, score)), [=, this](time::Hlc) {
+            return {texts_of(adding_to_score(element, score)), [=, this](Hlc) {
                         const auto [at, is_new] = content_.try_emplace(element, "0");
                         at->second = std::to_string(std::stod(at->second) + score);
                         return text_of(!is_new);
@@ -99,13 +94,12 @@ private:
         const Bytes text = is_score                 ? std::to_string(score)
                            : tag_ == Tag::kMapField ? random_text(rng)
                                                     : "";
-        return {texts_of(putting(tag_, element, is_score ? encode_score(score) : text)),
-                [=, this](time::Hlc) {
-                    return text_of(!content_.insert_or_assign(element, text).second);
-                }};
+        return {
+            texts_of(putting(tag_, element, is_score ? encode_score(score) : text)),
+            [=, this](Hlc) { return text_of(!content_.insert_or_assign(element, text).second); }};
     }
     Command add_to_field(const Bytes& field, std::int64_t by) {
-        return {texts_of(adding_to_field(field, by)), [=, this](time::Hlc) {
+        return {texts_of(adding_to_field(field, by)), [=, this](Hlc) {
                     const bool existed = content_.contains(field);
                     auto text = existed ? std::optional(content_[field]) : std::nullopt;
                     if (add_to(text, by) == kError) {
@@ -115,7 +109,7 @@ private:
                     return text_of(existed);
                 }};
     }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+    [[nodiscard]] std::string read_own(const KeyState& state, Hlc now) const override {
         const Elements all = elements_of(state, tag_, now);
         return all.empty() || all.size() == state.summary.of(type_of(tag_)) ? show(all)
                                                                             : "a wrong size";
@@ -146,7 +140,7 @@ class ListSubject final : public TypedSubject<std::vector<Bytes>> {
     Command own(Rng& rng) override {
         const std::uint64_t place = rng.next();
         const auto value = rng.below(5) < 3 ? std::optional(random_text(rng)) : std::nullopt;
-        return {texts_of(change, place, value), [=, this](time::Hlc) {
+        return {texts_of(change, place, value), [=, this](Hlc) {
                     const auto at =
                         content_.begin() + std::ptrdiff_t(place % (content_.size() + 1));
                     const bool removes = !value && at != content_.end();
@@ -158,7 +152,7 @@ class ListSubject final : public TypedSubject<std::vector<Bytes>> {
                     return text_of(removes);
                 }};
     }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+    [[nodiscard]] std::string read_own(const KeyState& state, Hlc now) const override {
         std::vector<Bytes> values;
         for (const auto& [element, value] : elements_of(state, Tag::kListItem, now)) {
             values.push_back(value);
@@ -189,7 +183,7 @@ void run_in_turn(Subject&& subject, const InTurn& options) {
     for (int i = 0; i < 300; ++i) {
         regions.pass(rng.below(3000));
         const std::size_t writer = rng.below(options.regions);
-        const time::Hlc now = regions.now(writer);
+        const Hlc now = regions.now(writer);
         const Command command = subject.next(rng, now);
         // The text of an error may differ from the model's.
         const std::string reply = regions.write(writer, 0, command);
@@ -200,7 +194,7 @@ void run_in_turn(Subject&& subject, const InTurn& options) {
         if (rng.below(4) == 0) {
             regions.collect(reader);
         }
-        const time::Hlc later = regions.now(reader);
+        const Hlc later = regions.now(reader);
         ASSERT_EQ(subject.read(regions.state(reader), later), subject.read_model(later))
             << "seed " << options.seed << ", command " << i << "\n"
             << to_text(regions.state(reader));
@@ -220,10 +214,9 @@ Regions run_together(const Regions::Options& options, int steps, const Regions::
 }
 
 void expect_same_reads(Subject&& subject, const Regions::Options& options, int steps) {
-    Regions regions = run_together(options, steps, [&](Rng& rng, std::size_t, time::Hlc now) {
-        return subject.next(rng, now);
-    });
-    const time::Hlc now = regions.now(0);
+    Regions regions = run_together(
+        options, steps, [&](Rng& rng, std::size_t, Hlc now) { return subject.next(rng, now); });
+    const Hlc now = regions.now(0);
     const std::string all = subject.read(regions.state(0), now);
     for (int round = 0; round < 3; ++round) {
         for (std::size_t i = 0; i < options.regions; ++i) {

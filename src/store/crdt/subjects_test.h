@@ -3,10 +3,6 @@
 // concurrently, they must converge.
 #pragma once
 
-#include <memory>
-#include <utility>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "base/seeds_test.h"
@@ -48,10 +44,10 @@ auto texts_of(auto command, auto... arguments) {
 template <class Content, std::uint64_t kAmong = 100>
 class TypedSubject : public Subject {
 public:
-    Command next(base::Rng& rng, time::Hlc now) final {
+    Command next(base::Rng& rng, Hlc now) final {
         const std::uint64_t dice = rng.below(kAmong);
         if (dice < 4) {
-            return {texts_of(key_remove), [this](time::Hlc at) {
+            return {texts_of(key_remove), [this](Hlc at) {
                         age(at);
                         const bool existed = exists();
                         content_ = {};
@@ -62,13 +58,13 @@ public:
             return expire(ms_of(now) + rng.below(40));
         }
         if (dice < 10) {
-            return {texts_of(persist), [this](time::Hlc at) {
+            return {texts_of(persist), [this](Hlc at) {
                         age(at);
                         return text_of(std::exchange(expires_ms_, std::nullopt).has_value());
                     }};
         }
         Command command = own(rng);
-        command.model = [this, inner = std::move(command.model)](time::Hlc at) {
+        command.model = [this, inner = std::move(command.model)](Hlc at) {
             age(at);
             std::string reply = inner(at);
             age(at);
@@ -77,12 +73,12 @@ public:
         return command;
     }
 
-    [[nodiscard]] std::string read(const KeyState& state, time::Hlc now) const final {
+    [[nodiscard]] std::string read(const KeyState& state, Hlc now) const final {
         const Expiry expiry = expiry_of(state, now);
         return text_of(expiry.exists) + " until " + text_of(expiry.at_ms) + ": " +
                read_own(state, now);
     }
-    [[nodiscard]] std::string read_model(time::Hlc now) const final {
+    [[nodiscard]] std::string read_model(Hlc now) const final {
         const bool gone = expires_ms_ && *expires_ms_ <= ms_of(now);
         const bool there = exists() && !gone;
         return text_of(there) + " until " + text_of(there ? expires_ms_ : std::nullopt) + ": " +
@@ -91,11 +87,11 @@ public:
 
 protected:
     virtual Command own(base::Rng& rng) = 0;
-    [[nodiscard]] virtual std::string read_own(const KeyState& state, time::Hlc now) const = 0;
+    [[nodiscard]] virtual std::string read_own(const KeyState& state, Hlc now) const = 0;
     [[nodiscard]] virtual std::string show(const Content& content) const = 0;
 
     [[nodiscard]] bool exists() const { return content_ != Content{}; }
-    void age(time::Hlc now) {
+    void age(Hlc now) {
         if (expires_ms_ && *expires_ms_ <= ms_of(now)) {
             content_ = {};
         }
@@ -108,10 +104,10 @@ protected:
     std::optional<std::uint64_t> expires_ms_;
 
 private:
-    static std::uint64_t ms_of(time::Hlc now) { return now.micros() / 1000; }
+    static std::uint64_t ms_of(Hlc now) { return now.micros() / 1000; }
 
     Command expire(std::uint64_t at_ms) {
-        return {texts_of(expire_at, at_ms), [this, at_ms](time::Hlc at) {
+        return {texts_of(expire_at, at_ms), [this, at_ms](Hlc at) {
                     age(at);
                     const bool existed = exists();
                     expires_ms_ = existed ? std::optional(at_ms) : std::nullopt;

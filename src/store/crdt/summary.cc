@@ -1,7 +1,5 @@
 #include "crdt/summary.h"
 
-#include <algorithm>
-
 #include "base/codec.h"
 
 namespace distkv::crdt {
@@ -59,7 +57,7 @@ Result<void> read_summary(ByteView bytes, Summary& summary) {
     static_cast<void>(TRY(in.version(kSummaryVersion)));
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
     if (flags > (kUncounted | kHasBytes | kHasMerged | kHasStrays | kHasExpiring)) {
-        return base::fail(Errc::kCorrupt, "a summary with an unknown flag");
+        return fail(Errc::kCorrupt, "a summary with an unknown flag");
     }
     summary.uncounted = (flags & kUncounted) != 0;
     summary.has_strays = (flags & kHasStrays) != 0;
@@ -69,7 +67,7 @@ Result<void> read_summary(ByteView bytes, Summary& summary) {
         const std::uint8_t type = TRY(in.fixed<std::uint8_t>());
         const std::uint64_t live = TRY(in.varint());
         if (type <= last || type >= kTypes || live == 0) {
-            return base::fail(Errc::kCorrupt, "a summary whose types do not ascend");
+            return fail(Errc::kCorrupt, "a summary whose types do not ascend");
         }
         summary.live[type] = live;
         last = type;
@@ -78,19 +76,19 @@ Result<void> read_summary(ByteView bytes, Summary& summary) {
     if ((flags & kHasBytes) != 0) {
         summary.bytes = TRY(in.varint());
         if (summary.bytes == 0) {
-            return base::fail(Errc::kCorrupt, "a summary that ends with 0 bytes");
+            return fail(Errc::kCorrupt, "a summary that ends with 0 bytes");
         }
     }
     if ((flags & kHasMerged) != 0) {
         summary.merged.word = TRY(in.varint());
         if (summary.merged.word == 0) {
-            return base::fail(Errc::kCorrupt, "a summary that was merged at 0");
+            return fail(Errc::kCorrupt, "a summary that was merged at 0");
         }
     }
     if ((flags & kHasExpiring) != 0) {
         summary.expiring = {TRY(in.varint()), TRY(in.varint()), TRY(in.varint())};
         if (summary.expiring.count == 0) {
-            return base::fail(Errc::kCorrupt, "a summary in which 0 fields expire");
+            return fail(Errc::kCorrupt, "a summary in which 0 fields expire");
         }
     }
     TRY(in.finish());

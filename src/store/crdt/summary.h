@@ -12,13 +12,8 @@
 //     of the fields that expire, if any: varint count, varint first, varint last
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <functional>
 #include <numeric>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "crdt/field.h"
 #include "model/version_vector.h"
 
@@ -39,7 +34,7 @@ struct Summary {
     bool uncounted = false;   // There are cells of a header, or amounts of a string.
     std::uint64_t bytes = 0;  // Of the elements that show, as commands::Collection counts them.
     // The local stamp of the last merge that changed the key, but brought no newer dot.
-    time::Hlc merged = {};
+    Hlc merged = {};
     // There may be *strays*: dead cells of elements that no index lists. Only an active branch
     // leaves them. The header must stay for as long as they do.
     bool has_strays = false;
@@ -56,8 +51,8 @@ struct Summary {
         return std::reduce(live.begin(), live.end(), std::uint64_t{0}, std::bit_or()) == 0;
     }
     [[nodiscard]] bool empty() const {
-        return !uncounted && written.empty() && nothing_lives() && bytes == 0 &&
-               merged == time::Hlc{} && !has_strays && expiring == ExpiringFields{};
+        return !uncounted && written.empty() && nothing_lives() && bytes == 0 && merged == Hlc{} &&
+               !has_strays && expiring == ExpiringFields{};
     }
     bool operator==(const Summary&) const = default;
 };

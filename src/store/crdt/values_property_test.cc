@@ -46,7 +46,7 @@ void run_seeds(Regions::Options options) {
         options.seed = seed;
         options.regions = 3 + seed % 2;
         const auto subjects = all_subjects();
-        run_together(options, 2500, [&](base::Rng& rng, std::size_t key, time::Hlc now) {
+        run_together(options, 2500, [&](base::Rng& rng, std::size_t key, Hlc now) {
             // Most of the commands on a key are of one type.
             const std::size_t type = rng.below(10) < 8 ? key : rng.below(subjects.size() + 1);
             return type == subjects.size() ? next_of_others(rng) : subjects[type]->next(rng, now);

@@ -10,7 +10,7 @@ namespace distkv::crdt {
 [[nodiscard]] inline bool is_void(const Effect& effect) {
     const auto& [field, cell] = effect;
     if (cell.kind == Kind::kAmount) {
-        return cell.began == time::Hlc{} && cell.amount == Amount{} && cell.absorbed.size() == 1;
+        return cell.began == Hlc{} && cell.amount == Amount{} && cell.absorbed.size() == 1;
     }
     return cell.kind == Kind::kGone && (field.tag == Tag::kHeader || cell.clears.covers(cell.dot));
 }

@@ -1,11 +1,6 @@
 #include "crdt/writer.h"
 
-#include <algorithm>
 #include <iterator>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 
 namespace distkv::crdt {
 
@@ -85,8 +80,8 @@ model::VersionVector beginnings_of(const KeyState& state, const Writer& writer) 
         // An element may have come from a region that is still in an earlier life, and will let it
         // expire.
         for (const auto& [origin, stamp] : state.summary.written.entries()) {
-            if (!begun.empty() && begun.of(origin) == time::Hlc{} &&
-                origin != model::kLocalOrigin && !header.cleared.covers({stamp, origin})) {
+            if (!begun.empty() && begun.of(origin) == Hlc{} && origin != model::kLocalOrigin &&
+                !header.cleared.covers({stamp, origin})) {
                 begun.raise({stamp, origin});
             }
         }
@@ -193,7 +188,7 @@ Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element, cons
     }
     std::int64_t left = shown.value_or(Amount{}).whole;
     if (__builtin_add_overflow(left, by.whole, &left)) {
-        return base::fail(Errc::kInvalid, "increment or decrement would overflow");
+        return fail(Errc::kInvalid, "increment or decrement would overflow");
     }
     own.cell.amount.whole = static_cast<std::int64_t>(
         static_cast<std::uint64_t>(own.cell.amount.whole) + static_cast<std::uint64_t>(by.whole));
@@ -287,7 +282,7 @@ Effects combine(Effects first, Effects then) {
     return first;
 }
 
-Result<void> expect_type(const KeyState& state, Type type, time::Hlc now) {
+Result<void> expect_type(const KeyState& state, Type type, Hlc now) {
     const Type found = type_at(state, now);
     if (found == Type::kNone || found == type) {
         return {};
@@ -297,7 +292,7 @@ Result<void> expect_type(const KeyState& state, Type type, time::Hlc now) {
     text += name_of(found);
     text += ", not a ";
     text += name_of(type);
-    return base::fail(Errc::kInvalid, std::move(text));
+    return fail(Errc::kInvalid, std::move(text));
 }
 
 }  // namespace distkv::crdt

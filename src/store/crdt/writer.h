@@ -2,9 +2,6 @@
 // state and returns effects, which the caller merges into its own state and ships to others.
 #pragma once
 
-#include <utility>
-
-#include "base/result.h"
 #include "crdt/liveness.h"
 
 namespace distkv::crdt {
@@ -18,7 +15,7 @@ struct Writer {
 
     // The time by which keys expire. Like stamps it never goes back, but it need not run ahead of
     // the wall where they do.
-    time::Hlc now = dot.hlc;
+    Hlc now = dot.hlc;
     // Set if the state has only the cells of an element, and the key's header may clear some.
     const Header* header = nullptr;
     bool keeps_siblings = false;  // It writes strings as types/siblings.h does.
@@ -91,6 +88,6 @@ auto on_visible(const KeyState& state, const Writer& writer, Command command) {
 }
 
 // kInvalid, in the words of Redis, unless there is no such key or it has that type.
-Result<void> expect_type(const KeyState& state, Type type, time::Hlc now);
+Result<void> expect_type(const KeyState& state, Type type, Hlc now);
 
 }  // namespace distkv::crdt

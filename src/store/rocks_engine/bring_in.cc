@@ -1,7 +1,5 @@
 #include "rocks_engine/bring_in.h"
 
-#include <deque>
-
 #include <rocksdb/db.h>
 
 #include "rocks_engine/key_filter.h"

@@ -3,16 +3,9 @@
 #pragma once
 
 #include <atomic>
-#include <cstddef>
-#include <deque>
-#include <memory>
-#include <utility>
-#include <vector>
 
 #include <rocksdb/options.h>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "rocks_engine/rocks_store.h"
 #include "storage/engine.h"
 

@@ -1,8 +1,6 @@
 #include "rocks_engine/info_log.h"
 
-#include <array>
 #include <cstdarg>
-#include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
@@ -10,7 +8,6 @@
 #include <iomanip>
 #include <mutex>
 #include <system_error>
-#include <utility>
 
 namespace distkv::rocks_engine {
 namespace {

@@ -4,10 +4,9 @@
 // builds it with assertions. So a full disk ended the process. This one drops what it cannot write.
 #pragma once
 
-#include <memory>
-#include <string>
-
 #include <rocksdb/env.h>
+
+#include "base/prelude.h"
 
 namespace distkv::rocks_engine {
 

@@ -2,7 +2,6 @@
 
 #include <fstream>
 #include <sstream>
-#include <string>
 
 #include <gtest/gtest.h>
 
@@ -26,7 +25,7 @@ TEST(InfoLog, KeepsWarningsAndNothingLess) {
 TEST(InfoLog, OpeningOnAFullDiskIsRefusedAndLosesNothing) {
     const TemporaryDirectory root;
     const RocksOptions options = small_options(root.path() + "/store");
-    on_one_node([&](world::World& world) -> Task<void> {
+    on_one_node([&](World& world) -> Task<void> {
         const auto engine = (co_await open(world, options)).value();
         storage::Batch batch;
         batch.put("a", "1");
@@ -35,7 +34,7 @@ TEST(InfoLog, OpeningOnAFullDiskIsRefusedAndLosesNothing) {
     });
     // Files can be made, but nothing can be written to them.
     const auto env = env_with({.append = [](auto&, auto) { return false; }});
-    on_one_node([&](world::World& world) -> Task<void> {
+    on_one_node([&](World& world) -> Task<void> {
         const auto opened = co_await open_on(world, options, env.get());
         EXPECT_TRUE(!opened && opened.error().code == Errc::kFull);
     });

@@ -1,6 +1,5 @@
 #include "rocks_engine/key_filter.h"
 
-#include "base/mutant.h"
 #include "storage/part.h"
 
 namespace distkv::rocks_engine {

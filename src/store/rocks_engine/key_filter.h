@@ -4,7 +4,7 @@
 
 #include <rocksdb/slice_transform.h>
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::rocks_engine {
 

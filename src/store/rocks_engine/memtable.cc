@@ -1,14 +1,10 @@
 #include "rocks_engine/memtable.h"
 
-#include <algorithm>
-#include <array>
 #include <atomic>
 #include <bit>
 #include <cstring>
 #include <new>
-#include <utility>
 
-#include "base/check.h"
 #include "base/rng.h"
 
 namespace distkv::rocks_engine {

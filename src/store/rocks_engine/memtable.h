@@ -6,9 +6,9 @@
 // meanwhile. Rows never move, and are freed only with the whole list.
 #pragma once
 
-#include <memory>
-
 #include <rocksdb/memtablerep.h>
+
+#include "base/prelude.h"
 
 namespace distkv::rocks_engine {
 

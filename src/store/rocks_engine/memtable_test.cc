@@ -1,6 +1,5 @@
 // Tests our memtables inside RocksDB. The conformance suite tests the engine on top of them.
 #include <atomic>
-#include <map>
 #include <thread>
 
 #include <gtest/gtest.h>

@@ -14,8 +14,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "base/seeds_test.h"
 #include "os/run_program.h"
 #include "rocks_engine/rocks_stores_test.h"
@@ -26,8 +24,6 @@ namespace {
 
 using storage::conformance::Ledger;
 using storage::conformance::run_seeds;
-using world::World;
-using namespace std::chrono_literals;
 
 template <class AnyLedger>
 AnyLedger run(AnyLedger ledger, std::size_t steps, int lives, const TemporaryDirectory& root = {}) {

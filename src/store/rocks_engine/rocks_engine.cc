@@ -1,16 +1,10 @@
 #include "rocks_engine/rocks_engine.h"
 
-#include <algorithm>
 #include <filesystem>
-#include <string>
-#include <utility>
 
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "rocks_engine/bring_in.h"
 #include "rocks_engine/key_filter.h"
 #include "rocks_engine/rocks_store.h"
@@ -19,7 +13,6 @@
 
 namespace distkv::rocks_engine {
 
-using base::fail;
 using storage::Batch;
 using storage::Lookup;
 using storage::Presence;
@@ -209,7 +202,7 @@ Slowdown off_the_reactor(rocksdb::DB& db) {
 
 class RocksEngine : public storage::BulkEngine {
 public:
-    RocksEngine(world::World& world, StoreRef store)
+    RocksEngine(World& world, StoreRef store)
         : world_(world),
           store_(std::move(store)),
           applied_(store_->db().GetLatestSequenceNumber()),
@@ -313,7 +306,7 @@ public:
 
 private:
     static constexpr std::uint64_t kRowsSteppedOverMax = 1000;  // A tenth of a millisecond.
-    static constexpr time::Duration kHealAgainAfter = std::chrono::milliseconds(500);
+    static constexpr Duration kHealAgainAfter = std::chrono::milliseconds(500);
 
     Result<storage::Sequence> note(const Written& written) {
         if (!written.status.ok()) {
@@ -331,7 +324,7 @@ private:
     // has taken what was before, and asks again.
     //
     // Static, because the engine may be gone when the blocks arrive.
-    static Task<Result<void>> keep(world::World& world, std::shared_ptr<Brought> brought,
+    static Task<Result<void>> keep(World& world, std::shared_ptr<Brought> brought,
                                    Delivery::Sum under_way, std::function<Result<Pins>()> bring) {
         const auto attempt = [under_way, bring = std::make_shared<decltype(bring)>(std::move(
                                              bring))]() -> Result<std::unique_ptr<Delivery>> {
@@ -390,8 +383,8 @@ private:
     }
 
     // Converts a failed write to an error. A stall after a background error will not end by itself.
-    base::Error refusal(const rocksdb::Status& status) {
-        base::Error error = to_error(status);
+    Error refusal(const rocksdb::Status& status) {
+        Error error = to_error(status);
         auto trouble = store_->watcher().trouble();
         if (!trouble) {
             return error;
@@ -431,7 +424,7 @@ private:
         return store_->db().GetIntProperty(name, &value) ? value : 0;
     }
 
-    world::World& world_;
+    World& world_;
     StoreRef store_;
     std::uint64_t applied_;
     std::shared_ptr<Brought> loaded_ = std::make_shared<Brought>(store_);
@@ -452,11 +445,10 @@ Result<void> check(const RocksOptions& options) {
                     "the directory \"" + options.directory + "\" is not an absolute path");
     }
     if (options.cache_bytes < kCacheBytesMin) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format(
-                "a cache of {} bytes; at least {} are needed for values of the largest size",
-                options.cache_bytes, kCacheBytesMin));
+        return fail(Errc::kInvalid,
+
+                    "a cache of {} bytes; at least {} are needed for values of the largest size",
+                    options.cache_bytes, kCacheBytesMin);
     }
     if (options.memtable_bytes < (std::size_t{64} << 10) || options.background_threads < 1) {
         return fail(Errc::kInvalid,
@@ -467,8 +459,7 @@ Result<void> check(const RocksOptions& options) {
 
 }  // namespace
 
-Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
-                                                           RocksOptions options,
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(World& world, RocksOptions options,
                                                            rocksdb::Env* env) {
     CO_TRY(check(options));
     auto store = CO_TRY(co_await world::off_reactor(world, [options = std::move(options), env] {
@@ -477,7 +468,7 @@ Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
     co_return std::make_unique<RocksEngine>(world, std::move(store));
 }
 
-Task<Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world, RocksOptions options) {
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open(World& world, RocksOptions options) {
     co_return co_await open_on(world, std::move(options), nullptr);
 }
 

@@ -11,16 +11,6 @@
 // Chosen settings, with figures: docs/decisions/0005-rocksdb-settings.md.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "base/result.h"
 #include "storage/engine.h"
 #include "world/task.h"
 #include "world/world.h"
@@ -51,7 +41,7 @@ inline constexpr std::size_t kCacheBytesMin = base::limits::kBlockCacheBytesMin;
 
 // Opens the database, or creates a new one. kCorrupt: damaged; verify() says more. kInvalid: the
 // options are wrong. kRetry: another process (or an engine not yet gone) has it open.
-Task<Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world, RocksOptions options);
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open(World& world, RocksOptions options);
 
 // The functions below read a database that no engine has open. They block, and change nothing.
 

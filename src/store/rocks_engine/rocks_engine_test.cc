@@ -1,11 +1,6 @@
 // Tests what is particular to RocksDB: damage, a full disk, a real reactor, and the tools.
-#include <algorithm>
 #include <atomic>
 #include <fstream>
-#include <memory>
-#include <set>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
@@ -20,8 +15,6 @@ namespace {
 using storage::Batch;
 using storage::Engine;
 using storage::Presence;
-using world::World;
-using namespace std::chrono_literals;
 
 std::string key(int i) {
     return "key" + std::to_string(1'000'000 + i);
@@ -293,7 +286,7 @@ TEST_F(RocksEngine, WithoutCurrentNothingIsBegunAnew) {
 // ---- a full disk
 
 // Writes until the engine refuses, and returns the error.
-base::Error refusal(Engine& engine) {
+Error refusal(Engine& engine) {
     for (int i = 0;; ++i) {
         const auto applied = engine.apply(put("more" + std::to_string(i), std::string(1000, 'x')));
         if (!applied) {
@@ -327,7 +320,7 @@ TEST_F(RocksEngine, TakesWritesAgainWithoutAFlushOfOurs) {
         EXPECT_FALSE(co_await engine.flush());
         EXPECT_FALSE(engine.apply(put("b", "2")));
         full = false;
-        const time::MonoTime patience = world.mono_now() + std::chrono::seconds(20);
+        const MonoTime patience = world.mono_now() + std::chrono::seconds(20);
         while (!engine.apply(put("b", "2")) && world.mono_now() < patience) {
             co_await world.sleep_for(std::chrono::milliseconds(10));
         }

@@ -1,19 +1,12 @@
 // Describes and verifies a database that no engine has open.
-#include <algorithm>
 #include <filesystem>
-#include <string>
 #include <system_error>
-#include <utility>
-#include <vector>
 
 #include <rocksdb/sst_file_reader.h>
 
-#include "base/format.h"
 #include "rocks_engine/rocks_store.h"
 
 namespace distkv::rocks_engine {
-
-using base::fail;
 
 namespace {
 

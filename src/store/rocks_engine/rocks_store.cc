@@ -1,24 +1,19 @@
 #include "rocks_engine/rocks_store.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <system_error>
-#include <utility>
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 
-#include "base/check.h"
 #include "rocks_engine/info_log.h"
 #include "rocks_engine/key_filter.h"
 #include "rocks_engine/memtable.h"
 
 namespace distkv::rocks_engine {
 
-using base::fail;
-
-base::Error to_error(const rocksdb::Status& status) {
+Error to_error(const rocksdb::Status& status) {
     std::string text = status.ToString();
     if (status.IsNoSpace()) {
         return {Errc::kFull, std::move(text)};
@@ -43,8 +38,8 @@ std::shared_ptr<rocksdb::Cache> make_cache(const RocksOptions& options) {
 namespace {
 
 // A background error is not the caller's fault, and its outcome is unknown.
-base::Error background_error(const rocksdb::Status& status) {
-    base::Error error = to_error(status);
+Error background_error(const rocksdb::Status& status) {
+    Error error = to_error(status);
     if (error.code == Errc::kRetry || error.code == Errc::kInvalid) {
         error.code = Errc::kUnknown;
     }
@@ -211,7 +206,7 @@ void Watcher::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Stat
     *auto_recovery = false;
 }
 
-std::optional<base::Error> Watcher::trouble() const {
+std::optional<Error> Watcher::trouble() const {
     if (!troubled_) {
         return std::nullopt;
     }
@@ -242,7 +237,7 @@ Result<StoreRef> Store::open(const RocksOptions& options, rocksdb::Env* env) {
     const rocksdb::Status status = rocksdb::DB::Open(chosen, options.directory, &opened);
     store->db_.reset(opened);
     if (!status.ok()) {
-        base::Error error = to_error(status);
+        Error error = to_error(status);
         if (status.IsIOError() && error.detail.contains("lock ")) {
             error.code = Errc::kRetry;
         } else if (error.code == Errc::kUnknown) {

@@ -3,16 +3,11 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
-#include <memory>
 #include <mutex>
-#include <optional>
-#include <string>
 
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
 
-#include "base/result.h"
 #include "rocks_engine/rocks_engine.h"
 #include "rocks_engine/table_files.h"
 #include "rocks_engine/watched_cache.h"
@@ -20,7 +15,7 @@
 namespace distkv::rocks_engine {
 
 // kFull for no space, kCorrupt, kRetry for a stall or a held lock, else kUnknown.
-base::Error to_error(const rocksdb::Status& status);
+Error to_error(const rocksdb::Status& status);
 
 // Returns our settings, with that block cache. A null `env` means the default one.
 rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::Cache> cache,
@@ -33,8 +28,8 @@ auto without_exceptions(Work work) -> decltype(work()) {
     try {
         return work();
     } catch (const std::exception& thrown) {
-        return base::fail(Errc::kCorrupt,
-                          std::string("RocksDB could not read its files: ") + thrown.what());
+        return fail(Errc::kCorrupt,
+                    std::string("RocksDB could not read its files: ") + thrown.what());
     }
 }
 
@@ -57,7 +52,7 @@ public:
     [[nodiscard]] std::uint64_t compactions() const { return compactions_.load(); }
 
     // Returns the background error that has not been recovered from, if any.
-    [[nodiscard]] std::optional<base::Error> trouble() const;
+    [[nodiscard]] std::optional<Error> trouble() const;
     void clear_trouble();
 
     // Counts completed flushes and background errors. A thread can wait for the next one.
@@ -69,7 +64,7 @@ private:
     std::atomic<std::uint32_t> news_ = 0;
     std::atomic<bool> troubled_ = false;  // So that the usual case takes no lock.
     mutable std::mutex mutex_;
-    std::optional<base::Error> trouble_;
+    std::optional<Error> trouble_;
 };
 
 // The pointers are constant, the database behind them is not; it does its own locking.
@@ -108,7 +103,7 @@ private:
 using StoreRef = std::shared_ptr<const Store>;
 
 // For tests, which bring an Env that fails.
-Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
-                                                           RocksOptions options, rocksdb::Env* env);
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(World& world, RocksOptions options,
+                                                           rocksdb::Env* env);
 
 }  // namespace distkv::rocks_engine

@@ -1,6 +1,5 @@
 // Tests what our settings make RocksDB do.
 #include <fstream>
-#include <set>
 #include <sstream>
 
 #include <gtest/gtest.h>
@@ -67,7 +66,7 @@ void expect_no_file_with_a_removed_key(Compaction style) {
                     .contains(text);
             });
     };
-    on_one_node([&](world::World& world) -> Task<void> {
+    on_one_node([&](World& world) -> Task<void> {
         RocksOptions options = small_options(root.path());
         options.compaction = style;
         const auto engine = *co_await open_on(world, options, nullptr);

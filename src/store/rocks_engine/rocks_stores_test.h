@@ -3,10 +3,6 @@
 #pragma once
 
 #include <filesystem>
-#include <functional>
-#include <memory>
-#include <string>
-#include <utility>
 
 #include <gtest/gtest.h>
 #include <rocksdb/env.h>
@@ -57,8 +53,7 @@ public:
     RocksStores(std::string root, std::uint64_t seed, rocksdb::Env* env = nullptr)
         : root_(std::move(root)), seed_(seed), env_(env) {}
 
-    Task<Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
-                                                        std::string name) override {
+    Task<Result<std::unique_ptr<storage::Engine>>> open(World& world, std::string name) override {
         RocksOptions options = small_options(root_ + "/" + name);
         if (seed_ % 2 == 1 && ((seed_ / 2) + starts_[name]++) % 2 == 0) {
             options.compaction = Compaction::kTiered;

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
-#include <string>
 #include <thread>
 
 #include <rocksdb/file_system.h>
+
+#include "base/prelude.h"
 
 namespace distkv::rocks_engine {
 

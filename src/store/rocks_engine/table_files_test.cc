@@ -15,7 +15,7 @@ using storage::Presence;
 class ColdTable : public testing::Test {
 protected:
     void SetUp() override {
-        on_one_node([&](world::World& world) -> Task<void> {
+        on_one_node([&](World& world) -> Task<void> {
             const auto engine = (co_await open(world, small_options(root_.path()))).value();
             storage::Batch rows;
             for (int i = 0; i < 10'000; ++i) {
@@ -42,7 +42,7 @@ protected:
     // Looks for keys without a prefetch, and counts the outcomes. nullopt stands for an error.
     std::map<std::optional<Presence>, int> look_up() {
         std::map<std::optional<Presence>, int> counts;
-        on_one_node([&](world::World& world) -> Task<void> {
+        on_one_node([&](World& world) -> Task<void> {
             const auto engine = (co_await open(world, small_options(root_.path()))).value();
             storage::Batch removal;
             removal.remove_range(key(1), key(2));

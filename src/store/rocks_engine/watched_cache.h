@@ -9,18 +9,15 @@
 // read and verified it. That is built for version 7. With a later one, the next attempt finds it.
 #pragma once
 
-#include <algorithm>
 #include <atomic>
-#include <cstdint>
-#include <memory>
-#include <string>
 #include <thread>
-#include <utility>
 
 #include <rocksdb/cache.h>
 #include <rocksdb/version.h>
 #if ROCKSDB_MAJOR >= 8
 #include <rocksdb/advanced_cache.h>
+
+#include "base/prelude.h"
 #endif
 
 namespace distkv::rocks_engine {

@@ -1,9 +1,5 @@
 #include "storage/batch.h"
 
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::storage {
 
 void Batch::add(const Change& change) {

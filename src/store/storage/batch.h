@@ -3,10 +3,6 @@
 #pragma once
 
 #include <concepts>
-#include <cstddef>
-#include <cstdint>
-#include <memory>
-#include <vector>
 
 #include "base/codec.h"
 

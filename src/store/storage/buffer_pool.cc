@@ -2,17 +2,9 @@
 
 #include <xxhash.h>
 
-#include <algorithm>
-#include <array>
-#include <deque>
-#include <utility>
-#include <vector>
-
 #include <boost/unordered/unordered_flat_set.hpp>
 
-#include "base/check.h"
 #include "base/id_map.h"
-#include "base/mutant.h"
 #include "crdt/liveness.h"
 #include "storage/packed_state.h"
 #include "storage/part_version.h"
@@ -299,7 +291,7 @@ struct BufferPool::Parts {
     bool checks_promotions = false;
     PoolCounts counts;
     Table table;
-    base::IdMap<base::GroupId, std::deque<PendingVersion>> pending;  // In the order of the log.
+    base::IdMap<GroupId, std::deque<PendingVersion>> pending;  // In the order of the log.
     std::deque<PartVersion*> ring;    // The applied versions, for the CLOCK hand.
     std::vector<std::uint32_t> gaps;  // The places of the ring that are null.
     std::size_t hand = 0;
@@ -362,7 +354,7 @@ void BufferPool::keep(const PartName& name, const KeyState& cells) {
                     name.tag == PartName::kCore ? ++parts_->cores : parts_->core_of(name));
 }
 
-void BufferPool::put_pending(base::GroupId group, const LogPlace& at, const PartName& name,
+void BufferPool::put_pending(GroupId group, const LogPlace& at, const PartName& name,
                              const KeyState& cells, bool is_exact) {
     std::deque<PendingVersion>& queue = parts_->pending[group];
     CHECK(name.tag == PartName::kCore ? queue.empty() || queue.back().at.index <= at.index
@@ -387,7 +379,7 @@ bool BufferPool::is_pending(const PartName& name) const {
     return row != parts_->table.end() && row->newest != nullptr;
 }
 
-BufferPool::Cores BufferPool::pending_cores(base::GroupId group) const {
+BufferPool::Cores BufferPool::pending_cores(GroupId group) const {
     Cores all;
     for (const PendingVersion& one : parts_->pending[group]) {
         const PartName name = one.version->name();
@@ -402,7 +394,7 @@ BufferPool::Cores BufferPool::pending_cores(base::GroupId group) const {
     return all;
 }
 
-void BufferPool::drop_pending(base::GroupId group, const LogPlace& below) {
+void BufferPool::drop_pending(GroupId group, const LogPlace& below) {
     auto* const queue = parts_->pending.find(group);
     for (; queue != nullptr && !queue->empty() && queue->front().at < below; queue->pop_front()) {
         const Parts::Row row = parts_->end_pending(queue->front());
@@ -417,7 +409,7 @@ void BufferPool::drop_pending(base::GroupId group, const LogPlace& below) {
 
 // Two entries with the same index and term have the same log before them. So a version whose place
 // matches is right, even if its leader has been deposed since.
-void BufferPool::apply(base::GroupId group, const LogPlace& at, model::SpaceId space,
+void BufferPool::apply(GroupId group, const LogPlace& at, model::SpaceId space,
                        std::span<const EncodedChange> changes) {
     drop_pending(group, at);
     auto* const queue = parts_->pending.find(group);

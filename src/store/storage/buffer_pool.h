@@ -15,11 +15,6 @@
 // takes the place of the applied one. A follower has none, and patches its parts instead.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <memory>
-#include <span>
-
 #include "crdt/key_state.h"
 #include "model/key_name.h"
 #include "model/value_view.h"
@@ -31,7 +26,7 @@ struct PartName {
     static constexpr crdt::Tag kCore = crdt::Tag::kSummary;
 
     model::SpaceId space;
-    model::SlotId slot;
+    SlotId slot;
     ByteView key;
     crdt::Tag tag = kCore;  // The amounts of an element go under the tag of its value.
     ByteView element = {};
@@ -47,7 +42,7 @@ struct PartName {
 struct LogPlace {
     std::uint64_t term = 0;
     std::uint64_t index = 0;
-    time::Hlc stamp;
+    Hlc stamp;
 
     auto operator<=>(const LogPlace&) const = default;
 };
@@ -90,22 +85,22 @@ public:
     // Adds the cells that a part will have after that change set. Each key that it changes must
     // come with its core first. If the engine may have more cells of the part, pass `is_exact` as
     // false: the version is then not promoted.
-    void put_pending(base::GroupId group, const LogPlace& at, const PartName& name,
+    void put_pending(GroupId group, const LogPlace& at, const PartName& name,
                      const crdt::KeyState& cells, bool is_exact = true);
     [[nodiscard]] bool is_pending(const PartName& name) const;
     // Returns each key of the group that has a pending version, with its newest core.
     using Cores = std::vector<std::pair<model::KeyName, crdt::KeyState>>;
-    [[nodiscard]] Cores pending_cores(base::GroupId group) const;
+    [[nodiscard]] Cores pending_cores(GroupId group) const;
     // Drops the pending versions below that place, or all. If their entries are applied all the
     // same, the parts are patched.
-    void drop_pending(base::GroupId group, const LogPlace& below = {.term = UINT64_MAX});
+    void drop_pending(GroupId group, const LogPlace& below = {.term = UINT64_MAX});
 
     // ---- When the engine has accepted a change
 
     // Promotes the versions of a change set, or patches the parts that are here. Patching adds no
     // part but a node of an index, which the next write is likely to need. add_to() must have
     // checked the changes.
-    void apply(base::GroupId group, const LogPlace& at, model::SpaceId space,
+    void apply(GroupId group, const LogPlace& at, model::SpaceId space,
                std::span<const EncodedChange> changes);
     // Instead of that: forgets a key by its core, or the keys of these slots in every space. The
     // time is independent of their size.

@@ -10,7 +10,7 @@ namespace {
 class SmallPool : public testing::Test {
 protected:
     static constexpr std::size_t kBudget = 200'000;
-    static constexpr base::GroupId kLed{1};
+    static constexpr GroupId kLed{1};
     static constexpr PartName kKey{{1}, {100}, "key"};
     static constexpr PartName kField{{1}, {100}, "key", crdt::Tag::kMapField, "field"};
 

@@ -1,11 +1,8 @@
 #include "storage/change_set.h"
 
-#include <algorithm>
 #include <cstring>
-#include <utility>
 
 #include "base/fields.h"
-#include "base/limits.h"
 #include "crdt/position.h"
 #include "storage/folded_rows.h"
 #include "storage/version_key.h"
@@ -31,7 +28,7 @@ Result<void> read_checked(ByteView bytes, crdt::Summary& summary) {
     }
     TRY(crdt::read_summary(bytes, summary));
     if (summary.empty()) {
-        return base::fail(Errc::kCorrupt, "an empty summary must be written as a removal");
+        return fail(Errc::kCorrupt, "an empty summary must be written as a removal");
     }
     return {};
 }
@@ -78,10 +75,10 @@ Result<void> RowReader::next_name() {
     if (which == kNewDot) {
         dot = TRY(model::Dot::decode(in_));
     }
-    if (which > kNewDot || shared > field.element.size() || dot.hlc == time::Hlc{} ||
+    if (which > kNewDot || shared > field.element.size() || dot.hlc == Hlc{} ||
         !crdt::is_known(field.tag) || field.tag == crdt::Tag::kSummary ||
         (!crdt::has_element(field.tag) && shared + rest.size() > 0)) {
-        return base::fail(Errc::kCorrupt, "a change names an invalid cell");
+        return fail(Errc::kCorrupt, "a change names an invalid cell");
     }
     field.element.erase(shared).append(rest);
     field.owner = crdt::is_shared(field.tag) ? model::Origin() : dot.origin;

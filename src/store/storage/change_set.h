@@ -17,12 +17,6 @@
 //     dot     if it is new
 #pragma once
 
-#include <array>
-#include <optional>
-#include <span>
-#include <vector>
-
-#include "base/result.h"
 #include "crdt/merge.h"
 #include "model/key_name.h"
 #include "storage/engine.h"
@@ -62,7 +56,7 @@ Result<ChangeSet> decode_change_set(ByteView bytes,
 
 // A KeyChange within an encoded set. Replicas apply it from there, and build no cells.
 struct EncodedChange {
-    model::SlotId slot;
+    SlotId slot;
     ByteView key;
     std::optional<ByteView> summary;
     ByteView cells;

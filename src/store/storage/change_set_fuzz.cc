@@ -1,10 +1,6 @@
 // Any change set from a log or a peer is refused, or keeps its meaning when it is encoded again.
 #include "storage/change_set.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
 #include "storage/inspect.h"
 #include "storage/key_change_test.h"
 

@@ -2,8 +2,6 @@
 
 #include <xxhash.h>
 
-#include <utility>
-
 #include "base/codec.h"
 #include "crdt/merge.h"
 #include "storage/version_walk.h"

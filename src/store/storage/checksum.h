@@ -6,10 +6,6 @@
 // The sums of subranges add up to the sum of the whole, so a difference is found by bisection.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/result.h"
 #include "crdt/key_state.h"
 #include "model/key_name.h"
 #include "model/version_vector.h"

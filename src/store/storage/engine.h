@@ -19,17 +19,6 @@
 // known about what is durable beyond durable().
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "storage/batch.h"
 #include "world/task.h"
 

@@ -1,16 +1,10 @@
 #include "storage/engine_conformance_test.h"
 
-#include <algorithm>
-#include <optional>
-#include <utility>
-
 #include "base/digits.h"
 
 namespace distkv::storage::conformance {
 
 using base::Rng;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 

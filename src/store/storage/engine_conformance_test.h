@@ -9,14 +9,6 @@
 // lost batch is never applied again unchanged.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
@@ -34,7 +26,7 @@ public:
     Stores& operator=(const Stores&) = delete;
 
     // Opens the store with that name, or creates it.
-    virtual Task<Result<std::unique_ptr<Engine>>> open(world::World& world, std::string name) = 0;
+    virtual Task<Result<std::unique_ptr<Engine>>> open(World& world, std::string name) = 0;
 };
 
 using Entries = std::map<Bytes, Bytes>;
@@ -73,7 +65,7 @@ struct Ledger {
 };
 
 // Runs one life of `steps` operations.
-Task<void> live(world::World& world, Stores& stores, Ledger& ledger, std::size_t steps);
+Task<void> live(World& world, Stores& stores, Ledger& ledger, std::size_t steps);
 
 // Calls `run`, which returns a ledger, with each seed until one has a problem. Returns how often
 // each operation happened in all of them.

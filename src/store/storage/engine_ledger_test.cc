@@ -1,7 +1,5 @@
 // The expected state of a store under test: its batches, and the entries that result from them.
-#include <utility>
 
-#include "base/limits.h"
 #include "storage/engine_conformance_test.h"
 #include "storage/version_key.h"
 

@@ -2,12 +2,8 @@
 
 #include <xxhash.h>
 
-#include <algorithm>
-#include <utility>
-
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
-#include "base/mutant.h"
 #include "storage/part.h"
 #include "storage/version_key.h"
 

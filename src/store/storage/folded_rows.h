@@ -2,11 +2,6 @@
 // The engine makes them on another thread. Until then, a read of their keys "would block".
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <span>
-#include <vector>
-
 #include "storage/change_set.h"
 
 namespace distkv::storage {

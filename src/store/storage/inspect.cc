@@ -1,16 +1,11 @@
 #include "storage/inspect.h"
 
-#include <utility>
-
 #include "base/digits.h"
-#include "base/format.h"
 #include "crdt/summary.h"
 #include "storage/threshold.h"
 #include "storage/version_walk.h"
 
 namespace distkv::storage {
-
-using base::fail;
 
 namespace {
 

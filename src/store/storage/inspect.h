@@ -2,14 +2,6 @@
 // Rows come in order, from any engine.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "model/version_vector.h"
 #include "storage/version_key.h"
 

@@ -1,8 +1,6 @@
 // Makes changes as a workspace does, for the tests of what stores and applies them.
 #pragma once
 
-#include <utility>
-
 #include "storage/checksum.h"
 #include "storage/trim.h"
 #include "storage/version_key.h"

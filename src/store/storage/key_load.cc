@@ -1,7 +1,5 @@
 #include "storage/key_load.h"
 
-#include <utility>
-
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
 #include "crdt/void_cell.h"

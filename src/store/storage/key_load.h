@@ -1,10 +1,6 @@
 // Reads what a command needs of a key into a KeyState.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-
-#include "base/result.h"
 #include "crdt/cell.h"
 #include "crdt/key_state.h"
 #include "storage/engine.h"

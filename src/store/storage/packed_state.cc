@@ -1,10 +1,5 @@
 #include "storage/packed_state.h"
 
-#include <utility>
-
-#include "base/check.h"
-#include "base/limits.h"
-
 //     bytes   summary, empty if it is
 //     of each cell, in the order of the fields: byte tag, dot, bytes cell
 namespace distkv::storage {

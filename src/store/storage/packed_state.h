@@ -3,9 +3,6 @@
 // the process, so it has no versions. Equal cells have equal bytes.
 #pragma once
 
-#include <optional>
-
-#include "base/bytes.h"
 #include "base/codec.h"
 #include "crdt/key_state.h"
 #include "model/value_view.h"

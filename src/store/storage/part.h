@@ -4,7 +4,7 @@
 // These functions accept any bytes. The rows of one part are contiguous.
 #pragma once
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::storage {
 

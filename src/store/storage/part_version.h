@@ -1,9 +1,6 @@
 // One version of a part, as it lies in the memory of the buffer pool; internal to this module.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <memory>
 #include <new>
 
 #include "storage/buffer_pool.h"

@@ -1,8 +1,5 @@
 #include "storage/scan.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "crdt/liveness.h"
 #include "storage/version_walk.h"
 
@@ -30,7 +27,7 @@ Result<Place> read_core(VersionWalk& walk, Place place, ByteView key, crdt::KeyS
 
 }  // namespace
 
-Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
+Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, Hlc now,
                                    const PageLimit& limit, const Snapshot* at,
                                    const std::function<bool(const model::KeyName&)>& skips) {
     Page<ScannedKey> page;

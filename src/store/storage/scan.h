@@ -2,12 +2,6 @@
 // page has a bound, and says where the next one begins.
 #pragma once
 
-#include <cstddef>
-#include <functional>
-#include <optional>
-#include <vector>
-
-#include "base/result.h"
 #include "crdt/header.h"
 #include "model/key_name.h"
 #include "storage/engine.h"
@@ -30,7 +24,7 @@ struct ScannedKey {
     bool expired = false;                     // It does not show any more, and waits to be deleted.
     std::optional<std::uint64_t> expires_ms;  // Since 1970.
     bool has_debris = false;                  // If it has nothing else, it counts as expired.
-    time::Hlc written = {};
+    Hlc written = {};
     std::uint64_t bytes = 0;  // The size of its name and value.
     crdt::FieldExpiry fields = {};
 };
@@ -42,7 +36,7 @@ struct PageLimit {
 
 // Returns the keys visible at `now`, and those that have expired. `range` lies inside one space.
 // A key for which `skips` returns true is left out, and its value is not decoded.
-Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
+Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, Hlc now,
                                    const PageLimit& limit, const Snapshot* at,
                                    const std::function<bool(const model::KeyName&)>& skips = {});
 

@@ -1,7 +1,5 @@
 #include "storage/threshold.h"
 
-#include <utility>
-
 #include "base/codec.h"
 
 namespace distkv::storage {

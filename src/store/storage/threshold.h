@@ -4,8 +4,6 @@
 //     record: version u8 1, version vector
 #pragma once
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "model/version_vector.h"
 
 namespace distkv::storage {

@@ -1,10 +1,5 @@
 #include "storage/trim.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/mutant.h"
-
 namespace distkv::storage {
 
 using crdt::Effect;

@@ -5,8 +5,6 @@
 // The evaluator calls this, because only it has the key loaded; replicas apply the result.
 #pragma once
 
-#include <vector>
-
 #include "crdt/key_state.h"
 #include "model/version_vector.h"
 #include "storage/change_set.h"

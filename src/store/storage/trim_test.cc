@@ -1,11 +1,7 @@
 #include "storage/trim.h"
 
-#include <deque>
-#include <map>
-
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "crdt/elements_test.h"
 #include "crdt/expiry.h"
@@ -43,7 +39,7 @@ public:
     }
 
     // Removes the rows that were superseded at or before that stamp.
-    void forget(time::Hlc until) {
+    void forget(Hlc until) {
         while (!superseded_.empty() && superseded_.front().first <= until) {
             with_past_.erase(superseded_.front().second);
             superseded_.pop_front();
@@ -51,7 +47,7 @@ public:
     }
 
     // Returns the state as of that stamp, read from all kept rows as VersionWalk reads them.
-    [[nodiscard]] KeyState as_of(time::Hlc stamp) const {
+    [[nodiscard]] KeyState as_of(Hlc stamp) const {
         KeyState state;
         for (const auto& [name, value] : with_past_) {
             VersionKey key = *decode_version_key(name);
@@ -66,13 +62,13 @@ public:
 
     // Runs a command on the trimmed key.
     template <class Command>
-    void run(time::Hlc now, const Command& command) {
+    void run(Hlc now, const Command& command) {
         const Writer by = writer(now);
         write(command(trimmed_, by)->effects);
     }
 
     // Returns a writer that has seen everything, and stamps above it.
-    Writer writer(time::Hlc now) {
+    Writer writer(Hlc now) {
         last_ = {last_.word + 1};
         seen_.raise({last_, kHome});
         return {.dot = {last_, kHome}, .seen = seen_, .now = now};
@@ -102,9 +98,9 @@ private:
     KeyState trimmed_;
     conformance::Entries rows_;
     conformance::Entries with_past_;
-    std::deque<std::pair<time::Hlc, Bytes>> superseded_;
+    std::deque<std::pair<Hlc, Bytes>> superseded_;
     model::VersionVector seen_;
-    time::Hlc last_;
+    Hlc last_;
 };
 
 Effects random_command(const KeyState& state, base::Rng& rng, const Writer& writer) {
@@ -133,7 +129,7 @@ TEST(Trim, SaysTheSameAndKeepsOneRowACell) {
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {
         base::Rng rng(seed);
         Key key;
-        time::Hlc now = time::Hlc::at(time::WallTime(std::chrono::seconds(1'700'000'000)));
+        Hlc now = Hlc::at(WallTime(std::chrono::seconds(1'700'000'000)));
         for (int step = 0; step < 60; ++step) {
             now = now.ahead_by(std::chrono::milliseconds(rng.below(3)));
             const Writer writer = key.writer(now);
@@ -159,8 +155,8 @@ TEST(Trim, KeepsThePastUntilItIsForgotten) {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         base::Rng rng(seed);
         Key key;
-        time::Hlc now = time::Hlc::at(time::WallTime(std::chrono::seconds(1'700'000'000)));
-        std::map<time::Hlc, Bytes> shown;
+        Hlc now = Hlc::at(WallTime(std::chrono::seconds(1'700'000'000)));
+        std::map<Hlc, Bytes> shown;
         for (int step = 0; step < 60; ++step) {
             now = now.ahead_by(std::chrono::milliseconds(rng.below(3)));
             const Writer writer = key.writer(now);
@@ -181,7 +177,7 @@ TEST(Trim, KeepsThePastUntilItIsForgotten) {
     }
 }
 
-constexpr time::Hlc kNow{std::uint64_t{1'700'000'000'000'000} << 12U};
+constexpr Hlc kNow{std::uint64_t{1'700'000'000'000'000} << 12U};
 
 TEST(Trim, LeavesNothingOfWhatWasRemoved) {
     Key key;

@@ -1,16 +1,11 @@
 #include "storage/version_key.h"
 
-#include <algorithm>
 #include <bit>
 #include <concepts>
-#include <utility>
-
-#include "base/check.h"
 
 namespace distkv::storage {
 
 using base::Encoder;
-using base::fail;
 using crdt::Field;
 using crdt::Tag;
 using model::KeyName;
@@ -136,7 +131,7 @@ public:
 
     [[nodiscard]] std::size_t left() const { return left_.size(); }
 
-    static std::unexpected<base::Error> bad() {
+    static std::unexpected<Error> bad() {
         return fail(Errc::kCorrupt, "a key in the store is not a version");
     }
 
@@ -151,11 +146,11 @@ Bytes space_prefix(model::SpaceId space) {
     return with_numbers({}, static_cast<std::uint32_t>(space.value));
 }
 
-Bytes slot_prefix(model::SpaceId space, model::SlotId slot) {
+Bytes slot_prefix(model::SpaceId space, SlotId slot) {
     return with_numbers(space_prefix(space), static_cast<std::uint16_t>(slot.value));
 }
 
-model::SlotId slot_of(ByteView bytes) {
+SlotId slot_of(ByteView bytes) {
     const auto at = [&](std::size_t i) { return static_cast<std::uint8_t>(bytes[i]); };
     return {static_cast<std::uint64_t>(at(4) << 8 | at(5))};
 }
@@ -164,7 +159,7 @@ Bytes key_prefix(const KeyName& name) {
     return begin_name(name).take();
 }
 
-void put_key_prefix(model::SpaceId space, model::SlotId slot, ByteView key, Encoder& into) {
+void put_key_prefix(model::SpaceId space, SlotId slot, ByteView key, Encoder& into) {
     CHECK(space.value >= 1 && space.value <= model::kSpaceIdMax);
     put_big_endian(into, static_cast<std::uint32_t>(space.value));
     put_big_endian(into, static_cast<std::uint16_t>(slot.value));
@@ -279,7 +274,7 @@ std::optional<std::size_t> key_extent(ByteView bytes) {
     return ends ? std::optional(zero + 2) : std::nullopt;
 }
 
-Bytes versions_from(ByteView field_prefix, time::Hlc stamp) {
+Bytes versions_from(ByteView field_prefix, Hlc stamp) {
     return with_numbers(field_prefix, kVersionFollows, ~stamp.word);
 }
 
@@ -309,7 +304,7 @@ Bytes own_key(std::uint8_t kind, std::uint64_t id) {
     return with_numbers({}, std::uint32_t{0}, kind, id);
 }
 
-using TwoStamps = std::pair<time::Hlc, time::Hlc>;
+using TwoStamps = std::pair<Hlc, Hlc>;
 
 Bytes stamped_key(std::uint8_t kind, GroupId group, TwoStamps stamps) {
     return with_numbers(own_key(kind, group.value), stamps.first.word, stamps.second.word);
@@ -321,7 +316,7 @@ Result<TwoStamps> stamps_of(char kind, ByteView key) {
         return Reader::bad();
     }
     Reader in(key.substr(kGroupBytes));
-    const time::Hlc first{TRY(in.big_endian<std::uint64_t>())};
+    const Hlc first{TRY(in.big_endian<std::uint64_t>())};
     return TwoStamps{first, {TRY(in.big_endian<std::uint64_t>())}};
 }
 
@@ -335,7 +330,7 @@ Bytes partition_key(GroupId group) {
     return own_key(3, group.value);
 }
 
-Bytes past_key(GroupId group, time::Hlc last, time::Hlc first) {
+Bytes past_key(GroupId group, Hlc last, Hlc first) {
     return stamped_key(4, group, {last, first});
 }
 
@@ -343,7 +338,7 @@ Range past_rows(GroupId group) {
     return everything_below(own_key(4, group.value));
 }
 
-Result<time::Hlc> last_of_past_key(ByteView key) {
+Result<Hlc> last_of_past_key(ByteView key) {
     return TRY(stamps_of(4, key)).first;
 }
 

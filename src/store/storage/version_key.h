@@ -26,11 +26,6 @@
 //     of kinds 4 and 5 also: two stamps of 8 bytes, big-endian
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "crdt/field.h"
 #include "model/key_name.h"
 #include "storage/engine.h"
@@ -59,9 +54,9 @@ Result<model::Dot> decode_register_suffix(ByteView suffix);
 
 // The common prefix of all names in a space, slot, key, tag, element or field.
 Bytes space_prefix(model::SpaceId space);
-Bytes slot_prefix(model::SpaceId space, model::SlotId slot);
+Bytes slot_prefix(model::SpaceId space, SlotId slot);
 Bytes key_prefix(const model::KeyName& name);
-void put_key_prefix(model::SpaceId space, model::SlotId slot, ByteView key, base::Encoder& into);
+void put_key_prefix(model::SpaceId space, SlotId slot, ByteView key, base::Encoder& into);
 Bytes tag_prefix(const model::KeyName& name, crdt::Tag tag);
 Bytes element_prefix(const model::KeyName& name, crdt::Tag tag, ByteView element);
 Bytes field_prefix(const model::KeyName& name, const crdt::Field& field);
@@ -78,10 +73,10 @@ Result<Extents> extents_of(ByteView bytes);
 std::optional<std::size_t> key_extent(ByteView bytes);
 
 // Returns the slot of any bytes that begin with the prefix of a slot.
-model::SlotId slot_of(ByteView bytes);
+SlotId slot_of(ByteView bytes);
 
 // Extends a field's prefix to the name at which its versions up to that stamp begin.
-Bytes versions_from(ByteView field_prefix, time::Hlc stamp);
+Bytes versions_from(ByteView field_prefix, Hlc stamp);
 
 // Returns the first name after all that begin with `prefix`. `prefix` must not be all ff.
 Bytes behind(Bytes prefix);
@@ -89,17 +84,16 @@ Range everything_below(Bytes prefix);
 Range slots(model::SpaceId space, model::SlotRange range);
 
 // The names of the store's own records.
-using GroupId = base::GroupId;
 Bytes threshold_key(GroupId group);
 Bytes partition_key(GroupId group);
-Bytes past_key(GroupId group, time::Hlc last, time::Hlc first);
+Bytes past_key(GroupId group, Hlc last, Hlc first);
 Range past_rows(GroupId group);
 // Returns kCorrupt if past_key() did not make the name.
-Result<time::Hlc> last_of_past_key(ByteView key);
+Result<Hlc> last_of_past_key(ByteView key);
 
 struct JournalPlace {
-    time::Hlc at;
-    time::Hlc finished_at = {};  // If not 0, the entry has this stamp, and `at` is its decision's.
+    Hlc at;
+    Hlc finished_at = {};  // If not 0, the entry has this stamp, and `at` is its decision's.
 };
 Bytes journal_key(GroupId group, JournalPlace place);
 Range journal_rows(GroupId group);

@@ -1,8 +1,5 @@
 #include "storage/version_walk.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "crdt/merge.h"
 
 namespace distkv::storage {
@@ -48,10 +45,10 @@ Result<Place> VersionWalk::settle() {
         const ByteView field = raw_key().substr(0, TRY(extents_of(raw_key())).field);
         // For an owned cell the wanted version is known exactly. For a shared cell, only the stamp
         // at which to start looking is known.
-        const time::Hlc stamp =
+        const Hlc stamp =
             crdt::is_shared(at.field.tag) ? newest_wanted_ : as_of_->of(at.field.owner);
         Bytes target = versions_from(Bytes(field), stamp);
-        if (stamp == time::Hlc{}) {
+        if (stamp == Hlc{}) {
             target = behind(Bytes(field));
         }
         Cursor::Place place = Cursor::Place::kEnd;

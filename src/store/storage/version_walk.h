@@ -2,10 +2,6 @@
 // vector covers. Skips unwanted history by seeking, not by reading it.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-
-#include "base/result.h"
 #include "crdt/cell.h"
 #include "model/version_vector.h"
 #include "storage/engine.h"
@@ -44,7 +40,7 @@ private:
     std::unique_ptr<Cursor> cursor_;
     Range range_;
     const model::VersionVector* as_of_;
-    time::Hlc newest_wanted_ = time::kHlcMax;
+    Hlc newest_wanted_ = time::kHlcMax;
     Bytes wanted_;  // The target of the last seek.
 };
 

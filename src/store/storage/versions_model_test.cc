@@ -1,11 +1,5 @@
 #include "storage/versions_model_test.h"
 
-#include <algorithm>
-#include <functional>
-#include <memory>
-#include <optional>
-#include <utility>
-
 #include "base/digits.h"
 #include "storage/buffer_pool.h"
 #include "storage/change_set.h"
@@ -21,8 +15,6 @@ using crdt::KeyState;
 using crdt::Tag;
 using model::KeyName;
 using model::VersionVector;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -363,7 +355,7 @@ private:
 
     Task<void> check_scan() {
         const model::SpaceId space{1 + rng_.below(2)};
-        const time::Hlc now{rng_.below(200) * 1000 << time::Hlc::kCounterBits};
+        const Hlc now{rng_.below(200) * 1000 << Hlc::kCounterBits};
         const PageLimit limit{1 + rng_.below(4), 1 + rng_.below(10)};
         std::map<KeyName, bool> found;
         co_await through(space_prefix(space), [&](const Bytes& from) -> Result<Turn> {

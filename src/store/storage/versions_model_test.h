@@ -4,11 +4,6 @@
 // crashes. It must then know which prefix it holds, and continue from there as a replica does.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <vector>
-
 #include "crdt/merge.h"
 #include "model/key_name.h"
 #include "storage/engine_conformance_test.h"
@@ -53,7 +48,6 @@ struct Ledger {
 };
 
 // Runs one life of `steps` operations.
-Task<void> live(world::World& world, conformance::Stores& stores, Ledger& ledger,
-                std::size_t steps);
+Task<void> live(World& world, conformance::Stores& stores, Ledger& ledger, std::size_t steps);
 
 }  // namespace distkv::storage::versions

@@ -1,9 +1,5 @@
 // Makes the plan: the writes of three regions, and the order in which they arrive.
-#include <array>
-#include <set>
-#include <utility>
 
-#include "base/check.h"
 #include "base/codec.h"
 #include "base/rng.h"
 #include "crdt/types/siblings.h"
@@ -31,7 +27,7 @@ KeyName random_name(Rng& rng) {
 
 struct Region {
     model::Origin origin;
-    time::Hlc clock;
+    Hlc clock;
     VersionVector seen;
     std::map<KeyName, KeyState> keys;
     std::vector<Arrival> log;

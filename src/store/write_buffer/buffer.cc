@@ -2,14 +2,10 @@
 
 #include <xxhash.h>
 
-#include <algorithm>
 #include <bit>
-#include <span>
-#include <utility>
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
-#include "base/check.h"
 #include "storage/folded_rows.h"
 #include "storage/part.h"
 #include "storage/version_key.h"

@@ -8,15 +8,8 @@
 // unfolded().
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <map>
 #include <memory_resource>
-#include <optional>
-#include <vector>
 
-#include "base/bytes.h"
-#include "base/result.h"
 #include "storage/batch.h"
 
 namespace distkv::write_buffer {

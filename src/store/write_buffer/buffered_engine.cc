@@ -1,14 +1,5 @@
 #include "write_buffer/buffered_engine.h"
 
-#include <algorithm>
-#include <array>
-#include <deque>
-#include <optional>
-#include <utility>
-#include <vector>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "world/off_reactor.h"
 #include "world/scope.h"
 #include "world/signal.h"
@@ -24,14 +15,13 @@ using storage::Presence;
 using storage::Range;
 using storage::Sequence;
 using storage::Snapshot;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kWriteEvery = 1s;  // So that readers of a quiet store see no buffer.
-constexpr time::Duration kAgainAfterStall = 10ms;
-constexpr time::Duration kAgainAfterTrouble = 250ms;  // Each try sorts the buffer.
-constexpr std::size_t kRangesMax = 256;               // Each lookup compares with all of them.
+constexpr Duration kWriteEvery = 1s;  // So that readers of a quiet store see no buffer.
+constexpr Duration kAgainAfterStall = 10ms;
+constexpr Duration kAgainAfterTrouble = 250ms;  // Each try sorts the buffer.
+constexpr std::size_t kRangesMax = 256;         // Each lookup compares with all of them.
 
 // Of a prefetch over removed rows. A pass goes on from where it was held up, and so may leave out a
 // step that a reader takes. The next one finds it.
@@ -140,8 +130,7 @@ std::unique_ptr<Cursor> lay_over(std::unique_ptr<Cursor> cursor, const Layers& l
 
 class BufferedEngine : public Engine {
 public:
-    BufferedEngine(world::World& world, std::unique_ptr<storage::BulkEngine> below,
-                   BufferOptions options)
+    BufferedEngine(World& world, std::unique_ptr<storage::BulkEngine> below, BufferOptions options)
         : world_(world),
           below_(std::move(below)),
           options_(options),
@@ -225,7 +214,7 @@ public:
             filling_ = std::make_shared<Buffer>(options_.write_bytes);
         }
         if (filling_->bytes() >= options_.bytes_max || filling_->ranges() >= kRangesMax) {
-            return base::fail(Errc::kRetry, "writes are stalled: the buffer is full");
+            return fail(Errc::kRetry, "writes are stalled: the buffer is full");
         }
         filling_->add(batch);
         ++applied_.value;
@@ -415,12 +404,12 @@ private:
         co_return Result<void>();
     }
 
-    world::World& world_;
+    World& world_;
     std::unique_ptr<storage::BulkEngine> below_;
     BufferOptions options_;
     std::shared_ptr<Buffer> filling_;  // Null, or it has taken a batch.
     std::shared_ptr<Buffer> writing_;
-    std::optional<base::Error> trouble_;  // What the last try was refused with, unless a stall.
+    std::optional<Error> trouble_;  // What the last try was refused with, unless a stall.
 
     Sequence applied_;
     Sequence wanted_;         // Up to here batches are written without delay.
@@ -436,8 +425,7 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Engine> add_write_buffer(world::World& world,
-                                         std::unique_ptr<storage::BulkEngine> below,
+std::unique_ptr<Engine> add_write_buffer(World& world, std::unique_ptr<storage::BulkEngine> below,
                                          BufferOptions options) {
     return std::make_unique<BufferedEngine>(world, std::move(below), options);
 }

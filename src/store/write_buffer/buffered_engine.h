@@ -14,9 +14,6 @@
 // after a mere stall it goes on until the other buffer is at its bound, and then answers kRetry.
 #pragma once
 
-#include <cstddef>
-#include <memory>
-
 #include "storage/engine.h"
 #include "world/world.h"
 
@@ -34,7 +31,7 @@ struct BufferOptions {
     std::size_t rows_at_once = 8192;  // Making them takes about 3 ms.
 };
 
-std::unique_ptr<storage::Engine> add_write_buffer(world::World& world,
+std::unique_ptr<storage::Engine> add_write_buffer(World& world,
                                                   std::unique_ptr<storage::BulkEngine> below,
                                                   BufferOptions options = {});
 

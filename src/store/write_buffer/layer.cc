@@ -1,10 +1,5 @@
 #include "write_buffer/layer.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::write_buffer {
 
 using storage::Cursor;

@@ -2,10 +2,6 @@
 // or may not have taken the buffer's changes: the result is the same.
 #pragma once
 
-#include <memory>
-#include <optional>
-
-#include "base/bytes.h"
 #include "storage/engine.h"
 #include "write_buffer/buffer.h"
 

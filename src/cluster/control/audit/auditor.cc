@@ -1,41 +1,32 @@
 #include "control/audit/auditor.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-#include <vector>
-
-#include "base/check.h"
 #include "base/codec.h"
 #include "control/audit/checksum_verdict.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using base::NodeId;
 using partition::Sum;
-using namespace std::chrono_literals;
 
 namespace {
 
 // The version of questions and of the way sums are made. Sums of different versions differ although
 // the data is the same, so they are never compared.
 constexpr std::uint8_t kVersion = 1;
-constexpr time::Duration kPeerCallTimeout = 2s;
-constexpr time::Duration kAskAgainAfter = 1s;
-constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
-constexpr time::Duration kAuditAgainAfter = 1min;
+constexpr Duration kPeerCallTimeout = 2s;
+constexpr Duration kAskAgainAfter = 1s;
+constexpr Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
+constexpr Duration kAuditAgainAfter = 1min;
 
 // A replica without a sum after kAuditTimeout is left out; a silent one already after kSilentFor.
-constexpr time::Duration kAuditTimeout = 10min;
-constexpr time::Duration kSilentFor = 10s;
+constexpr Duration kAuditTimeout = 10min;
+constexpr Duration kSilentFor = 10s;
 
 }  // namespace
 
-Auditor::Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
+Auditor::Auditor(World& world, multiraft::Host& host, peer::Calls& calls,
                  partition::Partitions& partitions, DirectoryClient& client, const Probes& probes,
-                 time::Duration every)
+                 Duration every)
     : world_(world),
       host_(host),
       calls_(calls),
@@ -73,7 +64,7 @@ Task<void> Auditor::run() {
     GroupId last = kDirectoryGroup;
     for (;;) {
         const auto led = static_cast<std::int64_t>(std::max<std::size_t>(1, host_.groups().size()));
-        const time::MonoTime due = world_.mono_now() + std::max(kBusyAtLeast, every_ / led);
+        const MonoTime due = world_.mono_now() + std::max(kBusyAtLeast, every_ / led);
         // What has kept a damaged replica from being replaced may pass soon.
         while (unmended() > 0 && world_.mono_now() + kAuditAgainAfter < due) {
             co_await world_.sleep_for(kAuditAgainAfter);
@@ -122,10 +113,10 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
                             peer::Service::kAudits, std::move(question).take(), kPeerCallTimeout);
     if (!answer && answer.error().code != Errc::kNotFound) {
         // Even if the question was never sent: the audit must not wait for a dead node.
-        co_return base::fail(Errc::kUnknown, answer.error().detail);
+        co_return fail(Errc::kUnknown, answer.error().detail);
     }
     if (CO_TRY(answer).empty()) {
-        co_return base::fail(Errc::kRetry, "the checksum is not ready yet");
+        co_return fail(Errc::kRetry, "the checksum is not ready yet");
     }
     co_return partition::decode_sum(*answer);
 }
@@ -143,9 +134,9 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
         }
     }
     Sums sums;
-    const time::MonoTime begun = world_.mono_now();
-    const time::MonoTime silent_due = begun + kSilentFor;
-    time::MonoTime due = begun + kAuditTimeout;
+    const MonoTime begun = world_.mono_now();
+    const MonoTime silent_due = begun + kSilentFor;
+    MonoTime due = begun + kAuditTimeout;
     while (!missing.empty() && world_.mono_now() < due) {
         const std::map<raft::ReplicaId, NodeId> to_ask = missing;
         for (const auto& [id, node] : to_ask) {

@@ -9,9 +9,6 @@
 // (partition/upkeep/sum.h), or empty if the replica has not computed it yet.
 #pragma once
 
-#include <map>
-#include <optional>
-
 #include "control/audit/checksum_verdict.h"
 #include "control/directory_client.h"
 #include "control/probes/probes.h"
@@ -28,15 +25,15 @@ struct AuditCounts {
 class Auditor {
 public:
     // `every` is the interval at which each partition is compared.
-    Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
+    Auditor(World& world, multiraft::Host& host, peer::Calls& calls,
             partition::Partitions& partitions, DirectoryClient& client, const Probes& probes,
-            time::Duration every);
+            Duration every);
 
     // Runs until it is cancelled.
     Task<void> run();
     // Gives a partition that is led here its turn now. Returns the sums of the replicas that have
     // answered, as they were before any was replaced.
-    Task<Result<Sums>> compare(base::GroupId group);
+    Task<Result<Sums>> compare(GroupId group);
 
     [[nodiscard]] const AuditCounts& counts() const { return counts_; }
     // Counts the partitions in which it has left a damaged replica, and that still have the same
@@ -45,26 +42,26 @@ public:
 
 private:
     Task<Result<Bytes>> serve(Bytes question) const;
-    [[nodiscard]] std::optional<base::GroupId> next_led(base::GroupId after) const;
-    Task<void> audit(base::GroupId group);
-    Task<Sums> gather(base::GroupId group, std::uint64_t index);
+    [[nodiscard]] std::optional<GroupId> next_led(GroupId after) const;
+    Task<void> audit(GroupId group);
+    Task<Sums> gather(GroupId group, std::uint64_t index);
     // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
-    Task<Result<partition::Sum>> ask(base::NodeId node, base::GroupId group, std::uint64_t index);
-    Task<Result<void>> judge(base::GroupId group, std::uint64_t index, const Sums& sums);
+    Task<Result<partition::Sum>> ask(NodeId node, GroupId group, std::uint64_t index);
+    Task<Result<void>> judge(GroupId group, std::uint64_t index, const Sums& sums);
 
-    world::World& world_;
+    World& world_;
     multiraft::Host& host_;
     peer::Calls& calls_;
     partition::Partitions& partitions_;
     DirectoryClient& client_;
     const Probes& probes_;
-    time::Duration every_;
+    Duration every_;
     AuditCounts counts_;
     struct Found {
         std::uint64_t change = 0;  // Of the branch at that time.
         std::uint64_t index = 0;   // Of the audit.
     };
-    std::map<base::GroupId, Found> damaged_;
+    std::map<GroupId, Found> damaged_;
 };
 
 }  // namespace distkv::control

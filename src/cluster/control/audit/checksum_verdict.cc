@@ -1,8 +1,5 @@
 #include "control/audit/checksum_verdict.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "directory/branch.h"
 
 namespace distkv::control {

@@ -1,10 +1,6 @@
 // Which of a group's replicas are right, when their sums differ. Pure.
 #pragma once
 
-#include <cstddef>
-#include <map>
-#include <set>
-
 #include "directory/contents.h"
 #include "partition/upkeep/sum.h"
 #include "raft/membership.h"

@@ -6,25 +6,20 @@
 //     any sealed leader ── that takes too long ───────► directory: MoveHome, to the same home
 //
 // Only the directory lifts a seal, so no branch opens while another one gives up.
-#include <algorithm>
 
-#include "base/mutant.h"
 #include "control/reconcile/reconciler.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kNearlyLevel = 1s;  // No partition is sealed while a branch lags more.
-constexpr time::Duration kPromisesPassWithin = 700ms;
-constexpr time::Duration kSealedForMode = 2s;
-constexpr time::Duration kHomeGivesUpFirst = 500ms;
-constexpr time::Duration kLookAtBranches = 10ms;
-constexpr time::Duration kChangeModeAgainAfter = 10s;
+constexpr Duration kNearlyLevel = 1s;  // No partition is sealed while a branch lags more.
+constexpr Duration kPromisesPassWithin = 700ms;
+constexpr Duration kSealedForMode = 2s;
+constexpr Duration kHomeGivesUpFirst = 500ms;
+constexpr Duration kLookAtBranches = 10ms;
+constexpr Duration kChangeModeAgainAfter = 10s;
 
 }  // namespace
 
@@ -41,7 +36,7 @@ bool Reconciler::is_nearly_level(GroupId group) {
         return leading && record.peering.is_whole(record.state) && !record.peering.is_outdated &&
                record.peering.backlog.kept == record.peering.backlog.end &&
                record.peering.renewals == 0 && (*leading)->active.news.is_fenced(record.state) &&
-               partitions_.replicas.age_of(group).value_or(time::Duration::max()) <= kNearlyLevel;
+               partitions_.replicas.age_of(group).value_or(Duration::max()) <= kNearlyLevel;
     }
     // The coordinators begin no more transactions, and a sealed home could not end any.
     return record.transactions.bytes() == 0 &&
@@ -83,7 +78,7 @@ std::optional<directory::ChangeMode> Reconciler::new_mode_of(GroupId group) {
         const auto by_peers = lead.news.sealed_with(record.state, record.seen);
         is_level = by_peers && !lead.proposed.needs_draining() && !lead.proposed.is_outdated &&
                    lead.proposed.renewals == 0;
-        next.after = std::max(next.after, by_peers.value_or(time::Hlc{}));
+        next.after = std::max(next.after, by_peers.value_or(Hlc{}));
         std::ranges::transform(record.state.peers, std::back_inserter(next.level),
                                directory::group_of);
         std::ranges::sort(next.level);
@@ -98,7 +93,7 @@ std::optional<directory::ChangeMode> Reconciler::new_mode_of(GroupId group) {
 }
 
 Task<Result<void>> Reconciler::change_mode(GroupId group, std::uint64_t term) {
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     for (;; co_await world_.sleep_for(kLookAtBranches)) {
         const directory::Branch* const branch = client_.state().find(group);
         if (led(group, term) == nullptr || branch == nullptr) {

@@ -1,25 +1,18 @@
 #include "control/failover/failovers.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using base::NodeId;
 using directory::Deposed;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kWatchEvery = 100ms;
-constexpr time::Duration kSurvivorTimeout = 1s;
-constexpr time::Duration kCommandTimeout = 3s;
+constexpr Duration kWatchEvery = 100ms;
+constexpr Duration kSurvivorTimeout = 1s;
+constexpr Duration kCommandTimeout = 3s;
 // Longer than an election takes, and than a leader of the directory stays one without a majority.
-constexpr time::Duration kAbsentFor = 3s;
+constexpr Duration kAbsentFor = 3s;
 
 }  // namespace
 
@@ -83,11 +76,11 @@ Task<Survivors> Failovers::ask_survivors() {
     co_return all;
 }
 
-time::Duration Failovers::silence_of(const directory::Branch& branch) const {
-    std::vector<time::Duration> voters;
-    time::Duration longest{};
+Duration Failovers::silence_of(const directory::Branch& branch) const {
+    std::vector<Duration> voters;
+    Duration longest{};
     for (const auto& [id, replica] : branch.replicas) {
-        const time::Duration silence = parts_.probes.silence_of(replica.node);
+        const Duration silence = parts_.probes.silence_of(replica.node);
         longest = std::max(longest, silence);
         if (replica.votes()) {
             voters.push_back(silence);
@@ -136,7 +129,7 @@ Task<void> Failovers::run() {
 // answer may be lost, or this node may be the one that is cut off. A branch that has just come back
 // cannot succeed before it has logged the new epoch, so it counts as absent until then.
 bool Failovers::awaits_absent(const directory::MoveHome& move, const Survivors& survivors) {
-    const time::MonoTime now = parts_.world.mono_now();
+    const MonoTime now = parts_.world.mono_now();
     bool waits = false;
     for (const GroupId branch : parts_.directory.state().followers_of(move.group)) {
         if (survivors.contains(branch) && survivors.at(branch).epoch == move.epoch) {
@@ -150,7 +143,7 @@ bool Failovers::awaits_absent(const directory::MoveHome& move, const Survivors& 
 
 Task<void> Failovers::decide(Survivors survivors) {
     const directory::State& state = parts_.directory.state();
-    directory::FailOver depose{.at = time::Hlc::at(parts_.clock.stamping_wall())};
+    directory::FailOver depose{.at = Hlc::at(parts_.clock.stamping_wall())};
     const CanWrite can_write = [&](GroupId group) {
         return parts_.probes.can_write(*state.find(group));
     };
@@ -161,14 +154,13 @@ Task<void> Failovers::decide(Survivors survivors) {
         }
     }
     world::Scope commands(parts_.world.scheduler());
-    std::map<model::KeyspaceId, std::vector<directory::MoveHome>> successors;
-    std::map<model::KeyspaceId, time::Duration> last_deposed;
+    std::map<KeyspaceId, std::vector<directory::MoveHome>> successors;
+    std::map<KeyspaceId, Duration> last_deposed;
     for (const GroupId home : homes_in_doubt()) {
         const directory::Branch& branch = *state.find(home);
         if (branch.deposed != Deposed::kNo) {
-            const time::Duration since =
-                parts_.world.mono_now() - deposed_.at({home, branch.epoch});
-            time::Duration& last = last_deposed.try_emplace(branch.keyspace, since).first->second;
+            const Duration since = parts_.world.mono_now() - deposed_.at({home, branch.epoch});
+            Duration& last = last_deposed.try_emplace(branch.keyspace, since).first->second;
             last = std::min(last, since);
             if (auto move =
                     successor_of(state, home, survivors, since, depose.at, can_write, ahead)) {

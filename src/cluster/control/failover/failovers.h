@@ -9,9 +9,6 @@
 // nothing, and the next leader continues from the directory's state.
 #pragma once
 
-#include <map>
-#include <vector>
-
 #include "control/failover/succession.h"
 #include "control/probes/probes.h"
 
@@ -20,7 +17,7 @@ namespace distkv::control {
 class Failovers {
 public:
     struct Parts {
-        world::World& world;
+        World& world;
         multiraft::Host& host;
         peer::Calls& calls;
         clock::DurableClock& clock;
@@ -38,21 +35,21 @@ public:
     Task<Survivors> ask_survivors();
 
     // How long a majority of the partition's voters has not been heard.
-    [[nodiscard]] time::Duration silence_of(const directory::Branch& branch) const;
+    [[nodiscard]] Duration silence_of(const directory::Branch& branch) const;
 
 private:
     [[nodiscard]] Survivors led_here() const;
     Task<Survivors> led_by_node();
-    [[nodiscard]] std::vector<base::GroupId> homes_in_doubt();
+    [[nodiscard]] std::vector<GroupId> homes_in_doubt();
     Task<void> decide(Survivors survivors);
     [[nodiscard]] bool awaits_absent(const directory::MoveHome& move, const Survivors& survivors);
     Task<void> submit(directory::Command command);
 
     Parts parts_;
     // When this node first knew of each deposed home, by its group and epoch.
-    std::map<std::pair<base::GroupId, std::uint64_t>, time::MonoTime> deposed_;
+    std::map<std::pair<GroupId, std::uint64_t>, MonoTime> deposed_;
     // Since when each branch has given no answer, while a failover with loss waited for it.
-    std::map<base::GroupId, time::MonoTime> absent_;
+    std::map<GroupId, MonoTime> absent_;
     world::Counterparts<Failovers> reactors_{parts_.world, *this};
 };
 

@@ -7,11 +7,7 @@
 //
 // A deposed home that returns before it has a successor is sealed, and takes the same way. The
 // directory and the group's log say which step comes next, so the next leader goes on from there.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "control/failover/standbys.h"
 #include "control/failover/succession.h"
 #include "control/reconcile/reconciler.h"
@@ -20,21 +16,19 @@
 
 namespace distkv::control {
 
-using base::GroupId;
 using partition::GroupState;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kNearlyAll = 1s;  // A branch that lags more does not become the home.
-constexpr time::Duration kHandOver = 2s;   // The longest that a handover blocks writes.
-constexpr time::Duration kNextStandbys = 500ms;  // The wait for the receipts of the next standbys.
+constexpr Duration kNearlyAll = 1s;        // A branch that lags more does not become the home.
+constexpr Duration kHandOver = 2s;         // The longest that a handover blocks writes.
+constexpr Duration kNextStandbys = 500ms;  // The wait for the receipts of the next standbys.
 // Any other branch needs no copy if the last parcel reaches it before the news of the move does.
 // Both travel equally far, so this head start need not grow with the distance.
-constexpr time::Duration kOthers = 150ms;
-constexpr time::Duration kLook = 5ms;
-constexpr time::Duration kRecentAnswer = 1s;  // Of the directory.
-constexpr time::Duration kMoveAgainAfter = 10s;
+constexpr Duration kOthers = 150ms;
+constexpr Duration kLook = 5ms;
+constexpr Duration kRecentAnswer = 1s;  // Of the directory.
+constexpr Duration kMoveAgainAfter = 10s;
 
 // A branch whose voters have not all moved to its region yet may die together with the home.
 bool cannot_stand_by(const directory::State& state, const directory::Branch& branch) {
@@ -61,16 +55,15 @@ std::vector<GroupId> next_standbys(const directory::State& state, GroupId home, 
 // Whether a branch that does not reign yet has all that it is to keep. A cut takes back the last
 // writes of its inheritance, and the record notes where that has ended.
 bool has_inheritance(const directory::Branch& branch, const partition::Record& record) {
-    const time::Hlc newest = record.seen.newest();
+    const Hlc newest = record.seen.newest();
     const auto ends_here = [newest](const auto& cut) { return cut.second == newest; };
     return newest >= branch.inherits ||
-           (branch.cut != time::Hlc{} &&
+           (branch.cut != Hlc{} &&
             (newest >= branch.cut || std::ranges::any_of(record.cuts.made, ends_here)));
 }
 
 // If the branch was chosen as the home and has lost writes since, returns up to where it has all.
-std::optional<time::Hlc> whole_until(const directory::Branch& branch,
-                                     const partition::Record& record) {
+std::optional<Hlc> whole_until(const directory::Branch& branch, const partition::Record& record) {
     const GroupState& now = record.state;
     // An old disk may show an earlier reign of the same branch, from before the home moved away and
     // back, or the mode changed. That reign has inherited less than the directory says. It ceases
@@ -85,8 +78,7 @@ std::optional<time::Hlc> whole_until(const directory::Branch& branch,
     const auto& tenures = record.tenures.all;
     const auto since_start =
         std::ranges::upper_bound(tenures, branch.inherits, {}, &partition::Tenures::Start::first);
-    const time::Hlc last =
-        since_start == tenures.end() ? record.seen.newest() : since_start->inherited;
+    const Hlc last = since_start == tenures.end() ? record.seen.newest() : since_start->inherited;
     return last <= branch.inherits ? last : record.reigns.last().inherited;
 }
 
@@ -160,10 +152,10 @@ Task<Result<void>> Reconciler::report_lost_inheritance(GroupId group) {
     }
     // A new leader may lack only what it has not applied yet.
     static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
-    if (const std::optional<time::Hlc> last = kept_until()) {
-        const time::Hlc kept = std::min(*last, agrees_until(client_.state(), group, *last, *last));
+    if (const std::optional<Hlc> last = kept_until()) {
+        const Hlc kept = std::min(*last, agrees_until(client_.state(), group, *last, *last));
         // It may have gone on from an old disk before, and taken writes until a moment ago.
-        const time::Hlc now = time::Hlc::at(clock_.stamping_wall());
+        const Hlc now = Hlc::at(clock_.stamping_wall());
         directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
                                    .homes = {{group, 0}},
                                    .to = client_.state().find(group)->region,
@@ -203,7 +195,7 @@ Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
     if (home.deposed == directory::Deposed::kNo || waits_in_vain) {
         directory::FailOver depose{.cause = directory::FailoverCause::kOldDisk,
                                    .homes = {{group, home.epoch}},
-                                   .at = time::Hlc::at(clock_.stamping_wall())};
+                                   .at = Hlc::at(clock_.stamping_wall())};
         static_cast<void>(CO_TRY(co_await submit(std::move(depose))));
     }
     co_return Result<void>();
@@ -338,7 +330,7 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
 
 // If the target does not catch up in time, the group hands over to itself, and stays the home.
 Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     const auto has_all = [this](GroupId branch) {
         const auto place = place_of_(branch);
         return place && place->taken >= place->committed;
@@ -347,7 +339,7 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
         if (home_state(group, term) == nullptr) {
             co_return Result<void>();
         }
-        const time::Duration waited = world_.mono_now() - began;
+        const Duration waited = world_.mono_now() - began;
         if (waited > kHandOver || client_.state().find(to) == nullptr) {
             to = group;
         }
@@ -367,13 +359,13 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
                               .to = to,
                               .epoch = epoch,
                               .after = CO_TRY(partitions_.writes.promised(group)),
-                              .at = time::Hlc::at(clock_.stamping_wall())};
+                              .at = Hlc::at(clock_.stamping_wall())};
     CHECK(home_state(group, term)->sealed, "a home stops writing before it hands over");
     CHECK(stays || has_all(to) || MUTANT(control_moves_a_home_too_early),
           "a handover loses no write");
     if (!stays) {
         moves.level = {group};
-        moves.inherits = has_all(to) ? store_.find(group)->now().seen.newest() : time::Hlc{};
+        moves.inherits = has_all(to) ? store_.find(group)->now().seen.newest() : Hlc{};
         std::ranges::copy_if(client_.state().followers_of(group), std::back_inserter(moves.level),
                              [&](GroupId branch) { return branch != to && has_all(branch); });
         sort_as_standbys(client_.state(), to, moves.level);
@@ -381,7 +373,7 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
     static_cast<void>(CO_TRY(co_await submit(moves)));
     world_.log().info(stays ? "home_stays" : "home_moved",
                       {{"group", group}, {"to", to}, {"epoch", epoch}});
-    co_return stays ? base::fail(Errc::kRetry, "the home could not move") : Result<void>();
+    co_return stays ? fail(Errc::kRetry, "the home could not move") : Result<void>();
 }
 
 }  // namespace distkv::control

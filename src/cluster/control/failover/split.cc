@@ -10,30 +10,24 @@
 //
 // The directory and the group's log say which step comes next, so the next leader goes on from
 // there. If the twins vanish under the seal, move_home() lifts it.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "control/reconcile/reconciler.h"
 #include "directory/splits/splits.h"
 #include "time/duration_text.h"
 
 namespace distkv::control {
 
-using base::GroupId;
 using directory::SplitTrouble;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kTwinSilenceMax = 10s;
-constexpr time::Duration kLagBeforeSplitMax = 1s;
-constexpr time::Duration kLagBeforeRests = 2s;  // See Writes::rest().
+constexpr Duration kTwinSilenceMax = 10s;
+constexpr Duration kLagBeforeSplitMax = 1s;
+constexpr Duration kLagBeforeRests = 2s;  // See Writes::rest().
 // The longest that a split holds up new transactions, and then all writes.
-constexpr time::Duration kTransactionsEndWithin = 1500ms;
-constexpr time::Duration kSealedForSplit = 2s;
-constexpr time::Duration kLookAtTwins = 2ms;
+constexpr Duration kTransactionsEndWithin = 1500ms;
+constexpr Duration kSealedForSplit = 2s;
+constexpr Duration kLookAtTwins = 2ms;
 
 std::vector<GroupId> branches_and_twins(const directory::State& state, GroupId home) {
     std::vector<GroupId> all = state.others_of(home);
@@ -70,7 +64,7 @@ Task<Result<void>> Reconciler::split(GroupId group, std::uint64_t term) {
             trouble = co_await seal_for_split(group, term);
         }
     }
-    const time::MonoTime sealed_at = world_.mono_now();
+    const MonoTime sealed_at = world_.mono_now();
     std::optional<directory::Split> halves;
     if (trouble == SplitTrouble::kNone) {
         halves = co_await await_whole_log(group, term);
@@ -132,7 +126,7 @@ bool Reconciler::is_ready_to_split(GroupId group) {
 
 // A sealed home could not finish an intent, so the transactions must end first.
 Task<SplitTrouble> Reconciler::seal_for_split(GroupId group, std::uint64_t term) {
-    for (const time::MonoTime due = world_.mono_now() + kTransactionsEndWithin;
+    for (const MonoTime due = world_.mono_now() + kTransactionsEndWithin;
          home_state(group, term) != nullptr && world_.mono_now() < due;
          co_await world_.sleep_for(kLookAtTwins)) {
         if (partitions_.writes.make_way_for_split(group) || MUTANT(control_splits_an_intent)) {
@@ -152,7 +146,7 @@ Task<std::optional<directory::Split>> Reconciler::await_whole_log(GroupId group,
         const auto place = place_of_(follower);
         return place && place->taken >= place->committed;
     };
-    for (const time::MonoTime due = world_.mono_now() + kSealedForSplit;
+    for (const MonoTime due = world_.mono_now() + kSealedForSplit;
          home_state(group, term) != nullptr && world_.mono_now() < due;
          co_await world_.sleep_for(kLookAtTwins)) {
         const directory::State& state = client_.state();
@@ -163,7 +157,7 @@ Task<std::optional<directory::Split>> Reconciler::await_whole_log(GroupId group,
             (!record.transactions.intents().empty() && !MUTANT(control_splits_an_intent))) {
             break;
         }
-        if (const Result<time::Hlc> promised = partitions_.writes.promised(group);
+        if (const Result<Hlc> promised = partitions_.writes.promised(group);
             promised && (std::ranges::all_of(branches_and_twins(state, group), has_all) ||
                          MUTANT(control_splits_too_early))) {
             CHECK(record.state.sealed, "a home stops writing before it splits");

@@ -1,23 +1,19 @@
 #include "control/failover/standbys.h"
 
-#include <algorithm>
 #include <tuple>
 
-#include "base/check.h"
 #include "directory/region_names.h"
 
 namespace distkv::control {
 
-using base::GroupId;
 using directory::Acknowledge;
-using namespace std::chrono_literals;
 
 namespace {
 
 // Limits of lag: for becoming a standby, for being replaced, and for being dropped unreplaced.
-constexpr time::Duration kJoinsBelow = 1s;
-constexpr time::Duration kReplacedAt = 2s;
-constexpr time::Duration kDroppedAt = 5s;
+constexpr Duration kJoinsBelow = 1s;
+constexpr Duration kReplacedAt = 2s;
+constexpr Duration kDroppedAt = 5s;
 
 bool keeps_up(const Candidate& follower) {
     const partition::Progress& progress = follower.progress;
@@ -32,11 +28,11 @@ void sort_as_standbys(const directory::State& state, GroupId home, std::vector<G
     const directory::Branch& home_branch = *state.find(home);
     const directory::RegionId named = state.find(home_branch.keyspace)->protection.standby;
     const auto& regions = state.cluster().regions;
-    std::map<GroupId, std::tuple<bool, time::Duration, directory::RegionId>> ranks;
+    std::map<GroupId, std::tuple<bool, Duration, directory::RegionId>> ranks;
     for (const GroupId branch : branches) {
         const directory::RegionId region = state.find(branch)->region;
         const auto way = directory::light_floor(regions.at(home_branch.region), regions.at(region));
-        ranks[branch] = {region != named, way.value_or(time::Duration::max()), region};
+        ranks[branch] = {region != named, way.value_or(Duration::max()), region};
     }
     std::ranges::sort(branches, {}, [&ranks](GroupId branch) { return ranks.at(branch); });
 }

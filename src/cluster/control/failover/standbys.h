@@ -1,8 +1,6 @@
 // Which branches a home should wait for. Pure.
 #pragma once
 
-#include <vector>
-
 #include "directory/state.h"
 #include "partition/regions/following.h"
 
@@ -10,11 +8,10 @@ namespace distkv::control {
 
 // Sorts branches by how well they would serve as the standby of `home`: the region that the
 // keyspace names comes first, then the nearest.
-void sort_as_standbys(const directory::State& state, base::GroupId home,
-                      std::vector<base::GroupId>& branches);
+void sort_as_standbys(const directory::State& state, GroupId home, std::vector<GroupId>& branches);
 
 struct Candidate {
-    base::GroupId group;
+    GroupId group;
     partition::Progress progress;
     bool is_wanted = false;  // As in directory::Standbys.
     bool is_confirmed = false;
@@ -22,7 +19,7 @@ struct Candidate {
 };
 
 // `followers` must be sorted by sort_as_standbys(). The result is ascending.
-std::vector<base::GroupId> choose_standbys(directory::Acknowledge acknowledge,
-                                           const std::vector<Candidate>& followers);
+std::vector<GroupId> choose_standbys(directory::Acknowledge acknowledge,
+                                     const std::vector<Candidate>& followers);
 
 }  // namespace distkv::control

@@ -5,12 +5,11 @@
 namespace distkv::control {
 namespace {
 
-using namespace std::chrono_literals;
 using enum directory::Acknowledge;
 
 enum class Is : std::uint8_t { kOther, kWanted, kConfirmed };
 
-Candidate lags(std::uint64_t group, Is is, time::Duration lag) {
+Candidate lags(std::uint64_t group, Is is, Duration lag) {
     return {.group = {group},
             .progress = {.taken = 1, .lag = lag, .caught_up = true},
             .is_wanted = is != Is::kOther,
@@ -23,7 +22,7 @@ TEST(Standbys, AreThoseThatKeepUp) {
         const char* what;
         directory::Acknowledge acknowledge;
         std::vector<Candidate> followers;
-        std::vector<base::GroupId> chosen;
+        std::vector<GroupId> chosen;
     } cases[] = {
         {"async has none", kAsync, {lags(2, kConfirmed, 0s)}, {}},
         {"the first", kSemiSync, {lags(3, kOther, 0s), lags(2, kOther, 0s)}, {{3}}},

@@ -1,11 +1,8 @@
 #include "control/failover/succession.h"
 
-#include <algorithm>
 #include <tuple>
 
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/mutant.h"
 #include "control/directory_copy.h"
 #include "control/failover/standbys.h"
 #include "directory/branch.h"
@@ -14,20 +11,18 @@
 
 namespace distkv::control {
 
-using base::GroupId;
 using partition::Survivor;
-using namespace std::chrono_literals;
 
 namespace {
 
 // Far more than two steady clocks drift apart during a permission.
-constexpr time::Duration kDriftMargin = 20ms;
+constexpr Duration kDriftMargin = 20ms;
 
 // Survivors get this long to pass each other what they lack. One that is not level then is copied.
-constexpr time::Duration kLevelFor = 1500ms;
+constexpr Duration kLevelFor = 1500ms;
 
 // Successors that lose writes wait this long for those of the keyspace's other partitions.
-constexpr time::Duration kGatherFor = 4s;
+constexpr Duration kGatherFor = 4s;
 
 bool is_confirmed(const directory::Branch& home, GroupId branch) {
     return std::ranges::binary_search(home.standbys.confirmed, branch) ||
@@ -52,9 +47,9 @@ bool are_enough(const directory::State& state, GroupId home, std::size_t branche
 
 // Returns the latest closed time that the home has told any branch, and that holds for the
 // successor; 0 if none remembers one.
-time::Hlc closed_of(const directory::State& state, const directory::MoveHome& move,
-                    const Survivors& survivors) {
-    time::Hlc closed;
+Hlc closed_of(const directory::State& state, const directory::MoveHome& move,
+              const Survivors& survivors) {
+    Hlc closed;
     const partition::Tip tip = survivors.at(move.to).tip;
     for (const GroupId branch : answered(state, move.group, survivors)) {
         const Survivor& one = survivors.at(branch);
@@ -67,10 +62,10 @@ time::Hlc closed_of(const directory::State& state, const directory::MoveHome& mo
 
 // Below feature level 2 a successor cannot report that it has lost its inheritance. It can only
 // resign, which is of use only if another survivor has those writes.
-time::Hlc inheritance_of(const directory::State& state, const directory::MoveHome& move,
-                         const Survivor& successor) {
+Hlc inheritance_of(const directory::State& state, const directory::MoveHome& move,
+                   const Survivor& successor) {
     const bool can_report = state.cluster().feature_level >= model::kFeatureLevel2;
-    return can_report || !move.level.empty() ? successor.tip.newest : time::Hlc{};
+    return can_report || !move.level.empty() ? successor.tip.newest : Hlc{};
 }
 
 constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
@@ -94,16 +89,15 @@ Result<Survivors> decode_survivors(ByteView bytes) {
     return base::from_bytes<Survivors>(bytes, {}, kSurvivorFields);
 }
 
-time::Hlc agrees_until(const directory::State& state, GroupId home, time::Hlc newest,
-                       time::Hlc closed) {
+Hlc agrees_until(const directory::State& state, GroupId home, Hlc newest, Hlc closed) {
     const directory::Branch& home_branch = *state.find(home);
-    time::Hlc until = time::kHlcMax;
+    Hlc until = time::kHlcMax;
     if (closed > home_branch.after) {
         return until;
     }
     for (const directory::Failover& earlier : state.find(home_branch.keyspace)->failovers) {
-        const time::Hlc kept = std::min(earlier.lossy > 0 ? earlier.kept_until : time::kHlcMax,
-                                        earlier.quorum_kept_until.value_or(time::kHlcMax));
+        const Hlc kept = std::min(earlier.lossy > 0 ? earlier.kept_until : time::kHlcMax,
+                                  earlier.quorum_kept_until.value_or(time::kHlcMax));
         // The home that it replaced has closed no later time; see `after` in successor_of().
         if (kept < newest && closed <= std::max(earlier.finished.ahead_by(time::SkewLimits{}.lease),
                                                 kept.ahead_by(kDirectoryPermission))) {
@@ -138,12 +132,12 @@ bool may_depose(const directory::State& state, GroupId home, const Survivors& su
 }
 
 std::optional<directory::MoveHome> successor_of(const directory::State& state, GroupId home,
-                                                const Survivors& survivors, time::Duration since,
-                                                time::Hlc now, const CanWrite& can_write,
+                                                const Survivors& survivors, Duration since, Hlc now,
+                                                const CanWrite& can_write,
                                                 const BranchesAhead& ahead) {
     const directory::Branch& home_branch = *state.find(home);
     CHECK(home_branch.deposed != directory::Deposed::kNo);
-    CHECK(since >= time::Duration::zero());
+    CHECK(since >= Duration::zero());
     std::vector<GroupId> fenced = answered(state, home, survivors);
     const std::size_t unfenced = std::erase_if(
         fenced, [&](GroupId branch) { return survivors.at(branch).epoch != home_branch.epoch; });
@@ -157,9 +151,9 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     bool has_run_out =
         since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
     bool is_verified = false;
-    time::Hlc closed;
-    time::Duration unheard = kDirectoryPermission;
-    time::Duration permitted = partition::kStandbyPermission;
+    Hlc closed;
+    Duration unheard = kDirectoryPermission;
+    Duration permitted = partition::kStandbyPermission;
     for (const GroupId branch : fenced) {
         const Survivor& one = survivors.at(branch);
         closed = std::max(closed, one.closed);
@@ -207,7 +201,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
 }
 
 // A cut of only some partitions would lose more writes, and still leave gaps. So it is all or none.
-void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
+void cut_together(const directory::State& state, const Survivors& survivors, Duration since,
                   std::vector<directory::MoveHome>& moves) {
     CHECK(!moves.empty());
     const directory::Branch& any = *state.find(moves.front().group);
@@ -228,8 +222,8 @@ void cut_together(const directory::State& state, const Survivors& survivors, tim
         }
         return;
     }
-    time::Hlc stable = time::kHlcMax;
-    time::Hlc firm;
+    Hlc stable = time::kHlcMax;
+    Hlc firm;
     for (const directory::MoveHome& move : moves) {
         const Survivor& successor = survivors.at(move.to);
         stable =
@@ -237,8 +231,8 @@ void cut_together(const directory::State& state, const Survivors& survivors, tim
                       agrees_until(state, move.group, successor.tip.newest, successor.closed)});
         firm = std::max(firm, successor.firm);
     }
-    const time::Hlc cut = failover->is_cut ? failover->kept_until : stable;
-    if (cut == time::Hlc{} || cut < firm || cut > stable) {
+    const Hlc cut = failover->is_cut ? failover->kept_until : stable;
+    if (cut == Hlc{} || cut < firm || cut > stable) {
         return;
     }
     for (directory::MoveHome& move : moves) {

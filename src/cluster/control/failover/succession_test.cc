@@ -9,9 +9,9 @@ TEST(Survivors, GoldenBytes) {
     const partition::Survivor one{.epoch = 3,
                                   .tip = {4, {5}},
                                   .closed = {6},
-                                  .silence = time::Duration(8),
-                                  .permitted = time::Duration(9),
-                                  .unheard = time::Duration(10),
+                                  .silence = Duration(8),
+                                  .permitted = Duration(9),
+                                  .unheard = Duration(10),
                                   .firm = {7},
                                   .closed_by_home = true};
     const Survivors survivors{{{2}, one}};

@@ -1,15 +1,10 @@
 #include "control/probes/address_book.h"
 
-#include <algorithm>
-#include <set>
-
-#include "base/check.h"
-
 namespace distkv::control {
 
 using world::Address;
 
-std::optional<Address> AddressBook::address_of(base::GroupId group, raft::ReplicaId replica) const {
+std::optional<Address> AddressBook::address_of(GroupId group, raft::ReplicaId replica) const {
     const directory::State& state = copy_.state();
     if (group.value == directory::kDirectoryGroup.value) {
         if (const auto hint = found_.find(replica); hint != found_.end()) {
@@ -41,7 +36,7 @@ std::optional<Address> AddressBook::address_of(base::GroupId group, raft::Replic
                : std::optional(Address{found->second.node, found->second.reactor});
 }
 
-bool AddressBook::is_removed(base::NodeId node) const {
+bool AddressBook::is_removed(NodeId node) const {
     const directory::Member* member = copy_.state().find(node);
     return member != nullptr && member->is_removed();
 }
@@ -56,7 +51,7 @@ std::vector<Seat> AddressBook::seats() const {
     return seats;
 }
 
-std::vector<Seat> AddressBook::urgent_seats(const std::vector<base::NodeId>& voters) const {
+std::vector<Seat> AddressBook::urgent_seats(const std::vector<NodeId>& voters) const {
     std::vector<Seat> seats;
     for (const auto& [node, known] : known_) {
         const directory::Member* const member = copy_.state().find(node);
@@ -69,8 +64,8 @@ std::vector<Seat> AddressBook::urgent_seats(const std::vector<base::NodeId>& vot
     return seats;
 }
 
-std::vector<base::NodeId> AddressBook::others() const {
-    std::set<base::NodeId> nodes;
+std::vector<NodeId> AddressBook::others() const {
+    std::set<NodeId> nodes;
     for (const auto& [node, known] : known_) {
         if (!is_removed(node)) {
             nodes.insert(node);
@@ -130,7 +125,7 @@ void AddressBook::learn_members() {
         // An endpoint saved before this start may be newer or older than the one in the copy. Both
         // are tried in turn, until there is news of the node.
         if (const auto noted = known_.find(node);
-            noted != known_.end() && noted->second.said == time::Hlc{}) {
+            noted != known_.end() && noted->second.said == Hlc{}) {
             noted->second.said = member.said;
             if (noted->second.endpoint != member.info.endpoints.peer) {
                 noted->second.otherwise = member.info.endpoints.peer;
@@ -153,7 +148,7 @@ void AddressBook::try_otherwise() {
     }
 }
 
-void AddressBook::introduce(base::NodeId node, const std::string& endpoint) {
+void AddressBook::introduce(NodeId node, const std::string& endpoint) {
     CHECK(!endpoint.empty());
     if (node == world_.node()) {
         return;

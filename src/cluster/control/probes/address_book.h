@@ -6,11 +6,6 @@
 // A node's latest statement about itself wins, whichever node passes it on.
 #pragma once
 
-#include <array>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "control/directory_copy.h"
 #include "control/question.h"
 #include "world/network.h"
@@ -19,10 +14,10 @@ namespace distkv::control {
 
 class AddressBook {
 public:
-    AddressBook(world::World& world, const DirectoryCopy& copy) : world_(world), copy_(copy) {}
+    AddressBook(World& world, const DirectoryCopy& copy) : world_(world), copy_(copy) {}
 
     // Returns nullopt if the replica is not known (yet).
-    [[nodiscard]] std::optional<world::Address> address_of(base::GroupId group,
+    [[nodiscard]] std::optional<world::Address> address_of(GroupId group,
                                                            raft::ReplicaId replica) const;
 
     // Returns the seats of all known nodes that are not removed, including this one.
@@ -30,10 +25,10 @@ public:
 
     // Returns only the seats that a node with an old copy needs to catch up, those of the
     // directory's voters, and those that the directory does not have.
-    [[nodiscard]] std::vector<Seat> urgent_seats(const std::vector<base::NodeId>& voters) const;
+    [[nodiscard]] std::vector<Seat> urgent_seats(const std::vector<NodeId>& voters) const;
 
     // Returns all other known nodes that are not removed, ascending.
-    [[nodiscard]] std::vector<base::NodeId> others() const;
+    [[nodiscard]] std::vector<NodeId> others() const;
 
     // Takes seats from another node, or those that this one saved before a restart.
     void learn(const std::vector<Seat>& seats);
@@ -49,23 +44,23 @@ private:
     struct Known {
         raft::ReplicaId replica;  // Its replica of the directory's group.
         std::string endpoint;
-        time::Hlc said;
+        Hlc said;
         std::string otherwise;  // An alternative endpoint: see learn_from_copy().
     };
 
     void learn(const Seat& seat);
     void learn_members();
     void try_otherwise();
-    [[nodiscard]] bool is_removed(base::NodeId node) const;
-    void introduce(base::NodeId node, const std::string& endpoint);
+    [[nodiscard]] bool is_removed(NodeId node) const;
+    void introduce(NodeId node, const std::string& endpoint);
 
-    world::World& world_;
+    World& world_;
     const DirectoryCopy& copy_;
-    std::map<base::NodeId, Known> known_;
+    std::map<NodeId, Known> known_;
     std::uint64_t revision_ = 1;
     std::uint64_t looks_ = 0;
     std::array<std::uint64_t, 3> learnt_at_{};  // The copy's life and revision, and revision_.
-    mutable std::map<raft::ReplicaId, base::NodeId> found_;  // Hints for the directory's group.
+    mutable std::map<raft::ReplicaId, NodeId> found_;  // Hints for the directory's group.
 };
 
 }  // namespace distkv::control

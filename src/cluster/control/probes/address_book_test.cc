@@ -8,8 +8,6 @@
 namespace distkv::control {
 namespace {
 
-using world::World;
-
 directory::MemberInfo at(const std::string& peer) {
     return {.endpoints = {.peer = peer, .resp = {}, .http = {}}, .software = "1"};
 }
@@ -94,7 +92,7 @@ TEST(AddressBook, WhoWasRemovedIsForgotten) {
         book.learn_from_copy();
         book.learn({{{2}, {}, "two:1", {99}}});
         EXPECT_EQ(endpoint_of(book, 2), "");
-        EXPECT_EQ(book.others(), std::vector<base::NodeId>{});
+        EXPECT_EQ(book.others(), std::vector<NodeId>{});
     });
 }
 

@@ -1,25 +1,18 @@
 #include "control/probes/address_gossip.h"
 
-#include <algorithm>
 #include <iterator>
-#include <utility>
-
-#include "base/check.h"
 
 namespace distkv::control {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLookEvery = 500ms;
-constexpr time::Duration kTellEvery = 5s;
-constexpr time::Duration kGossipTimeout = 1s;
+constexpr Duration kLookEvery = 500ms;
+constexpr Duration kTellEvery = 5s;
+constexpr Duration kGossipTimeout = 1s;
 
 }  // namespace
 
-AddressGossip::AddressGossip(world::World& world, peer::Calls& calls, AddressBook& addresses,
+AddressGossip::AddressGossip(World& world, peer::Calls& calls, AddressBook& addresses,
                              const std::optional<Panel>& panel,
                              std::function<std::vector<NodeId>()> hears)
     : world_(world),

@@ -1,13 +1,9 @@
 // Finds stamps that a wrong clock has left ahead of the time, so that they do not spread
 // (decision 61).
-#include <algorithm>
 
 #include "control/probes/probes.h"
 
 namespace distkv::control {
-
-using base::GroupId;
-using base::NodeId;
 
 // A branch that follows has only the stamps of its home, which reports them.
 StampsAhead Probes::find_ahead() const {
@@ -15,15 +11,15 @@ StampsAhead Probes::find_ahead() const {
     if (clock.asks() || clock.lags()) {
         return {};
     }
-    const time::Hlc limit = time::Hlc::at(clock.stamping_wall()).ahead_by(clock::kAheadFrom);
-    StampsAhead found{.of_clock = clock.last() > limit ? clock.last() : time::Hlc{}};
+    const Hlc limit = Hlc::at(clock.stamping_wall()).ahead_by(clock::kAheadFrom);
+    StampsAhead found{.of_clock = clock.last() > limit ? clock.last() : Hlc{}};
     for (const auto& [group, rate] : led_here_) {
         const auto here = partitions_.replicas.here(group);
         if (!here || !here->machine.now().state.is_home()) {
             continue;
         }
         const partition::Record& record = here->machine.now();
-        const time::Hlc reached =
+        const Hlc reached =
             std::max({record.seen.newest(), record.state.after, here->group.core.stamp_floor(),
                       here->group.core.ceiling(), partitions_.replicas.ahead_until(group)});
         if (reached > limit) {
@@ -67,7 +63,7 @@ bool Probes::is_fit_to_lead(const directory::State& state, NodeId node) const {
 bool Probes::has_other_leader(const directory::State& state, GroupId group) const {
     const auto is_fit = [&](const auto& at) {
         const NodeId node = at.second.node;
-        const bool may_be_up = is_up(node) || silence_of(node) == time::Duration::zero();
+        const bool may_be_up = is_up(node) || silence_of(node) == Duration::zero();
         return node != here() && at.second.votes() && at.second.is_wanted() && may_be_up &&
                is_fit_to_lead(state, node);
     };

@@ -2,7 +2,7 @@
 // leaders, and come back afterwards. Each probe carries the node's conditions.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::control {
 

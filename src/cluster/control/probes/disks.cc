@@ -1,13 +1,9 @@
 // What the conditions of the nodes' disks mean for their groups.
-#include <algorithm>
 
 #include "control/probes/probes.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
-
-using base::GroupId;
-using base::NodeId;
 
 void Probes::note_room(NodeId node, Conditions conditions) {
     if (conditions.has(Condition::kDiskLow)) {

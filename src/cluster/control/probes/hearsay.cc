@@ -1,15 +1,10 @@
 #include "control/probes/hearsay.h"
 
-#include <algorithm>
 #include <ranges>
-#include <utility>
 
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::control {
-
-using base::NodeId;
 
 namespace {
 
@@ -91,8 +86,8 @@ HearsayCursor Hearsay::cursor_for(NodeId voter) const {
     return found == words_.end() ? HearsayCursor{} : found->second.all.until;
 }
 
-std::set<NodeId> Hearsay::take(NodeId voter, HearsayCursor asked, Sightings answer,
-                               time::MonoTime now, time::MonoTime stale) {
+std::set<NodeId> Hearsay::take(NodeId voter, HearsayCursor asked, Sightings answer, MonoTime now,
+                               MonoTime stale) {
     if (asked != cursor_for(voter)) {
         return {};  // The changes are to a word that has been dropped since.
     }
@@ -139,7 +134,7 @@ const Sighting* Hearsay::find(NodeId node) const {
     return best;
 }
 
-bool Hearsay::has_news_since(time::MonoTime at) const {
+bool Hearsay::has_news_since(MonoTime at) const {
     return std::ranges::any_of(words_, [at](const auto& word) { return word.second.at >= at; });
 }
 

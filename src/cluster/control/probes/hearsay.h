@@ -10,12 +10,6 @@
 //             the list in hearsay.cc
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <set>
-#include <vector>
-
 #include "control/probes/news.h"
 
 namespace distkv::control {
@@ -26,7 +20,7 @@ struct Sighting {
     bool answers = false;
     bool clock_is_off = false;
     bool lacks_clock_bound = false;
-    std::set<base::GroupId> leads = {};
+    std::set<GroupId> leads = {};
     Conditions conditions = {};
     StampsAhead ahead = {};
     std::optional<DiskUse> disk = {};
@@ -43,7 +37,7 @@ struct HearsayCursor {
 
 struct Sightings {
     HearsayCursor until;
-    std::map<base::NodeId, Sighting> changed;
+    std::map<NodeId, Sighting> changed;
 
     bool operator==(const Sightings&) const = default;
 };
@@ -53,7 +47,7 @@ Result<HearsayCursor> decode_hearsay_cursor(ByteView bytes);
 Bytes encode(const Sightings& sightings);
 Result<Sightings> decode_sightings(ByteView bytes);
 
-using IsGone = std::function<bool(base::NodeId)>;
+using IsGone = std::function<bool(NodeId)>;
 
 // A voter's side.
 class SightingLog {
@@ -61,7 +55,7 @@ public:
     explicit SightingLog(std::uint64_t incarnation) : last_{.incarnation = incarnation} {}
 
     // The sizes of a disk count as changed only once they differ by a few percent.
-    void note(base::NodeId node, Sighting sighting);
+    void note(NodeId node, Sighting sighting);
     void forget(const IsGone& is_gone);
     // Returns everything if the cursor is of another incarnation.
     [[nodiscard]] Sightings after(HearsayCursor cursor) const;
@@ -73,32 +67,32 @@ private:
     };
 
     HearsayCursor last_;
-    std::map<base::NodeId, Noted> noted_;
+    std::map<NodeId, Noted> noted_;
 };
 
 // The side of the other nodes. Silence of the voters says nothing about anybody else, so their last
 // word holds until one of them speaks again.
 class Hearsay {
 public:
-    [[nodiscard]] HearsayCursor cursor_for(base::NodeId voter) const;
+    [[nodiscard]] HearsayCursor cursor_for(NodeId voter) const;
 
     // Takes the answer to a question with that cursor. Drops the word of voters that have been
     // silent since `stale`. Returns the nodes of which find() may now say something else.
-    std::set<base::NodeId> take(base::NodeId voter, HearsayCursor asked, Sightings answer,
-                                time::MonoTime now, time::MonoTime stale);
+    std::set<NodeId> take(NodeId voter, HearsayCursor asked, Sightings answer, MonoTime now,
+                          MonoTime stale);
     void forget(const IsGone& is_gone);
 
     // A voter that hears the node counts before one that does not. Null: none has spoken of it.
-    [[nodiscard]] const Sighting* find(base::NodeId node) const;
-    [[nodiscard]] bool has_news_since(time::MonoTime at) const;
+    [[nodiscard]] const Sighting* find(NodeId node) const;
+    [[nodiscard]] bool has_news_since(MonoTime at) const;
 
 private:
     struct Word {
         Sightings all;
-        time::MonoTime at{};
+        MonoTime at{};
     };
 
-    std::map<base::NodeId, Word> words_;  // By voter.
+    std::map<NodeId, Word> words_;  // By voter.
 };
 
 }  // namespace distkv::control

@@ -1,11 +1,6 @@
 // Any bytes decode as a voter's sightings or are refused, without a crash. They begin as a cursor.
 #include "control/probes/hearsay.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);

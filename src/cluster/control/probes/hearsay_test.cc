@@ -6,16 +6,12 @@
 namespace distkv::control {
 namespace {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 constexpr NodeId kSeen{9};
 const Sighting kSeenUp{.is_heard = true, .answers = true, .leads = {{4}}};
 
-std::set<NodeId> ask(Hearsay& hearsay, NodeId voter, const SightingLog& log, time::Duration at) {
+std::set<NodeId> ask(Hearsay& hearsay, NodeId voter, const SightingLog& log, Duration at) {
     const HearsayCursor cursor = hearsay.cursor_for(voter);
-    return hearsay.take(voter, cursor, log.after(cursor), time::MonoTime(at),
-                        time::MonoTime(at - 4s));
+    return hearsay.take(voter, cursor, log.after(cursor), MonoTime(at), MonoTime(at - 4s));
 }
 
 TEST(Hearsay, GoldenBytes) {
@@ -63,8 +59,7 @@ TEST(Hearsay, AVoterThatHearsANodeCountsUntilItIsSilentAndAnotherIsNot) {
     EXPECT_EQ(ask(hearsay, {1}, deaf, 15s), std::set{kSeen});
     EXPECT_FALSE(hearsay.find(kSeen)->is_heard);
 
-    hearsay.take({2}, under_way, hearing.after(under_way), time::MonoTime(15s),
-                 time::MonoTime(11s));
+    hearsay.take({2}, under_way, hearing.after(under_way), MonoTime(15s), MonoTime(11s));
     ask(hearsay, {2}, hearing, 16s);
     EXPECT_EQ(*hearsay.find(kSeen), kSeenUp) << "a late answer without changes hid the whole word";
 }

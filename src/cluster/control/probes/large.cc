@@ -1,19 +1,14 @@
 // Whom a node of a large cluster probes, and what it believes of the others (decision 74).
-#include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "control/probes/probes.h"
 
 namespace distkv::control {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kHearsayTimeout = 1s;
-constexpr time::Duration kPulsedFor = 10s;  // After a call was overdue, and while it stays silent.
+constexpr Duration kHearsayTimeout = 1s;
+constexpr Duration kPulsedFor = 10s;  // After a call was overdue, and while it stays silent.
 
 bool has_left(const directory::State& state, NodeId node) {
     const directory::Member* const member = state.find(node);
@@ -91,8 +86,8 @@ void Probes::take_second_hand(NodeId node) {
         said != nullptr ? said->answers : !answered_.contains(node) || silence_of(node) < kHeardFor;
     const bool is_vouched =
         said != nullptr ? said->is_heard : heard_ago(node).value_or(0s) < kUpFor;
-    time::MonoTime& answered = answered_.try_emplace(node, time::MonoTime::max()).first->second;
-    answered = answers ? time::MonoTime::max() : std::min(answered, now() - kHeardFor);
+    MonoTime& answered = answered_.try_emplace(node, MonoTime::max()).first->second;
+    answered = answers ? MonoTime::max() : std::min(answered, now() - kHeardFor);
     clocks_.forget(node);
     round_trips_.erase(node);
     Heard& heard = heard_[node];
@@ -106,7 +101,7 @@ void Probes::take_second_hand(NodeId node) {
     if (!std::ranges::equal(std::views::keys(heard.leads), said->leads)) {
         heard.at = is_vouched ? now() : heard.at;
         heard.leads.clear();
-        for (const base::GroupId group : said->leads) {
+        for (const GroupId group : said->leads) {
             heard.leads.emplace(group, 0);
         }
     }
@@ -243,7 +238,7 @@ void Probes::serve_hearsay() {
     calls_.serve(peer::Service::kHearsay,
                  [this](peer::Call&, Bytes question) -> Task<Result<Bytes>> {
                      if (!panel_ || !panel_->is_of_a_voter) {
-                         co_return base::fail(Errc::kRetry, "this node does not probe all others");
+                         co_return fail(Errc::kRetry, "this node does not probe all others");
                      }
                      co_return encode(sightings_.after(CO_TRY(decode_hearsay_cursor(question))));
                  });

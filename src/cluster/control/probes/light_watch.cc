@@ -6,12 +6,10 @@
 
 namespace distkv::control {
 
-using base::NodeId;
-
 namespace {
 
 // The most by which two clocks that count as right can differ.
-constexpr time::Duration kApart = time::SkewLimits{}.lease;
+constexpr Duration kApart = time::SkewLimits{}.lease;
 
 std::string whose(const std::set<NodeId>& off, NodeId here, NodeId there) {
     return off.contains(there)  ? "the clock of node " + to_string(there) + " is off"
@@ -21,7 +19,7 @@ std::string whose(const std::set<NodeId>& off, NodeId here, NodeId there) {
 
 }  // namespace
 
-time::Duration light_floor(const directory::State& directory, NodeId one, NodeId other) {
+Duration light_floor(const directory::State& directory, NodeId one, NodeId other) {
     const directory::Member* const here = directory.find(one);
     const directory::Member* const there = directory.find(other);
     if (here == nullptr || there == nullptr || here->region == there->region) {
@@ -29,12 +27,12 @@ time::Duration light_floor(const directory::State& directory, NodeId one, NodeId
     }
     const auto& regions = directory.cluster().regions;
     return directory::light_floor(regions.at(here->region), regions.at(there->region))
-        .value_or(time::Duration());
+        .value_or(Duration());
 }
 
 void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
     refused_.erase(answer.from);
-    if (answer.light_floor <= time::Duration::zero()) {
+    if (answer.light_floor <= Duration::zero()) {
         return;
     }
     if (answer.round_trip < 2 * answer.light_floor) {
@@ -70,10 +68,10 @@ Result<void> LightWatch::admit_write(NodeId from) {
         return {};
     }
     ++refusals_;
-    return base::fail(Errc::kRetry,
-                      "messages of node " + to_string(from) +
-                          " come faster than light, and clock.refuse_faster_than_light refuses "
-                          "its writes; repair its clock, or use another node");
+    return fail(Errc::kRetry,
+                "messages of node " + to_string(from) +
+                    " come faster than light, and clock.refuse_faster_than_light refuses "
+                    "its writes; repair its clock, or use another node");
 }
 
 }  // namespace distkv::control

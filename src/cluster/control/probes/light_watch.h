@@ -7,9 +7,6 @@
 // replication or probes: data must stay protected, and the repaired clock must be seen.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "directory/state.h"
 #include "geo/light.h"
 #include "world/world.h"
@@ -18,44 +15,44 @@ namespace distkv::control {
 
 // Returns how long light in fibre takes from one node to the other; zero if that is not known, or
 // if both are in one region.
-time::Duration light_floor(const directory::State& directory, base::NodeId one, base::NodeId other);
+Duration light_floor(const directory::State& directory, NodeId one, NodeId other);
 
 class LightWatch {
 public:
-    explicit LightWatch(world::World& world) : world_(world) {}
+    explicit LightWatch(World& world) : world_(world) {}
 
     struct Answer {
-        base::NodeId from;
-        time::WallTime sent;         // By their wall clock; may be a little early.
-        time::Duration round_trip;   // Since the question left, by our oscillator.
-        time::Duration light_floor;  // Zero: nothing is checked.
+        NodeId from;
+        WallTime sent;         // By their wall clock; may be a little early.
+        Duration round_trip;   // Since the question left, by our oscillator.
+        Duration light_floor;  // Zero: nothing is checked.
     };
     // Checks an answer that just arrived. `off`: nodes with wrong clocks. Logs each problem once.
-    void take(const Answer& answer, const std::set<base::NodeId>& off);
+    void take(const Answer& answer, const std::set<NodeId>& off);
 
-    [[nodiscard]] const std::map<base::NodeId, geo::LightCounts>& counts() const {
+    [[nodiscard]] const std::map<NodeId, geo::LightCounts>& counts() const {
         return monitor_.counts();
     }
     // Returns the nodes that are nearer than their region allows.
-    [[nodiscard]] const std::set<base::NodeId>& misplaced() const { return misplaced_; }
+    [[nodiscard]] const std::set<NodeId>& misplaced() const { return misplaced_; }
 
     void set_refuses(bool refuses) { refuses_ = refuses; }
     // Returns the nodes whose writes the policy refuses now.
-    [[nodiscard]] const std::set<base::NodeId>& refused() const { return refused_; }
-    void set_refused(std::set<base::NodeId> nodes) { refused_ = std::move(nodes); }
+    [[nodiscard]] const std::set<NodeId>& refused() const { return refused_; }
+    void set_refused(std::set<NodeId> nodes) { refused_ = std::move(nodes); }
     // Fails with kRetry for such a node, and counts that.
-    Result<void> admit_write(base::NodeId from);
+    Result<void> admit_write(NodeId from);
     [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
     // Ends the refusal of a node that is gone.
-    void forget(base::NodeId node) { refused_.erase(node); }
+    void forget(NodeId node) { refused_.erase(node); }
 
 private:
-    world::World& world_;
+    World& world_;
     geo::LightMonitor monitor_{geo::LightPolicy::kReject};  // kReject's error says why.
-    std::set<base::NodeId> misplaced_;
-    std::set<base::NodeId> too_early_;  // Nodes whose last answer certainly came too early.
+    std::set<NodeId> misplaced_;
+    std::set<NodeId> too_early_;  // Nodes whose last answer certainly came too early.
     bool refuses_ = false;
-    std::set<base::NodeId> refused_;
+    std::set<NodeId> refused_;
     std::uint64_t refusals_ = 0;
 };
 

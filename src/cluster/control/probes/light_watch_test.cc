@@ -8,23 +8,19 @@
 namespace distkv::control {
 namespace {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 constexpr NodeId kTokyo{2};
-constexpr time::Duration kFloor = 50ms;
+constexpr Duration kFloor = 50ms;
 
 // Makes an answer that took half the round trip, from a wall clock that is `ahead` of ours.
-LightWatch::Answer answer(world::World& world, time::Duration ahead,
-                          time::Duration round_trip = 140ms) {
+LightWatch::Answer answer(World& world, Duration ahead, Duration round_trip = 140ms) {
     return {.from = kTokyo,
             .sent = world.wall_now() - round_trip / 2 + ahead,
             .round_trip = round_trip,
             .light_floor = kFloor};
 }
 
-void with_watch(const std::function<void(world::World&, LightWatch&)>& story) {
-    EXPECT_TRUE(sim::run_on_one_node([&](world::World& world) -> Task<void> {
+void with_watch(const std::function<void(World&, LightWatch&)>& story) {
+    EXPECT_TRUE(sim::run_on_one_node([&](World& world) -> Task<void> {
         LightWatch watch(world);
         story(world, watch);
         co_return;
@@ -32,7 +28,7 @@ void with_watch(const std::function<void(world::World&, LightWatch&)>& story) {
 }
 
 TEST(LightWatch, CountsWhatOnlyAWrongClockExplains) {
-    with_watch([](world::World& world, LightWatch& watch) {
+    with_watch([](World& world, LightWatch& watch) {
         watch.take(answer(world, 0ms), {});
         watch.take(answer(world, -1h), {});  // This one seems late. The other node will notice.
         EXPECT_EQ(watch.counts().at(kTokyo).early, 0);
@@ -47,7 +43,7 @@ TEST(LightWatch, CountsWhatOnlyAWrongClockExplains) {
 }
 
 TEST(LightWatch, ClocksAreNotBlamedForAPlaceOnTheMap) {
-    with_watch([](world::World& world, LightWatch& watch) {
+    with_watch([](World& world, LightWatch& watch) {
         watch.take(answer(world, 2s, 99ms), {});
         EXPECT_EQ(watch.misplaced(), std::set{kTokyo});
         EXPECT_TRUE(watch.counts().empty());

@@ -1,8 +1,5 @@
 #include "control/probes/news.h"
 
-#include <algorithm>
-#include <functional>
-
 #include "base/fields.h"
 
 namespace distkv::control {

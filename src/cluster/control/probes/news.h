@@ -10,9 +10,6 @@
 //     in version 2: varint count, then of each node that it misses, ascending: varint
 #pragma once
 
-#include <set>
-#include <vector>
-
 #include "control/question.h"
 
 namespace distkv::control {
@@ -27,10 +24,10 @@ struct DiskUse {
 
 struct News {
     DiskUse disk;
-    std::vector<base::NodeId> hears;
+    std::vector<NodeId> hears;
     std::vector<Seat> seats;
     bool lacks_clock_bound = false;
-    std::set<base::NodeId> misses = {};  // In a large cluster: on its panel, and not heard.
+    std::set<NodeId> misses = {};  // In a large cluster: on its panel, and not heard.
 
     bool operator==(const News&) const = default;
 };

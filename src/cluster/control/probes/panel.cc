@@ -1,11 +1,6 @@
 #include "control/probes/panel.h"
 
-#include <algorithm>
-#include <set>
-
 namespace distkv::control {
-
-using base::NodeId;
 
 namespace {
 
@@ -53,7 +48,7 @@ std::optional<Panel> panel_of(const directory::State& state, const raft::Members
     const std::vector<NodeId>& first = panel.is_of_a_voter ? all : panel.voters;
     std::set<NodeId> members(first.begin(), first.end());
     add_ring(region, node, members);
-    for (const base::GroupId shared : state.branches_on(node)) {
+    for (const GroupId shared : state.branches_on(node)) {
         for (const auto& [id, replica] : state.find(shared)->replicas) {
             if (std::ranges::binary_search(all, replica.node)) {
                 members.insert(replica.node);

@@ -9,28 +9,24 @@
 // never from who answers. Otherwise two wrong clocks that hear only each other would be a majority.
 #pragma once
 
-#include <optional>
-#include <vector>
-
 #include "control/probes/address_book.h"
 #include "directory/state.h"
 
 namespace distkv::control {
 
 struct Panel {
-    std::vector<base::NodeId> members;  // Ascending, without the node itself.
-    std::vector<base::NodeId> voters;   // Likewise.
+    std::vector<NodeId> members;  // Ascending, without the node itself.
+    std::vector<NodeId> voters;   // Likewise.
     bool is_of_a_voter = false;
 };
 
 // `group` is the directory's own membership: voters count from when they are wanted until they
 // have left. Returns nullopt in a small cluster, where every node probes all others.
 std::optional<Panel> panel_of(const directory::State& state, const raft::Membership& group,
-                              base::NodeId node);
+                              NodeId node);
 
 // Returns the panel's members, or all other nodes if there is no panel. A node that joins a large
 // cluster knows all addresses before it has the directory, and makes do with a sample until then.
-std::vector<base::NodeId> nodes_to_watch(const std::optional<Panel>& panel,
-                                         const AddressBook& addresses);
+std::vector<NodeId> nodes_to_watch(const std::optional<Panel>& panel, const AddressBook& addresses);
 
 }  // namespace distkv::control

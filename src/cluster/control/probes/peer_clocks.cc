@@ -1,26 +1,19 @@
 #include "control/probes/peer_clocks.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "directory/contents.h"
 #include "time/duration_text.h"
 #include "time/skew_guard.h"
 
 namespace distkv::control {
 
-using base::NodeId;
-
 namespace {
 
 // A clock this close to true time is right. So two right clocks stay within the lease limit.
-constexpr time::Duration kGood = time::SkewLimits{}.lease / 2;
+constexpr Duration kGood = time::SkewLimits{}.lease / 2;
 
-constexpr time::Duration kRefusal = time::SkewLimits{}.refusal;
+constexpr Duration kRefusal = time::SkewLimits{}.refusal;
 
-constexpr time::Duration kNoFloor{};  // The distance between nodes is not known here.
+constexpr Duration kNoFloor{};  // The distance between nodes is not known here.
 
 }  // namespace
 
@@ -32,7 +25,7 @@ ClockFacts facts_of(clock::DurableClock& clock) {
             .standing = clock.lags() ? time::Standing::kAsks : clock.standing()};
 }
 
-bool settles_the_time(base::GroupId group, const raft::Membership& members, raft::ReplicaId own,
+bool settles_the_time(GroupId group, const raft::Membership& members, raft::ReplicaId own,
                       const std::function<bool(raft::ReplicaId)>& is_heard) {
     if (members.is_quorum([&](raft::ReplicaId id) { return id == own; })) {
         return group == directory::kDirectoryGroup;
@@ -41,7 +34,7 @@ bool settles_the_time(base::GroupId group, const raft::Membership& members, raft
            members.is_quorum([&](raft::ReplicaId id) { return id == own || is_heard(id); });
 }
 
-void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts) {
+void PeerClocks::take(NodeId node, MonoTime sent, const ClockFacts& facts) {
     CHECK(node != world_.node(), "a clock does not confirm itself");
     Known& known = known_[node];
     if (facts.incarnation != known.incarnation) {
@@ -52,7 +45,7 @@ void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts)
         }
         known = Known{.incarnation = facts.incarnation, .bounds = time::OffsetBounds()};
     }
-    const time::MonoTime now = clock_.read_clocks().mono;
+    const MonoTime now = clock_.read_clocks().mono;
     known.bounds.heard(facts.reading, now, kNoFloor);
     known.bounds.echoed(sent, facts.reading, now, kNoFloor);
     known.heard_at = now;
@@ -65,18 +58,18 @@ std::optional<time::OffsetInterval> PeerClocks::offset_of(NodeId node) const {
     return found == known_.end() ? std::nullopt : found->second.bounds.at(clock_.read_clocks());
 }
 
-std::optional<time::Duration> PeerClocks::own_error() const {
+std::optional<Duration> PeerClocks::own_error() const {
     if (!off_.contains(world_.node())) {
         return std::nullopt;
     }
     return std::chrono::round<std::chrono::milliseconds>(-facts_of(clock_).goes_by);
 }
 
-time::Hlc PeerClocks::latest_from(NodeId node) const {
+Hlc PeerClocks::latest_from(NodeId node) const {
     if (!off_.contains(node) || MUTANT(skew_guard_off)) {
         return time::kHlcMax;
     }
-    return time::Hlc::at(clock_.stamping_wall()).ahead_by(kRefusal);
+    return Hlc::at(clock_.stamping_wall()).ahead_by(kRefusal);
 }
 
 void PeerClocks::judge(const ClockRound& round) {
@@ -129,8 +122,8 @@ void PeerClocks::follow(const Verdict& verdict) {
         return;
     }
     const time::ClockReading now = clock_.read_clocks();
-    const time::Duration jumped = (now.wall - first.reading.wall) - (now.mono - first.reading.mono);
-    if (first.goes_by == time::Duration{} && std::chrono::abs(jumped) < kGood) {
+    const Duration jumped = (now.wall - first.reading.wall) - (now.mono - first.reading.mono);
+    if (first.goes_by == Duration{} && std::chrono::abs(jumped) < kGood) {
         clock_.go_by_wall(first.standing);
     } else {
         clock_.use_cluster_time(first.standing, jumped - first.goes_by);

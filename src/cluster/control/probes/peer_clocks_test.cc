@@ -10,17 +10,13 @@
 namespace distkv::control {
 namespace {
 
-using base::NodeId;
-using world::World;
-using namespace std::chrono_literals;
-
-constexpr time::Duration kWay = 1ms;
+constexpr Duration kWay = 1ms;
 
 // Plays a probe and its answer, from a node whose wall clock is `ahead` of ours.
 Task<void> probe(World& world, clock::DurableClock& clock, PeerClocks& clocks, NodeId node,
-                 time::Duration ahead, std::uint64_t incarnation = 1,
+                 Duration ahead, std::uint64_t incarnation = 1,
                  time::Standing standing = time::Standing::kAgreed) {
-    const time::MonoTime sent = clock.read_clocks().mono;
+    const MonoTime sent = clock.read_clocks().mono;
     co_await world.sleep_for(kWay);
     ClockFacts facts{
         .incarnation = incarnation, .reading = clock.read_clocks(), .standing = standing};
@@ -60,7 +56,7 @@ TEST(PeerClocks, TheOneThatIsOffIsNamed) {
 TEST(PeerClocks, ARestartIsNoticedAndALateAnswerIsNot) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
         co_await probe(world, clock, clocks, {2}, 40s, 9);
-        const time::MonoTime early = clock.read_clocks().mono;
+        const MonoTime early = clock.read_clocks().mono;
         ClockFacts late{.incarnation = 9, .reading = clock.read_clocks()};
         late.reading.wall += 40s;
         co_await probe(world, clock, clocks, {2}, 0s, 1);
@@ -71,7 +67,7 @@ TEST(PeerClocks, ARestartIsNoticedAndALateAnswerIsNot) {
 }
 
 // Returns how far the stamping time is from the simulated wall clock, which is correct.
-time::Duration error_of(World& world, clock::DurableClock& clock) {
+Duration error_of(World& world, clock::DurableClock& clock) {
     return std::chrono::abs(clock.stamping_wall() - world.wall_now());
 }
 
@@ -116,7 +112,7 @@ TEST(PeerClocks, NothingIsStampedBeforeTheClockHasBeenCompared) {
 TEST(PeerClocks, ARestartBeginsAnewAndWhatCameBeforeItIsForgotten) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
         co_await probe(world, clock, clocks, {2}, 10s, 2);
-        const time::MonoTime sent = clock.read_clocks().mono;
+        const MonoTime sent = clock.read_clocks().mono;
         ClockFacts late{.incarnation = 2, .reading = clock.read_clocks()};
         late.reading.wall += 10s;
         co_await probe(world, clock, clocks, {2}, 0s, 1);  // Incarnations have no order.
@@ -129,7 +125,7 @@ TEST(PeerClocks, ARestartBeginsAnewAndWhatCameBeforeItIsForgotten) {
 // Found by `distkv sim cluster --regions 3 --seed 1241`: the home had a learner, and its only voter
 // started alone, 16 s ahead.
 TEST(PeerClocks, TheOnlyVoterOfAPartitionDoesNotSettleTheTime) {
-    constexpr base::GroupId kPartition{6};
+    constexpr GroupId kPartition{6};
     constexpr raft::ReplicaId kOwn{1};
     const auto none = [](raft::ReplicaId) { return false; };
     const auto second = [](raft::ReplicaId id) { return id.value == 2; };

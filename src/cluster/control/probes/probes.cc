@@ -1,31 +1,23 @@
 #include "control/probes/probes.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "model/feature_level.h"
 #include "world/deadline.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kProbeEvery = 500ms;
+constexpr Duration kProbeEvery = 500ms;
 constexpr std::uint64_t kTimesASecond = 2;
 static_assert(kProbeEvery * kTimesASecond == 1s);
-constexpr time::Duration kTimeToStart = 10s;  // The machines of a cluster do not start all at once.
+constexpr Duration kTimeToStart = 10s;  // The machines of a cluster do not start all at once.
 
 // When a node dies, others come to lead many groups within a moment.
-constexpr time::Duration kGathers = 10ms;
+constexpr Duration kGathers = 10ms;
 // While this node does not know the time it does nothing else, so it asks more often; and no longer
 // waits for those that do not answer, if it can do without them.
-constexpr time::Duration kAsksEvery = 50ms;
-constexpr time::Duration kAsksFor = 2s;
+constexpr Duration kAsksEvery = 50ms;
+constexpr Duration kAsksFor = 2s;
 
 bool has_changed(const auto& before, const auto& now) {
     return before.conditions != now.conditions ||
@@ -54,8 +46,8 @@ Task<void> Probes::run(DirectoryClient& client) {
     under_way_.spawn("gossip", gossip_.run());
     under_way_.spawn("watch_elections", watch_elections());
     bool has_news = false;
-    for (time::MonoTime due{};;) {
-        const time::MonoTime now = world_.mono_now();
+    for (MonoTime due{};;) {
+        const MonoTime now = world_.mono_now();
         const bool is_due = now >= due;
         due = is_due ? now + kProbeEvery : due;
         count(is_due);
@@ -77,7 +69,7 @@ Task<void> Probes::run(DirectoryClient& client) {
                 under_way_.spawn("probe", probe(client, node));
             }
         }
-        const time::MonoTime again = clocks_.asks() ? std::min(due, now + kAsksEvery) : due;
+        const MonoTime again = clocks_.asks() ? std::min(due, now + kAsksEvery) : due;
         has_news =
             (co_await world::with_deadline(world_.scheduler(), again, await_news())).has_value();
     }
@@ -182,7 +174,7 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
         probe.conditions.set(Condition::kDamageStays, false);
         probe.conditions.set(Condition::kOpenOrphans, false);
     }
-    const time::MonoTime sent = world_.mono_now();
+    const MonoTime sent = world_.mono_now();
     const bool is_direct = !host_.is_silent(world::control_address(node));
     const auto answered = co_await client.probe(node, std::move(probe));
     if (answered && !is_hearsay(node)) {
@@ -247,7 +239,7 @@ bool Probes::reports(NodeId node, Condition why) const {
     return conditions_of(node).has(why) && heard_ago(node).value_or(0ns) < kUpFor;
 }
 
-std::optional<time::Duration> Probes::heard_ago(NodeId node) const {
+std::optional<Duration> Probes::heard_ago(NodeId node) const {
     const auto found = heard_.find(node);
     if (found == heard_.end()) {
         return std::nullopt;
@@ -263,10 +255,10 @@ std::optional<Percentiles> Probes::round_trips_to(NodeId node) const {
                : found->second.percentiles(world_.mono_now());
 }
 
-time::Duration Probes::silence_of(NodeId node) const {
+Duration Probes::silence_of(NodeId node) const {
     const auto found = answered_.find(node);
-    const time::MonoTime since = found == answered_.end() ? began_ + kTimeToStart : found->second;
-    return node == world_.node() ? 0ns : std::max<time::Duration>(0ns, world_.mono_now() - since);
+    const MonoTime since = found == answered_.end() ? began_ + kTimeToStart : found->second;
+    return node == world_.node() ? 0ns : std::max<Duration>(0ns, world_.mono_now() - since);
 }
 
 std::vector<NodeId> Probes::hears() const {
@@ -368,7 +360,7 @@ void Probes::count(bool is_due) {
 
 struct Probes::Bulletin {
     std::map<NodeId, Heard> heard;
-    std::map<NodeId, time::MonoTime> answered;
+    std::map<NodeId, MonoTime> answered;
     std::map<GroupId, std::uint64_t> leads;
     Conditions conditions;
     std::set<NodeId> full;
@@ -421,8 +413,8 @@ void Probes::take(const Bulletin& bulletin) {
 
 Task<void> Probes::report_to_first(DirectoryClient& client) {
     under_way_.spawn("watch_elections", watch_elections());
-    for (time::MonoTime due{};;) {
-        const time::MonoTime now = world_.mono_now();
+    for (MonoTime due{};;) {
+        const MonoTime now = world_.mono_now();
         count(now >= due);
         due = now >= due ? now + kProbeEvery : due;
         Report report{.conditions = conditions_here_,
@@ -437,7 +429,7 @@ Task<void> Probes::report_to_first(DirectoryClient& client) {
             first.take(from, report);
         };
         reactors_.tell(world::kFirstReactor, work, world::IfFull::kDrop);
-        const time::MonoTime until = clocks_.asks() ? now + kAsksEvery : due;
+        const MonoTime until = clocks_.asks() ? now + kAsksEvery : due;
         static_cast<void>(co_await world::with_deadline(world_.scheduler(), until, await_news()));
     }
 }

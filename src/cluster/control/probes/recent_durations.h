@@ -2,26 +2,21 @@
 // would need 90 series in Prometheus for each set of labels, and ends at 17 seconds.
 #pragma once
 
-#include <algorithm>
-#include <deque>
-#include <optional>
-#include <vector>
-
 #include "time/instant.h"
 
 namespace distkv::control {
 
 struct Percentiles {
-    time::Duration p50;
-    time::Duration p99;
+    Duration p50;
+    Duration p99;
 };
 
 class RecentDurations {
 public:
-    static constexpr time::Duration kKeptFor = std::chrono::minutes(2);
+    static constexpr Duration kKeptFor = std::chrono::minutes(2);
     static constexpr std::size_t kSamplesMax = 1024;
 
-    void add(time::MonoTime now, time::Duration measured) {
+    void add(MonoTime now, Duration measured) {
         samples_.emplace_back(now, measured);
         while (samples_.size() > kSamplesMax || now - samples_.front().first > kKeptFor) {
             samples_.pop_front();
@@ -29,8 +24,8 @@ public:
     }
 
     // Returns nullopt without a recent sample.
-    [[nodiscard]] std::optional<Percentiles> percentiles(time::MonoTime now) const {
-        std::vector<time::Duration> all;
+    [[nodiscard]] std::optional<Percentiles> percentiles(MonoTime now) const {
+        std::vector<Duration> all;
         for (const auto& [at, measured] : samples_) {
             if (now - at <= kKeptFor) {
                 all.push_back(measured);
@@ -44,7 +39,7 @@ public:
     }
 
 private:
-    std::deque<std::pair<time::MonoTime, time::Duration>> samples_;
+    std::deque<std::pair<MonoTime, Duration>> samples_;
 };
 
 }  // namespace distkv::control

@@ -1,9 +1,6 @@
 // Chooses the voter that should take over from a group's leader. Pure.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
 #include "raft/membership.h"
 #include "time/instant.h"
 
@@ -13,7 +10,7 @@ struct Voter {
     raft::ReplicaId id;
     bool stays = false;  // The directory wants it, and its node is active and reports no Condition.
     bool can = false;    // It is up, it has caught up, and its clock is right.
-    time::Duration away{};
+    Duration away{};
 };
 
 // The group as its leader sees it.

@@ -6,8 +6,6 @@
 namespace distkv::control {
 namespace {
 
-using namespace std::chrono_literals;
-
 constexpr raft::ReplicaId kNear{2};
 constexpr raft::ReplicaId kFar{3};
 

@@ -1,10 +1,5 @@
 #include "control/reconcile/cluster_view.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-
-#include "base/check.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/spread.h"
@@ -12,9 +7,6 @@
 #include "placement/planner.h"
 
 namespace distkv::control {
-
-using base::GroupId;
-using base::NodeId;
 
 ClusterView::ClusterView(const directory::State& state, const Probes& probes,
                          directory::RegionId region)

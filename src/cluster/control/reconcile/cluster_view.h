@@ -1,9 +1,6 @@
 // The directory as placement sees it, and placement's moves as the directory's commands.
 #pragma once
 
-#include <map>
-#include <optional>
-
 #include "control/probes/probes.h"
 #include "control/reconcile/healing.h"
 #include "placement/leaders.h"
@@ -13,7 +10,7 @@ namespace distkv::control {
 
 // Counts, for each node, the replicas that are joining or leaving. A dead node has none: it does no
 // work for them, and destroys none until it returns.
-std::map<base::NodeId, std::size_t> moves_by_node(const directory::State& state);
+std::map<NodeId, std::size_t> moves_by_node(const directory::State& state);
 
 // Whether a change of its replicas can begin. It waits for any other, unless that cannot end by
 // itself.
@@ -32,18 +29,17 @@ public:
 
     // The node that leads the partition when it is up; others lead meanwhile and give it back.
     // Returns nullopt if none has been chosen, or if it has gone.
-    [[nodiscard]] static std::optional<base::NodeId> usual_leader_of(
-        const directory::Branch& branch);
+    [[nodiscard]] static std::optional<NodeId> usual_leader_of(const directory::Branch& branch);
 
-    [[nodiscard]] base::GroupId group_of(const placement::PartitionName& name) const;
+    [[nodiscard]] GroupId group_of(const placement::PartitionName& name) const;
 
     // Whether the move can start now. It waits until the target node's old replica has gone.
-    [[nodiscard]] bool may_place(base::GroupId group, const placement::Move& move) const;
-    [[nodiscard]] directory::Place place(base::GroupId group, const placement::Move& move) const;
+    [[nodiscard]] bool may_place(GroupId group, const placement::Move& move) const;
+    [[nodiscard]] directory::Place place(GroupId group, const placement::Move& move) const;
 
     // Returns nullopt if that replica is already preferred, or the transfer must wait.
     [[nodiscard]] std::optional<directory::PreferLeader> prefer(
-        base::GroupId group, const placement::Transfer& transfer) const;
+        GroupId group, const placement::Transfer& transfer) const;
 
     // Returns the plan for the replicas, but for the moves that would make groups of two, and
     // those that healing may not make now.

@@ -1,18 +1,14 @@
 #include "control/reconcile/growth.h"
 
-#include <algorithm>
 #include <ranges>
-#include <utility>
 
 #include "directory/splits/splits.h"
 #include "directory/weight.h"
 
 namespace distkv::control {
 
-using base::GroupId;
 using directory::SplitCause;
 using directory::SplitTrouble;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -20,10 +16,10 @@ constexpr int kHotAfterSeconds = 10;
 // A reactor may be busy as a follower, so a partition with fewer keys a second is never hot.
 constexpr std::uint64_t kHotKeysPerSecondMin = 100;
 constexpr int kSecondsOfCrossing = 60;
-constexpr time::Duration kStaysWholeFor = 1h;
+constexpr Duration kStaysWholeFor = 1h;
 // Weighing the halves reads half of the partition.
-constexpr time::Duration kAskForSplitAgainAfter = 1min;
-constexpr time::Duration kAskForSplitTimeout = 3s;
+constexpr Duration kAskForSplitAgainAfter = 1min;
+constexpr Duration kAskForSplitTimeout = 3s;
 
 bool often_crosses(const partition::Traffic::Sample& sample) {
     return sample.crossing > 0 && 10 * sample.crossing >= sample.writes;
@@ -47,11 +43,11 @@ bool leaves_nodes_empty(const directory::State& state, const directory::Keyspace
 
 Task<void> GrowthWatch::run() {
     for (;;) {
-        const time::MonoTime began = world_.mono_now();
-        const time::Duration spare = world_.spare_time();
+        const MonoTime began = world_.mono_now();
+        const Duration spare = world_.spare_time();
         co_await world_.sleep_for(1s);
-        const time::Duration passed = world_.mono_now() - began;
-        const time::Duration busy = passed - std::min(passed, world_.spare_time() - spare);
+        const Duration passed = world_.mono_now() - began;
+        const Duration busy = passed - std::min(passed, world_.spare_time() - spare);
         take_samples(100 * busy >= static_cast<std::int64_t>(thresholds_.busy_percent) * passed);
         for (const GroupId group : std::views::keys(watched_)) {
             static_cast<void>(co_await look_at(group));

@@ -11,8 +11,6 @@
 // Nothing here is stored: a new leader counts afresh.
 #pragma once
 
-#include <map>
-
 #include "control/probes/probes.h"
 #include "partition/partitions.h"
 
@@ -25,7 +23,7 @@ struct SplitThresholds {
 
 class GrowthWatch {
 public:
-    GrowthWatch(world::World& world, partition::Partitions& partitions, DirectoryClient& client,
+    GrowthWatch(World& world, partition::Partitions& partitions, DirectoryClient& client,
                 const Probes& probes, SplitThresholds thresholds)
         : world_(world),
           partitions_(partitions),
@@ -43,22 +41,22 @@ private:
         Sample while_hot;
         int seconds = 0;
         Sample this_minute;
-        time::MonoTime whole_until{};
-        time::MonoTime ask_again{};
+        MonoTime whole_until{};
+        MonoTime ask_again{};
         bool has_complained = false;  // The keyspace's SplitTrouble is its own.
     };
 
     void take_samples(bool is_busy);
-    Task<Result<void>> look_at(base::GroupId group);
-    Task<Result<directory::AskForSplit>> judge(base::GroupId group, Watched watched);
-    [[nodiscard]] bool has_idle_reactor(base::GroupId group) const;
+    Task<Result<void>> look_at(GroupId group);
+    Task<Result<directory::AskForSplit>> judge(GroupId group, Watched watched);
+    [[nodiscard]] bool has_idle_reactor(GroupId group) const;
 
-    world::World& world_;
+    World& world_;
     partition::Partitions& partitions_;
     DirectoryClient& client_;
     const Probes& probes_;
     SplitThresholds thresholds_;
-    std::map<base::GroupId, Watched> watched_;
+    std::map<GroupId, Watched> watched_;
 };
 
 }  // namespace distkv::control

@@ -1,19 +1,12 @@
 #include "control/reconcile/hand_over.h"
 
-#include <algorithm>
-#include <map>
-
-#include "base/check.h"
 #include "world/scope.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kLookAgainAfter = 20ms;
+constexpr Duration kLookAgainAfter = 20ms;
 
 // Returns the best successor for each group led here; kNobody if no candidate has caught up yet.
 // Groups without any candidate are left out.
@@ -25,7 +18,7 @@ std::map<GroupId, raft::ReplicaId> successors(const multiraft::Host& host,
         if (!group.is_leader()) {
             continue;
         }
-        time::Duration nearest = time::Duration::max();
+        Duration nearest = Duration::max();
         for (const raft::Member& voter : group.core.membership().voters) {
             const auto distance = how_far(id, voter.id);
             if (voter.id == group.replica || !distance) {
@@ -53,8 +46,7 @@ Task<void> hand_over_one(multiraft::Host& host, GroupId id, raft::ReplicaId to) 
 
 }  // namespace
 
-Task<std::size_t> hand_over(world::World& world, multiraft::Host& host, Successor how_far,
-                            time::MonoTime due) {
+Task<std::size_t> hand_over(World& world, multiraft::Host& host, Successor how_far, MonoTime due) {
     for (auto to = successors(host, how_far); !to.empty() && world.mono_now() < due;
          to = successors(host, how_far)) {
         world::Scope transfers(world.scheduler());

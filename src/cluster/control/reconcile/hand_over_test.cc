@@ -11,10 +11,6 @@
 namespace distkv::control {
 namespace {
 
-using base::GroupId;
-using world::World;
-using namespace std::chrono_literals;
-
 constexpr GroupId kOfAll{1};
 constexpr std::uint64_t kNodes = 3;
 
@@ -51,7 +47,7 @@ bool leads(const multiraft::Host& host, GroupId group) {
 struct Seen {
     int handed_over = 0;
     std::size_t left = 0;
-    std::set<base::NodeId> leaders;  // Of the shared group, after the hand-over.
+    std::set<NodeId> leaders;  // Of the shared group, after the hand-over.
 };
 
 Task<void> live(World& world, Seen& seen) {

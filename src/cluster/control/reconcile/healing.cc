@@ -1,16 +1,10 @@
 #include "control/reconcile/healing.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/weight.h"
 
 namespace distkv::control {
 
-using base::NodeId;
 using directory::Branch;
 using directory::Member;
 using directory::State;
@@ -171,7 +165,7 @@ std::optional<NodeId> dead_newcomer(const State& state, const Branch& branch) {
 // The time counts only while the region has no obstacle. Otherwise the last node to start after an
 // outage would be dead as soon as the others were up.
 std::vector<directory::SetDead> DeathWatch::look(const State& state, const Sight& sight,
-                                                 time::MonoTime now) {
+                                                 MonoTime now) {
     const std::chrono::seconds patience(state.cluster().healing.after_s);
     const auto before = std::exchange(silent_since_, {});
     std::vector<directory::SetDead> commands;

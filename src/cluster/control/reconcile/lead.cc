@@ -1,8 +1,5 @@
 // What a node does as the leader of groups.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "control/reconcile/reconciler.h"
 #include "directory/branch.h"
 #include "directory/next_change.h"
@@ -11,14 +8,11 @@
 
 namespace distkv::control {
 
-using base::GroupId;
-using base::NodeId;
 using raft::ReplicaId;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLeadTimeout = 5s;
+constexpr Duration kLeadTimeout = 5s;
 
 // Whether `other` would be a better leader of the directory than this node, because it reaches a
 // node that is cut off. It must hear more nodes in all, or the two could swap for ever.
@@ -71,7 +65,7 @@ bool has_long_attempt(partition::LocalReplicas& replicas, GroupId group) {
     return leading != nullptr && std::ranges::any_of(leading->locks.holders(), [&](const auto& at) {
                return !at.second.has_lapsed(replicas.world().mono_now()) &&
                       at.second.age.ahead_by(std::chrono::seconds(1)) <
-                          time::Hlc::at(replicas.clock().stamping_wall());
+                          Hlc::at(replicas.clock().stamping_wall());
            });
 }
 
@@ -183,7 +177,7 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
     CHECK(led_groups_[group].read_in_life != 0, "the directory was read in this term");
     if (const multiraft::GroupView* const leader = led(group, term);
         leader != nullptr && has_forgotten_voters(client_.state(), *leader)) {
-        co_return base::fail(Errc::kRetry, "the group has voters that this replica forgot");
+        co_return fail(Errc::kRetry, "the group has voters that this replica forgot");
     }
     if (lacks_inheritance(group)) {
         CO_TRY(co_await resign(group, term));
@@ -250,7 +244,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         (now.sealed || !branch->is_sealed) && now.standbys_version >= branch->standbys.version) {
         co_return Result<void>();
     }
-    if (branch->cut != time::Hlc{} && !now.is_home()) {
+    if (branch->cut != Hlc{} && !now.is_home()) {
         CO_TRY(partitions_.follower.check_cut(group, branch->cut));
     }
     partition::GroupState next{

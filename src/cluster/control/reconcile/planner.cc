@@ -1,11 +1,5 @@
 #include "control/reconcile/planner.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-#include <vector>
-
-#include "base/check.h"
 #include "control/reconcile/spans.h"
 #include "directory/branch.h"
 #include "directory/feature_level.h"
@@ -17,16 +11,12 @@
 
 namespace distkv::control {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kPlanEvery = 500ms;
-constexpr time::Duration kWhileChanging =
-    50ms;  // A cluster forms in many steps, one after the other.
-constexpr time::Duration kPlanTimeout = 3s;
-constexpr time::Duration kVoterSilence = 4s;  // A voter that answers no probe is then replaced.
+constexpr Duration kPlanEvery = 500ms;
+constexpr Duration kWhileChanging = 50ms;  // A cluster forms in many steps, one after the other.
+constexpr Duration kPlanTimeout = 3s;
+constexpr Duration kVoterSilence = 4s;  // A voter that answers no probe is then replaced.
 
 // The most leader transfers in one round. The next round sees their results.
 constexpr std::size_t kTransfersMax = 4;
@@ -38,7 +28,7 @@ std::vector<placement::Move> moves_off_surplus(const directory::State& state,
     std::vector<placement::Move> moves;
     const auto& members = view.cluster().members;
     for (const placement::Keyspace& keyspace : view.cluster().keyspaces) {
-        const std::vector<base::GroupId> groups = state.branches_in(keyspace.id, view.region());
+        const std::vector<GroupId> groups = state.branches_in(keyspace.id, view.region());
         for (const placement::Partition& partition : keyspace.partitions) {
             const directory::Branch& branch = *state.find(groups[partition.id.value]);
             const auto is_free = [&](const auto& member) {
@@ -70,7 +60,7 @@ std::vector<placement::Move> moves_off_surplus(const directory::State& state,
 
 }  // namespace
 
-time::MonoTime Planner::changed_at() {
+MonoTime Planner::changed_at() {
     if (std::exchange(revision_seen_, client_.state().revision()) != client_.state().revision()) {
         revision_seen_at_ = world_.mono_now();
     }
@@ -80,8 +70,8 @@ time::MonoTime Planner::changed_at() {
 // A node still counts as up for a moment after its death. If an operator lowers the replication in
 // that moment, a living voter could leave and the dead one stay, which would stop the group. So the
 // voters that stay must show that they have outlived the last change of the directory.
-bool Planner::has_heard_those_who_stay(base::GroupId group, NodeId leaving) {
-    const time::Duration unchanged_for = world_.mono_now() - changed_at();
+bool Planner::has_heard_those_who_stay(GroupId group, NodeId leaving) {
+    const Duration unchanged_for = world_.mono_now() - changed_at();
     const auto was_heard = [&](NodeId node) {
         return node == world_.node() ||
                probes_.heard_ago(node).value_or(unchanged_for) < unchanged_for;
@@ -238,14 +228,12 @@ Task<Result<void>> Planner::spread_keyspaces() {
 }
 
 // The remains of a lost branch are given up only while another is there to give a copy.
-bool Planner::lacks_branches(directory::KeyspaceId id, directory::RegionId region) const {
+bool Planner::lacks_branches(KeyspaceId id, directory::RegionId region) const {
     const directory::State& state = client_.state();
-    const std::vector<base::GroupId> groups = state.branches_in(id, region);
-    const auto has_leader = [this](base::GroupId one) {
-        return probes_.leader_of(one) != NodeId{};
-    };
+    const std::vector<GroupId> groups = state.branches_in(id, region);
+    const auto has_leader = [this](GroupId one) { return probes_.leader_of(one) != NodeId{}; };
     bool lacks = groups.empty();
-    for (const base::GroupId group : groups) {
+    for (const GroupId group : groups) {
         if (state.needs_rebuilding(*state.find(group))) {
             if (has_leader(group) ||
                 std::ranges::none_of(state.sources_of(*state.find(group)), has_leader)) {
@@ -300,13 +288,13 @@ Task<Result<void>> Planner::open_branches() {
 Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     const ClusterView view(client_.state(), probes_, region);
     std::map<NodeId, std::size_t> busy = moves_by_node(client_.state());
-    std::set<base::GroupId> touched;
+    std::set<GroupId> touched;
     std::vector<directory::Place> places;
     std::vector<placement::Move> moves = view.moves();
     std::ranges::move(moves_off_surplus(client_.state(), view), std::back_inserter(moves));
     for (const placement::Move& move : moves) {
         // A partition's moves must keep their order, so consider only its first one.
-        const base::GroupId group = view.group_of(move.partition);
+        const GroupId group = view.group_of(move.partition);
         if (!touched.insert(group).second || !view.may_place(group, move) ||
             (!move.to && !has_heard_those_who_stay(group, *move.from))) {
             continue;
@@ -354,7 +342,7 @@ Task<Result<void>> Planner::balance_leaders(directory::RegionId region) {
     const ClusterView view(client_.state(), probes_, region);
     std::vector<directory::PreferLeader> wishes;
     for (const placement::Transfer& transfer : placement::plan_leaders(view.cluster())) {
-        const base::GroupId group = view.group_of(transfer.partition);
+        const GroupId group = view.group_of(transfer.partition);
         const auto wish = view.prefer(group, transfer);
         const bool can =
             probes_.is_up(transfer.to) && !probes_.clocks().off().contains(transfer.to);

@@ -6,8 +6,6 @@
 // A silent node gets no new replicas, but keeps its own until it counts as dead (healing.h).
 #pragma once
 
-#include <vector>
-
 #include "control/probes/probes.h"
 #include "control/reconcile/cluster_view.h"
 #include "control/reconcile/splits.h"
@@ -16,8 +14,7 @@ namespace distkv::control {
 
 class Planner {
 public:
-    Planner(world::World& world, multiraft::Host& host, DirectoryClient& client,
-            const Probes& probes)
+    Planner(World& world, multiraft::Host& host, DirectoryClient& client, const Probes& probes)
         : world_(world), host_(host), client_(client), probes_(probes) {}
 
     // Runs until it is cancelled. Acts only while this node leads the directory's group.
@@ -25,8 +22,8 @@ public:
 
 private:
     // Returns when this planner first saw the present revision of the directory.
-    time::MonoTime changed_at();
-    bool has_heard_those_who_stay(base::GroupId group, base::NodeId leaving);
+    MonoTime changed_at();
+    bool has_heard_those_who_stay(GroupId group, NodeId leaving);
     Task<Result<void>> step();
     Task<Result<void>> raise_feature_level();
     Task<Result<void>> activate_members();
@@ -36,20 +33,20 @@ private:
     Task<Result<void>> open_branches();
     Task<Result<void>> place_replicas(directory::RegionId region);
     Task<Result<void>> balance_leaders(directory::RegionId region);
-    [[nodiscard]] bool lacks_branches(directory::KeyspaceId id, directory::RegionId region) const;
+    [[nodiscard]] bool lacks_branches(KeyspaceId id, directory::RegionId region) const;
     [[nodiscard]] std::vector<directory::PreferLeader> settle(const ClusterView& view) const;
     Task<Result<void>> submit(directory::Command command);
     Task<Result<void>> propose(directory::Command command);
 
-    world::World& world_;
+    World& world_;
     multiraft::Host& host_;
     DirectoryClient& client_;
     const Probes& probes_;
     SplitSchedule splits_;
     std::uint64_t read_in_term_ = 0;
     std::uint64_t revision_seen_ = 0;
-    time::MonoTime revision_seen_at_{};
-    time::MonoTime place_again_{};
+    MonoTime revision_seen_at_{};
+    MonoTime place_again_{};
     DeathWatch deaths_;
 };
 

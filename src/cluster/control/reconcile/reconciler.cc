@@ -1,26 +1,19 @@
 #include "control/reconcile/reconciler.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "world/deadline.h"
 
 namespace distkv::control {
 
-using base::GroupId;
 using directory::Duty;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kReconcileEvery = 250ms;
-constexpr time::Duration kReconcileTimeout = 3s;
+constexpr Duration kReconcileEvery = 250ms;
+constexpr Duration kReconcileTimeout = 3s;
 
 // A node on an older disk may lack a reactor. The first one then reports its replicas as lost.
-std::vector<Duty> duties_here(const directory::State& state, const world::World& world) {
+std::vector<Duty> duties_here(const directory::State& state, const World& world) {
     std::vector<Duty> here;
     for (Duty duty : directory::duties_of(state, world.node())) {
         const base::ReactorId reactor = state.find(duty.group)->replicas.at(duty.replica).reactor;
@@ -39,8 +32,7 @@ std::vector<Duty> duties_here(const directory::State& state, const world::World&
 // there is one, or a node is down. It also waits for the home, in case a copy is needed.
 bool lacks_leader_though_all_are_up(const Probes& probes, GroupId group,
                                     const directory::Branch& branch) {
-    return probes.leader_of(group) == base::NodeId{} &&
-           probes.leader_of(branch.follows) != base::NodeId{} &&
+    return probes.leader_of(group) == NodeId{} && probes.leader_of(branch.follows) != NodeId{} &&
            std::ranges::all_of(branch.replicas,
                                [&](const auto& at) { return probes.is_up(at.second.node); });
 }
@@ -79,7 +71,7 @@ bool may_have_orphans(const directory::State& directory, GroupId group,
             (keyspace->may_have_conflicts() || state.rules().has_peers));
 }
 
-Reconciler::Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,
+Reconciler::Reconciler(World& world, multiraft::Host& host, partition::Store& store,
                        partition::Partitions& partitions, DirectoryClient& client,
                        const Probes& probes, clock::DurableClock& clock, FollowerPlaces place_of,
                        ReconcilerWatch watch)

@@ -3,10 +3,6 @@
 // the progress (directory/next_change.h). This class must obey the rules in those two headers.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <set>
-
 #include "control/probes/probes.h"
 #include "control/reconcile/better_leader.h"
 #include "directory/duty.h"
@@ -17,19 +13,17 @@ namespace distkv::control {
 
 // Tells an observer, such as a simulator, that a replica was created or destroyed on this node.
 struct ReconcilerWatch {
-    std::function<void(base::GroupId, raft::ReplicaId)> created = [](base::GroupId,
-                                                                     raft::ReplicaId) {};
-    std::function<void(base::GroupId, raft::ReplicaId)> destroyed = [](base::GroupId,
-                                                                       raft::ReplicaId) {};
+    std::function<void(GroupId, raft::ReplicaId)> created = [](GroupId, raft::ReplicaId) {};
+    std::function<void(GroupId, raft::ReplicaId)> destroyed = [](GroupId, raft::ReplicaId) {};
 };
 
 // Returns the progress of a branch that follows a group led here.
-using FollowerPlaces = std::function<std::optional<partition::Progress>(base::GroupId follower)>;
+using FollowerPlaces = std::function<std::optional<partition::Progress>(GroupId follower)>;
 
 // Whether a replica with that state may have writes of an active region that was dropped. The
 // reconciler leaves such a replica to orphans/active/dropped.h, which destroys it. After a crash
 // the state may be older than the log.
-[[nodiscard]] bool may_have_orphans(const directory::State& directory, base::GroupId group,
+[[nodiscard]] bool may_have_orphans(const directory::State& directory, GroupId group,
                                     const partition::GroupState& state);
 
 // Whether the group has reported voters that this replica has forgotten, on an old disk. Raft will
@@ -40,7 +34,7 @@ using FollowerPlaces = std::function<std::optional<partition::Progress>(base::Gr
 
 class Reconciler {
 public:
-    Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,
+    Reconciler(World& world, multiraft::Host& host, partition::Store& store,
                partition::Partitions& partitions, DirectoryClient& client, const Probes& probes,
                clock::DurableClock& clock, FollowerPlaces place_of, ReconcilerWatch watch);
 
@@ -58,7 +52,7 @@ private:
         bool busy = false;                 // A task is reconciling the group.
         bool has_logged_outdated = false;  // It has logged that the home is outdated.
         bool has_reported_loss = false;    // The directory knows that it lacks its inheritance.
-        time::MonoTime move_again{};       // The earliest retry of a move or a change of mode.
+        MonoTime move_again{};             // The earliest retry of a move or a change of mode.
         // The standbys of that epoch and version stand in the log at or before this index.
         std::pair<std::uint64_t, std::uint64_t> standbys;
         std::uint64_t standbys_index = 0;
@@ -69,54 +63,53 @@ private:
     Task<Result<void>> fulfil(directory::Duty duty);
     Task<Result<void>> create(directory::Duty duty);
     Task<Result<void>> destroy(directory::Duty duty);
-    Task<Result<void>> report_lost(base::GroupId group);
+    Task<Result<void>> report_lost(GroupId group);
     Task<void> sweep();
-    [[nodiscard]] bool is_lost(base::GroupId group) const;
+    [[nodiscard]] bool is_lost(GroupId group) const;
     Task<Result<directory::Answer>> submit(directory::Command command);
 
     // lead.cc: what this node leads
     void reconcile_led_groups();
-    Task<void> reconcile(base::GroupId group);
-    Task<Result<void>> lead(base::GroupId group, std::uint64_t term);
-    Task<Result<void>> lead_partition(base::GroupId group, std::uint64_t term);
+    Task<void> reconcile(GroupId group);
+    Task<Result<void>> lead(GroupId group, std::uint64_t term);
+    Task<Result<void>> lead_partition(GroupId group, std::uint64_t term);
     Task<Result<void>> lead_directory(std::uint64_t term);
-    Task<Result<void>> configure(base::GroupId group);
+    Task<Result<void>> configure(GroupId group);
     // move_home.cc
-    Task<Result<void>> reconcile_home(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] bool lacks_inheritance(base::GroupId group) const;
-    Task<Result<void>> report_lost_inheritance(base::GroupId group);
-    Task<Result<void>> resign(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] std::optional<base::GroupId> next_home(base::GroupId group) const;
-    Task<Result<void>> move_home(base::GroupId group, std::uint64_t term);
-    Task<Result<void>> hand_home_over(base::GroupId group, base::GroupId to, std::uint64_t term);
-    Task<Result<void>> reconcile_standbys(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] const partition::GroupState* home_state(base::GroupId group,
-                                                          std::uint64_t term) const;
+    Task<Result<void>> reconcile_home(GroupId group, std::uint64_t term);
+    [[nodiscard]] bool lacks_inheritance(GroupId group) const;
+    Task<Result<void>> report_lost_inheritance(GroupId group);
+    Task<Result<void>> resign(GroupId group, std::uint64_t term);
+    [[nodiscard]] std::optional<GroupId> next_home(GroupId group) const;
+    Task<Result<void>> move_home(GroupId group, std::uint64_t term);
+    Task<Result<void>> hand_home_over(GroupId group, GroupId to, std::uint64_t term);
+    Task<Result<void>> reconcile_standbys(GroupId group, std::uint64_t term);
+    [[nodiscard]] const partition::GroupState* home_state(GroupId group, std::uint64_t term) const;
 
     // split.cc
-    Task<Result<void>> split(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] directory::SplitTrouble trouble_of_split(base::GroupId group);
-    [[nodiscard]] bool is_ready_to_split(base::GroupId group);
-    Task<directory::SplitTrouble> seal_for_split(base::GroupId group, std::uint64_t term);
-    Task<std::optional<directory::Split>> await_whole_log(base::GroupId group, std::uint64_t term);
+    Task<Result<void>> split(GroupId group, std::uint64_t term);
+    [[nodiscard]] directory::SplitTrouble trouble_of_split(GroupId group);
+    [[nodiscard]] bool is_ready_to_split(GroupId group);
+    Task<directory::SplitTrouble> seal_for_split(GroupId group, std::uint64_t term);
+    Task<std::optional<directory::Split>> await_whole_log(GroupId group, std::uint64_t term);
 
     // change_mode.cc
-    Task<Result<void>> seal_for_new_mode(base::GroupId group, std::uint64_t term);
-    Task<Result<void>> change_mode(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] bool is_nearly_level(base::GroupId group);
-    [[nodiscard]] std::optional<directory::ChangeMode> new_mode_of(base::GroupId group);
+    Task<Result<void>> seal_for_new_mode(GroupId group, std::uint64_t term);
+    Task<Result<void>> change_mode(GroupId group, std::uint64_t term);
+    [[nodiscard]] bool is_nearly_level(GroupId group);
+    [[nodiscard]] std::optional<directory::ChangeMode> new_mode_of(GroupId group);
 
-    Task<Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
-    Task<Result<void>> report(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] const multiraft::GroupView* led(base::GroupId group, std::uint64_t term) const;
+    Task<Result<void>> change(GroupId group, std::optional<raft::Change> next);
+    Task<Result<void>> report(GroupId group, std::uint64_t term);
+    [[nodiscard]] const multiraft::GroupView* led(GroupId group, std::uint64_t term) const;
     raft::ReplicaId successor_of(const multiraft::GroupView& group);
-    Task<Result<bool>> hand_to_better(base::GroupId group);
+    Task<Result<bool>> hand_to_better(GroupId group);
     [[nodiscard]] Leadership leadership(const multiraft::GroupView& group) const;
     [[nodiscard]] bool may_take_over(const multiraft::GroupView& group, raft::ReplicaId id) const;
     // Whether the node is active, and reports no Condition.
-    [[nodiscard]] bool may_lead(base::NodeId node) const;
+    [[nodiscard]] bool may_lead(NodeId node) const;
 
-    world::World& world_;
+    World& world_;
     multiraft::Host& host_;
     partition::Store& store_;
     partition::Partitions& partitions_;
@@ -125,7 +118,7 @@ private:
     clock::DurableClock& clock_;
     FollowerPlaces place_of_;
     ReconcilerWatch watch_;
-    std::map<base::GroupId, LedGroup> led_groups_;
+    std::map<GroupId, LedGroup> led_groups_;
     world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 

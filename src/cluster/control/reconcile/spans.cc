@@ -1,19 +1,12 @@
 #include "control/reconcile/spans.h"
 
-#include <algorithm>
-#include <map>
-#include <utility>
-
 #include "control/reconcile/cluster_view.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using base::NodeId;
 using directory::Branch;
-using directory::KeyspaceId;
 using directory::RegionId;
 using directory::State;
 using Nodes = std::vector<NodeId>;

@@ -2,9 +2,6 @@
 // within each region, and this joins the results.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
 #include "control/probes/probes.h"
 
 namespace distkv::control {
@@ -15,10 +12,9 @@ inline constexpr std::size_t kMovesPerNodeMax = 8;
 
 // Returns the nodes of each partition's voters, the best leader first; none if too few regions have
 // a node. The keyspace need not exist yet.
-std::vector<std::vector<base::NodeId>> plan_span(const directory::State& state,
-                                                 const Probes& probes, directory::KeyspaceId id,
-                                                 const directory::Policy& policy,
-                                                 std::uint64_t partitions);
+std::vector<std::vector<NodeId>> plan_span(const directory::State& state, const Probes& probes,
+                                           KeyspaceId id, const directory::Policy& policy,
+                                           std::uint64_t partitions);
 
 // Returns the next few steps of all global keyspaces, and of those that have been global.
 std::vector<directory::Command> next_span_steps(const directory::State& state,

@@ -1,20 +1,14 @@
 #include "control/reconcile/splits.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "control/reconcile/cluster_view.h"
 #include "directory/global.h"
 #include "directory/splits/splits.h"
 
 namespace distkv::control {
 
-using base::GroupId;
-using base::NodeId;
-
 namespace {
 
-constexpr time::Duration kFirstSplitPause = std::chrono::milliseconds(500);
+constexpr Duration kFirstSplitPause = std::chrono::milliseconds(500);
 constexpr int kSplitPauseDoublingsMax = 10;  // That makes eight and a half minutes.
 
 // The twins will be on the same nodes.
@@ -36,7 +30,7 @@ Result<void> check_may_split(const directory::State& state, const Probes& probes
                                     : probes.runs_ahead(node) ? "has timestamps that are ahead"
                                                               : nullptr;
         if (trouble != nullptr) {
-            return base::fail(Errc::kRetry, fmt::format("node {} {}", node, trouble));
+            return fail(Errc::kRetry, "node {} {}", node, trouble);
         }
     }
     return {};
@@ -44,7 +38,7 @@ Result<void> check_may_split(const directory::State& state, const Probes& probes
 
 }  // namespace
 
-std::optional<std::string> why_no_split(const directory::State& state, directory::KeyspaceId id) {
+std::optional<std::string> why_no_split(const directory::State& state, KeyspaceId id) {
     const directory::Keyspace& keyspace = *state.find(id);
     if (keyspace.growth == directory::Growth::kFixed || !homes_to_split(state, id).empty()) {
         return std::nullopt;
@@ -55,7 +49,7 @@ std::optional<std::string> why_no_split(const directory::State& state, directory
 }
 
 std::optional<std::string> progress_of_splits(const directory::State& state, const Probes& probes,
-                                              directory::KeyspaceId id) {
+                                              KeyspaceId id) {
     const directory::Keyspace& keyspace = *state.find(id);
     const std::vector<GroupId> homes = directory::homes_to_split(state, id);
     if (homes.empty()) {
@@ -82,7 +76,7 @@ std::optional<std::string> progress_of_splits(const directory::State& state, con
 
 // A twin's copy loads its nodes as a move does, so it counts as one.
 std::vector<directory::BeginSplit> SplitSchedule::due(const directory::State& state,
-                                                      const Probes& probes, time::MonoTime now) {
+                                                      const Probes& probes, MonoTime now) {
     std::vector<directory::BeginSplit> due;
     std::optional<std::map<NodeId, std::size_t>> busy;
     decltype(tries_) wanted;

@@ -4,9 +4,7 @@
 //
 // Nothing acts on an event. So one is safe to forget (rejoin.cc), and two releases may word it
 // differently.
-#include <algorithm>
 
-#include "base/format.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -29,7 +27,7 @@ std::string_view reason_for(const Failover& failover) {
 
 // Returns what the command at that time has done to the failover; empty if nothing worth noting.
 std::string news_of(const State& state, const Keyspace& keyspace, const Failover& failover,
-                    time::Hlc at) {
+                    Hlc at) {
     const auto name = [&state](RegionId id) { return state.cluster().regions.at(id).name; };
     if (failover.id == state.revision() && !failover.is_finished()) {
         return fmt::format("keyspace '{}' begins to fail over from {}, because {}", keyspace.name,
@@ -59,7 +57,7 @@ void State::note_events(const Command& command) {
         return;
     }
     std::vector<Event>& all = contents_.events;
-    const auto note_failovers = [&](const Keyspace& keyspace, time::Hlc at) {
+    const auto note_failovers = [&](const Keyspace& keyspace, Hlc at) {
         for (const Failover& failover : keyspace.failovers) {
             if (std::string text = news_of(*this, keyspace, failover, at); !text.empty()) {
                 add(all, {at, EventKind::kFailover, std::move(text)});

@@ -4,14 +4,10 @@
 //
 // The first step gives the parent a new policy version. So each of its partitions logs that it
 // refuses the prefix before it serves a request that knows of the child.
-#include <algorithm>
 
-#include "base/format.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 model::Prefixes State::prefixes_of(const Keyspace& keyspace) const {
     model::Prefixes prefixes{.own = keyspace.prefix};
@@ -55,16 +51,15 @@ Result<void> State::check_new_child(const Policy& policy) const {
                     "mode=primary for that moment");
     }
     if (parent->children.size() == model::kChildrenMax) {
-        return fail(Errc::kInvalid,
-                    fmt::format("a keyspace has at most {} children", model::kChildrenMax));
+        return fail(Errc::kInvalid, "a keyspace has at most {} children", model::kChildrenMax);
     }
     for (const auto& [number, id] : parent->children) {
         const Keyspace& other = *find(id);
         if (other.prefix.starts_with(policy.prefix) || policy.prefix.starts_with(other.prefix)) {
             return fail(Errc::kInvalid,
-                        fmt::format("the prefix overlaps that of '{}'; choose one that does not "
-                                    "begin like it",
-                                    other.name));
+                        "the prefix overlaps that of '{}'; choose one that does not "
+                        "begin like it",
+                        other.name);
         }
     }
     return {};

@@ -4,7 +4,7 @@
 //     freed-prefix:<id of the parent>:<prefix>    the stamp of the drop, as text
 #pragma once
 
-#include <string_view>
+#include "base/prelude.h"
 
 namespace distkv::directory {
 

@@ -1,12 +1,6 @@
 #include "directory/places/pins.h"
 
-#include <algorithm>
-
-#include "base/format.h"
-
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -66,18 +60,17 @@ Result<void> State::check_pin(const Pin& pin, const std::vector<RegionId>& place
     std::erase_if(outside, [&pin](RegionId region) { return pin.allows(region); });
     if (places.empty() || !outside.empty()) {
         return fail(Errc::kInvalid,
-                    fmt::format("it would have a copy in {}, outside allow={}; first set 'regions' "
-                                "to some of those, or allow more",
-                                places.empty() ? "any region" : list_of(*this, outside),
-                                list_of(*this, pin.regions)));
+                    "it would have a copy in {}, outside allow={}; first set 'regions' "
+                    "to some of those, or allow more",
+                    places.empty() ? "any region" : list_of(*this, outside),
+                    list_of(*this, pin.regions));
     }
     return {};
 }
 
 Result<void> State::check_new_pin(KeyspaceId id, const Pin& pin) const {
     if (const Keyspace* const source = source_of(*this, *find(id))) {
-        return fail(Errc::kInvalid,
-                    fmt::format("it has the pin of '{}'; set 'allow' there", source->name));
+        return fail(Errc::kInvalid, "it has the pin of '{}'; set 'allow' there", source->name);
     }
     for (const auto& [other, keyspace] : contents_.keyspaces) {
         if (keyspace.source != id || keyspace.state != KeyspaceState::kActive) {
@@ -87,8 +80,8 @@ Result<void> State::check_new_pin(KeyspaceId id, const Pin& pin) const {
             return keyspace.view.empty()
                        ? fail(Errc::kRetry,
                               "its list of orphans has not left the other regions yet")
-                       : fail(Errc::kInvalid, fmt::format("its view '{}' gets the same pin, but {}",
-                                                          keyspace.name, fits.error().detail));
+                       : fail(Errc::kInvalid, "its view '{}' gets the same pin, but {}",
+                              keyspace.name, fits.error().detail);
         }
     }
     return {};
@@ -112,7 +105,7 @@ void State::note_pin(KeyspaceId id, const Pin& before) {
         keyspace.pins.erase(keyspace.pins.begin());
     }
     keyspace.pins.push_back(
-        {pin, keyspace.policy_version, unconfirmed.empty() ? pin.since : time::Hlc{}});
+        {pin, keyspace.policy_version, unconfirmed.empty() ? pin.since : Hlc{}});
     keyspace.unconfirmed = std::move(unconfirmed);
     keyspace.spreads = keyspace.spreads && !pin.is_set();
     for (auto& [other, its] : contents_.keyspaces) {

@@ -5,9 +5,6 @@
 // each node that the old pin allowed has sent ConfirmPin.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

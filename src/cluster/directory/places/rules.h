@@ -1,12 +1,6 @@
 // The settings that say where a keyspace may be, and where its homes should be (decisions 51, 53).
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <map>
-#include <string>
-#include <vector>
-
 #include "base/fields.h"
 #include "model/origin.h"
 #include "time/hlc.h"
@@ -16,7 +10,7 @@ namespace distkv::directory {
 // No key or value of a *pinned* keyspace leaves these regions.
 struct Pin {
     std::vector<model::RegionId> regions = {};  // Ascending. Empty: it is not pinned.
-    time::Hlc since = {};                       // When a user asked for it.
+    Hlc since = {};                             // When a user asked for it.
 
     [[nodiscard]] bool is_set() const { return !regions.empty(); }
     [[nodiscard]] bool allows(model::RegionId region) const {

@@ -1,21 +1,16 @@
 // Where a partition should have its home: where a tag says, or else in the first region, which the
 // sun may change (decision 53). The home's leader then moves it (decision 23).
-#include <algorithm>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "directory/places/pins.h"
 #include "directory/state.h"
 #include "model/slot.h"
 
 namespace distkv::directory {
 
-using base::fail;
-
 namespace {
 
 bool has_tag(const Branch& branch, const std::string& tag) {
-    const model::SlotId slot = model::slot_of(tag);
+    const SlotId slot = model::slot_of(tag);
     return branch.slots.from <= slot && slot < branch.slots.until;
 }
 
@@ -36,9 +31,9 @@ Result<void> check_tags(const Policy& policy, std::uint64_t partitions) {
         const Tags::value_type& first = *firsts.try_emplace(partition, &tag).first->second;
         if (first.second != tag.second) {
             return fail(Errc::kInvalid,
-                        fmt::format("the tags '{}' and '{}' are in one partition, which has one "
-                                    "home; rename one, or use a keyspace of more partitions",
-                                    first.first, tag.first));
+                        "the tags '{}' and '{}' are in one partition, which has one "
+                        "home; rename one, or use a keyspace of more partitions",
+                        first.first, tag.first);
         }
     }
     return {};
@@ -87,9 +82,9 @@ Result<void> State::check_homes(const Policy& policy, const std::vector<RegionId
         for (const auto& [key, region] : table) {
             if (std::ranges::count(places, region) == 0) {
                 return fail(Errc::kInvalid,
-                            fmt::format("'{}' names {}, where the keyspace would have no copy; "
-                                        "change that, or 'regions'",
-                                        setting, list_of(*this, {region})));
+                            "'{}' names {}, where the keyspace would have no copy; "
+                            "change that, or 'regions'",
+                            setting, list_of(*this, {region}));
             }
         }
         return {};

@@ -1,5 +1,4 @@
 // Simulates the steps of nodes and of group leaders (planet_test.h).
-#include <algorithm>
 
 #include "directory/branch.h"
 #include "directory/duty.h"

@@ -1,5 +1,4 @@
 // The commands of operators and planners: mostly sensible, often too late, sometimes nonsense.
-#include <algorithm>
 
 #include "directory/branch.h"
 #include "directory/planet/planet_test.h"

@@ -1,10 +1,7 @@
 #include "directory/planet/planet_test.h"
 
-#include <algorithm>
-
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/overview.h"
 

@@ -4,14 +4,6 @@
 // replicas. Only the membership of a group is simulated.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "base/rng.h"
 #include "directory/duty.h"
 #include "directory/history_test.h"

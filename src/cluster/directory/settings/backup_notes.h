@@ -2,8 +2,6 @@
 // library, such a note is safe to forget: status then shows an earlier backup until the next one.
 #pragma once
 
-#include <algorithm>
-
 #include "directory/command.h"
 
 namespace distkv::directory {

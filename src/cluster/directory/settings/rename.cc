@@ -1,13 +1,9 @@
 // How a keyspace gets another name (decision 73).
-#include <utility>
 
-#include "base/format.h"
 #include "directory/state.h"
 #include "directory/words.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 Result<Answer> State::run(const RenameKeyspace& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
@@ -31,18 +27,18 @@ Result<Answer> State::run(const RenameKeyspace& command) {
     // A restore or an import fills it by its name.
     if (keyspace.access != model::Access::kReadWrite || keyspace.is_opening) {
         return fail(Errc::kInvalid,
-                    fmt::format("'{}' takes no writes, as during a restore or an import; let that "
-                                "end, or set access=readwrite",
-                                keyspace.name));
+                    "'{}' takes no writes, as during a restore or an import; let that "
+                    "end, or set access=readwrite",
+                    keyspace.name);
     }
     // The definition of a view names its source, and never changes.
     for (const auto& [id, other] : contents_.keyspaces) {
         if (other.source == command.keyspace && !other.view.empty() &&
             other.state == KeyspaceState::kActive) {
             return fail(Errc::kInvalid,
-                        fmt::format("the view or index '{}' reads it by its name; drop that first, "
-                                    "and create it again afterwards",
-                                    other.name));
+                        "the view or index '{}' reads it by its name; drop that first, "
+                        "and create it again afterwards",
+                        other.name);
         }
     }
     TRY(contents_.settings.change(command.users));

@@ -1,5 +1,4 @@
 // The named settings that the whole cluster shares.
-#include <algorithm>
 
 #include "directory/settings/backup_notes.h"
 #include "directory/state.h"

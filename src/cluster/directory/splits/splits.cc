@@ -1,21 +1,13 @@
 #include "directory/splits/splits.h"
 
-#include <algorithm>
-#include <array>
 #include <bit>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/weight.h"
 #include "model/slot.h"
 
 namespace distkv::directory {
-
-using base::fail;
 
 namespace {
 
@@ -122,9 +114,9 @@ Result<void> check_can_split(const State& state, GroupId home) {
     }
     if (state.contents().branches.size() + all.size() > kBranchesBySplitsMax) {
         return fail(Errc::kInvalid,
-                    fmt::format("splits stop when the cluster has {} partitions, counted in each "
-                                "region",
-                                kBranchesBySplitsMax));
+                    "splits stop when the cluster has {} partitions, counted in each "
+                    "region",
+                    kBranchesBySplitsMax);
     }
     return {};
 }
@@ -176,10 +168,10 @@ Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
         return {};
     }
     return fail(Errc::kInvalid,
-                fmt::format("a keyspace {} cannot split, and needs a fixed number of partitions; "
-                            "first set partitions={} or more{}, and let it finish growing",
-                            what, std::bit_ceil(partitions),
-                            is_active && policy.is_atomic ? " and atomic=partition" : ""));
+                "a keyspace {} cannot split, and needs a fixed number of partitions; "
+                "first set partitions={} or more{}, and let it finish growing",
+                what, std::bit_ceil(partitions),
+                is_active && policy.is_atomic ? " and atomic=partition" : "");
 }
 
 Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& next) {
@@ -210,17 +202,17 @@ Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& n
     const std::uint64_t wanted = next.partitions_wanted;
     if (!model::can_cut_into(wanted) || wanted < least) {
         return fail(Errc::kInvalid,
-                    fmt::format("partitions: must be a power of two from {} on, since partitions "
-                                "never merge; to have fewer, restore a backup into a new keyspace",
-                                least));
+                    "partitions: must be a power of two from {} on, since partitions "
+                    "never merge; to have fewer, restore a backup into a new keyspace",
+                    least);
     }
     const std::size_t more =
         (wanted - keyspace.partitions) * std::max(1UZ, keyspace.regions.size());
     if (more > 0 && state.contents().branches.size() + more > kBranchesBySplitsMax) {
         return fail(Errc::kInvalid,
-                    fmt::format("partitions: splits stop when the cluster has {}, counted in each "
-                                "region, and these would bring it to {}",
-                                kBranchesBySplitsMax, state.contents().branches.size() + more));
+                    "partitions: splits stop when the cluster has {}, counted in each "
+                    "region, and these would bring it to {}",
+                    kBranchesBySplitsMax, state.contents().branches.size() + more);
     }
     return {};
 }
@@ -275,8 +267,7 @@ Result<Answer> State::run(const Split& command) {
     }
     const Branch home = *TRY(home_at(command.group, command.epoch));
     if (command.twins.empty() || !std::ranges::equal(command.twins, twins_of(command.group))) {
-        return fail(Errc::kInvalid,
-                    fmt::format("the split of partition {} has been given up", command.group));
+        return fail(Errc::kInvalid, "the split of partition {} has been given up", command.group);
     }
     std::map<RegionId, GroupId> twin_in;
     for (const GroupId twin : command.twins) {

@@ -15,9 +15,6 @@
 // Until Split, a twin serves no client and protects no write, so it can be dropped at any time.
 #pragma once
 
-#include <string_view>
-#include <vector>
-
 #include "directory/state.h"
 
 namespace distkv::directory {

@@ -8,7 +8,6 @@
 
 namespace distkv::orphans {
 
-using base::GroupId;
 using model::VersionVector;
 
 namespace {
@@ -23,7 +22,7 @@ Task<Result<void>> read_whole_log(const Parts& parts, GroupId group,
     for (std::uint64_t after = 0;;) {
         const multiraft::GroupView* const here = parts.host.find(group);
         if (here == nullptr) {
-            co_return base::fail(Errc::kRetry, "the replica is gone");
+            co_return fail(Errc::kRetry, "the replica is gone");
         }
         after = std::max(after, here->core.log().cut().index);
         const std::uint64_t last = here->core.log().last_index();
@@ -31,7 +30,7 @@ Task<Result<void>> read_whole_log(const Parts& parts, GroupId group,
             co_return Result<void>();
         }
         if (last > parts.host.log().find(group)->last()) {
-            co_return base::fail(Errc::kRetry, "the log is still being written");
+            co_return fail(Errc::kRetry, "the log is still being written");
         }
         const auto entries = CO_TRY(co_await parts.host.read_log(
             group, {.first = after + 1, .last = last, .bytes_max = kDroppedStepBytes}));

@@ -12,9 +12,9 @@
 namespace distkv::orphans {
 
 // Whether the reconciler leaves the group's replica on this node to list_and_destroy().
-[[nodiscard]] bool must_list_and_destroy(const Parts& parts, base::GroupId group);
+[[nodiscard]] bool must_list_and_destroy(const Parts& parts, GroupId group);
 
 // After an error, call it again.
-Task<Result<void>> list_and_destroy(const Parts& parts, base::GroupId group);
+Task<Result<void>> list_and_destroy(const Parts& parts, GroupId group);
 
 }  // namespace distkv::orphans

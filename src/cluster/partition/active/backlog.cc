@@ -1,5 +1,4 @@
 // Cells that are too many for one entry: how they are cut into pieces, laid aside, and merged.
-#include <deque>
 
 #include "commands/active/conflicts.h"
 #include "commands/active/merge.h"
@@ -13,7 +12,6 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
 using commands::Workspace;
 using model::VersionVector;
 
@@ -22,7 +20,7 @@ namespace {
 constexpr std::size_t kBacklogPieceBytes = std::size_t{256} << 10;  // Unless one cell is larger.
 constexpr std::size_t kCellsOfDrainStep = 512;
 constexpr int kLoadsOfDrainStep = 8;
-constexpr time::Duration kSenderSilentAfter = std::chrono::seconds(5);
+constexpr Duration kSenderSilentAfter = std::chrono::seconds(5);
 
 class Pieces {
 public:
@@ -68,7 +66,7 @@ Result<void> check_piece(const BacklogPiece& piece, const GroupState& state) {
         if (change.effects.size() != 1 ||
             !(is_conflict_log(change.name) || piece.until.covers(change.effects[0].cell.dot)) ||
             !state.holds(model::slot_of(change.name.key))) {
-            return base::fail(Errc::kCorrupt, "a piece has a cell that does not belong to it");
+            return fail(Errc::kCorrupt, "a piece has a cell that does not belong to it");
         }
     }
     return {};
@@ -209,8 +207,8 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
                                piece.number == next.backlog.end - next.backlog.first;
         if (next.is_busy() || !(begins || continues) ||
             !leading.writes.seen().covers(piece.since)) {
-            co_return base::fail(Errc::kRetry,
-                                 "the piece does not continue the backlog of this region's copy");
+            co_return fail(Errc::kRetry,
+                           "the piece does not continue the backlog of this region's copy");
         }
         CO_TRY(check_stamp(leading, piece.until.newest()));
         CO_TRY(check_piece(piece, store_.find(id)->now().state));
@@ -219,7 +217,7 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
         const auto make = [&](Workspace& keys, Merged& merged) -> Result<void> {
             commands::OpenKey& key = *TRY(keys.open(key_of_piece(keys, next.backlog.end++)));
             const bool is_noted = piece.is_last && store_.find(id)->now().state.journal_ms > 0;
-            next.backlog.began = is_noted ? keys.writer().dot.hlc : time::Hlc{};
+            next.backlog.began = is_noted ? keys.writer().dot.hlc : Hlc{};
             merged.peering = next;
             return keys.merge(key, {crdt::set_value(key.core, crdt::Tag::kRegister, {},
                                                     keys.writer(), piece.cells)});
@@ -229,7 +227,7 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
         if (std::holds_alternative<PendingWrite>(attempt.result)) {
             lead.backlog_attempt = piece.attempt;
             lead.backlog_held_until =
-                piece.is_last ? time::MonoTime{} : world_.mono_now() + kSenderSilentAfter;
+                piece.is_last ? MonoTime{} : world_.mono_now() + kSenderSilentAfter;
             counts_.backlogs += piece.is_last ? 1 : 0;
             co_return co_await await_commit(id);
         }

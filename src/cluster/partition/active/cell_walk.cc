@@ -41,7 +41,7 @@ Result<WalkPlace> walk_one_step(storage::Engine& engine, CellRange& range, const
 
 }  // namespace
 
-CellRange CellRange::all_of(Store& store, base::GroupId id) {
+CellRange CellRange::all_of(Store& store, GroupId id) {
     const GroupState& state = store.find(id)->now().state;
     return {store.engine().snapshot(), storage::slots(state.space(), state.slots)};
 }

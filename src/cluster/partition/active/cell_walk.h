@@ -1,8 +1,6 @@
 // Walks over the newest cells of a snapshot, in bounded steps.
 #pragma once
 
-#include <functional>
-
 #include "partition/machine/store.h"
 #include "partition/state/group_state.h"
 #include "storage/version_key.h"
@@ -15,7 +13,7 @@ struct CellRange {
     std::optional<model::VersionVector> as_of = {};
     bool has_conflicts = false;  // The walk includes the rows of the conflict log.
 
-    static CellRange all_of(Store& store, base::GroupId id);  // Takes the snapshot.
+    static CellRange all_of(Store& store, GroupId id);  // Takes the snapshot.
 };
 
 // `each` gets the name and the bytes of every cell and summary, in their order, except those of

@@ -1,6 +1,5 @@
 #include "partition/active/collector.h"
 
-#include "base/mutant.h"
 #include "commands/active/merge.h"
 #include "commands/active/siblings.h"
 #include "crdt/liveness.h"
@@ -15,17 +14,16 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
 using model::VersionVector;
 
 namespace {
 
 // The rows that one walk has dropped are trimmed before the next.
-constexpr time::Duration kCollectEvery = std::chrono::seconds(5);
+constexpr Duration kCollectEvery = std::chrono::seconds(5);
 // After a step that finds nothing. Steps with work go on at once, to keep up with the writes.
-constexpr time::Duration kRestAfterStep = std::chrono::milliseconds(10);
+constexpr Duration kRestAfterStep = std::chrono::milliseconds(10);
 constexpr int kRestForSlowStep = 4;  // Times as long as the step, up to a second.
-constexpr time::Duration kTendEvery = std::chrono::milliseconds(25);
+constexpr Duration kTendEvery = std::chrono::milliseconds(25);
 constexpr std::size_t kTendedAtOnce = 16;
 
 // Gives a walk its cells, but no void ones, and tells it where a group or a key ends.
@@ -97,7 +95,7 @@ struct StrayWalk {
 };
 
 // Whether the pieces of a difference lie aside, although their writes have come another way.
-bool has_needless_pieces(const ActiveLead& lead, const GroupState& state, time::MonoTime now) {
+bool has_needless_pieces(const ActiveLead& lead, const GroupState& state, MonoTime now) {
     const Peering& peering = lead.proposed;
     return peering.backlog.first < peering.backlog.end && !peering.is_busy() &&
            lead.news.current_at(state, now) > lead.backlog_held_until;
@@ -175,7 +173,7 @@ struct Collector::Walk {
     GroupState state;
     VersionVector seen;
     VersionVector settled;
-    time::Hlc closed;  // The branch has all writes of its peers up to here.
+    Hlc closed;  // The branch has all writes of its peers up to here.
     VersionVector littered = {};
     Bytes key = {};
     crdt::KeyState core = {};
@@ -186,7 +184,7 @@ struct Collector::Walk {
     std::uint64_t held_bytes = 0;
     std::uint64_t crowded_keys = 0;
     std::vector<Bytes> counters = {};
-    std::optional<time::MonoTime> rested_at = {};
+    std::optional<MonoTime> rested_at = {};
     bool is_clean = true;  // Another walk would find nothing, unless something is written.
 };
 
@@ -218,7 +216,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
     Walk walk{
         record.state, shared_part(record.seen), before.news.settled(record.state, record.seen),
         record.peering.renewals == 0
-            ? time::Hlc{}
+            ? Hlc{}
             : std::min(replicas_.expiry_time(leading), before.news.closed_by_all(record.state))};
     if (MUTANT(active_collects_too_early)) {
         walk.settled = walk.seen;
@@ -259,10 +257,10 @@ Task<Result<void>> Collector::collect(GroupId id) {
 // The keys may have changed since the snapshot, so each is judged again.
 Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     if (walk.found.empty() && walk.reaped.empty()) {
-        const time::MonoTime now = world_.mono_now();
+        const MonoTime now = world_.mono_now();
         co_await world_.sleep_for(
-            std::clamp<time::Duration>(kRestForSlowStep * (now - walk.rested_at.value_or(now)),
-                                       kRestAfterStep, std::chrono::seconds(1)));
+            std::clamp<Duration>(kRestForSlowStep * (now - walk.rested_at.value_or(now)),
+                                 kRestAfterStep, std::chrono::seconds(1)));
         walk.rested_at = world_.mono_now();
         co_return Result<void>();
     }
@@ -278,7 +276,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
         if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||
             replicas_.store().find(id)->now().state.sealed) {
-            return base::fail(Errc::kRetry, "this region's copy must stay as it is for now");
+            return fail(Errc::kRetry, "this region's copy must stay as it is for now");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
         keys.branch().marks_lives = replicas_.options().feature_level() >= model::kFeatureLevel2;

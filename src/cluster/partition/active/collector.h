@@ -25,16 +25,16 @@ public:
 
 private:
     struct Walk;
-    Task<Result<void>> collect(base::GroupId id);
-    Task<Result<void>> drop_found(base::GroupId id, Walk& walk);
-    Task<Result<void>> remove_strays(base::GroupId id);
-    Task<void> tend_some(base::GroupId id);
+    Task<Result<void>> collect(GroupId id);
+    Task<Result<void>> drop_found(GroupId id, Walk& walk);
+    Task<Result<void>> remove_strays(GroupId id);
+    Task<void> tend_some(GroupId id);
 
     LocalReplicas& replicas_;
     Writes& writes_;
     Upkeep& upkeep_;
-    world::World& world_ = replicas_.world();
-    std::set<base::GroupId> tending_;
+    World& world_ = replicas_.world();
+    std::set<GroupId> tending_;
 };
 
 }  // namespace distkv::partition

@@ -1,7 +1,5 @@
 #include "partition/active/merger.h"
 
-#include <algorithm>
-
 #include "commands/active/merge.h"
 #include "crdt/liveness.h"
 #include "model/slot.h"
@@ -9,13 +7,12 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
 using model::Origin;
 
 namespace {
 
 // An earlier parcel may still be waiting for the disk.
-constexpr time::Duration kAwaitsDependenciesFor = std::chrono::seconds(2);
+constexpr Duration kAwaitsDependenciesFor = std::chrono::seconds(2);
 constexpr std::size_t kMergesInOneTurn = 128;
 constexpr int kLoadsOfMergeMax = 32;  // A write that needs more takes the way of the backlog.
 
@@ -45,8 +42,7 @@ Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
     const auto& next = leading->proposals.state();
     if (!std::ranges::binary_search(store_.find(id)->now().state.peers, peer) ||
         (next && !std::ranges::binary_search(next->peers, peer))) {
-        return base::fail(Errc::kRetry,
-                          "this region's copy is no peer of origin " + to_string(peer));
+        return fail(Errc::kRetry, "this region's copy is no peer of origin " + to_string(peer));
     }
     return leading;
 }
@@ -54,7 +50,7 @@ Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
 Result<Leading*> Merger::lead_to_merge(GroupId id, const Origin& peer) {
     Leading* const leading = TRY(lead_for(id, peer));
     if (leading->active.proposed.is_outdated) {
-        return base::fail(Errc::kRetry, "this region's copy is outdated");
+        return fail(Errc::kRetry, "this region's copy is outdated");
     }
     return leading;
 }
@@ -78,7 +74,7 @@ Result<PeerStatus> Merger::status(GroupId id) {
     const ActiveLead& lead = TRY(replicas_.lead_now(id))->active;
     const Record& record = store_.find(id)->now();
     if (record.peering.is_busy() || !record.state.rules().merges) {
-        return base::fail(Errc::kRetry, "this region's copy is busy, or not active any more");
+        return fail(Errc::kRetry, "this region's copy is busy, or not active any more");
     }
     if (lead.proposed.is_outdated) {  // It wants nothing, and promises nothing.
         return PeerStatus{.seen = shared_part(record.seen)};
@@ -102,7 +98,7 @@ Result<PeerStatus> Merger::status(GroupId id) {
 }
 
 Result<void> Merger::hear(GroupId id, const Origin& peer, const PeerStatus& status,
-                          std::optional<time::MonoTime> asked_at) {
+                          std::optional<MonoTime> asked_at) {
     Leading& leading = *TRY(lead_for(id, peer));
     const GroupState& state = store_.find(id)->now().state;
     const model::VersionVector& seen = leading.writes.seen();
@@ -110,7 +106,7 @@ Result<void> Merger::hear(GroupId id, const Origin& peer, const PeerStatus& stat
     if (!peering.is_outdated && (status.seen.of(state.origin) > seen.of(state.origin) ||
                                  (peering.is_whole(state) && !seen.covers(status.collected)))) {
         declare_outdated(id);
-        return base::fail(Errc::kRetry, "this region's copy is outdated");
+        return fail(Errc::kRetry, "this region's copy is outdated");
     }
     leading.active.treasury.delivered[peer] = status.seen.of(state.origin);
     leading.active.news.add(peer, status, asked_at);
@@ -134,7 +130,7 @@ Result<Merger::Write> Merger::decode_write(ByteView bytes, const GroupState& sta
     Write write{TRY(write_in(bytes)), shared_part(std::move(entry.header.dependencies)),
                 std::move(entry.header.causes)};
     if (!write.dot.origin.is_active()) {
-        return base::fail(Errc::kCorrupt, "a peer has sent an entry that is no write");
+        return fail(Errc::kCorrupt, "a peer has sent an entry that is no write");
     }
     auto* const merged = std::get_if<Merged>(&entry.what);
     Outcome& outcome =
@@ -146,7 +142,7 @@ Result<Merger::Write> Merger::decode_write(ByteView bytes, const GroupState& sta
             return each.cell.dot.origin != write.dot.origin;
         });
         if (!state.holds(model::slot_of(change.name.key))) {
-            return base::fail(Errc::kCorrupt, "a peer has sent a key of another partition");
+            return fail(Errc::kCorrupt, "a peer has sent a key of another partition");
         }
         if (!change.effects.empty()) {
             write.cells.keys.push_back(std::move(change));
@@ -156,13 +152,12 @@ Result<Merger::Write> Merger::decode_write(ByteView bytes, const GroupState& sta
 }
 
 // One wrong clock must not drag the stamps of all regions along.
-Result<void> Merger::check_stamp(Leading& leading, time::Hlc stamp) {
-    const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
+Result<void> Merger::check_stamp(Leading& leading, Hlc stamp) {
+    const Hlc now = Hlc::at(replicas_.clock().stamping_wall());
     if (stamp > std::max(leading.writes.newest(), now.ahead_by(time::SkewLimits{}.refusal))) {
         ++counts_.from_the_future;
         leading.active.refuses_stamps_until = world_.mono_now() + kAwaitsDependenciesFor;
-        return base::fail(Errc::kRetry,
-                          "a write has a timestamp in the future: " + to_string(stamp));
+        return fail(Errc::kRetry, "a write has a timestamp in the future: " + to_string(stamp));
     }
     return {};
 }
@@ -176,8 +171,8 @@ Result<bool> Merger::is_next(Leading& leading, const Origin& peer, const Write& 
     if (write.dependencies.of(writer) < seen.of(writer) ||
         (writer.incarnation < kFirstStandIn &&
          !write.dependencies.covers(leading.active.proposed.collected))) {
-        return base::fail(writer == peer ? Errc::kOrphaned : Errc::kRetry,
-                          "origin " + to_string(writer) + " has lost committed entries");
+        return fail(writer == peer ? Errc::kOrphaned : Errc::kRetry,
+                    "origin " + to_string(writer) + " has lost committed entries");
     }
     TRY(check_stamp(leading, write.dot.hlc));
     return !leading.active.proposed.is_busy() && seen.covers(write.dependencies);
@@ -193,18 +188,18 @@ Result<Attempt> Merger::try_merge(GroupId id, const Write& write, std::vector<By
                 unswept.push_back(change.name.key);
             }
         }
-        TRY(unswept.empty() ? keys.check_unspoiled() : base::fail(Errc::kRetry, "not swept"));
+        TRY(unswept.empty() ? keys.check_unspoiled() : fail(Errc::kRetry, "not swept"));
         for (const storage::KeyChange& change : write.cells.keys) {
             commands::OpenKey& key = *TRY(keys.open(change.name.key));
             TRY(commands::note_if_late(keys, key, change.effects.back(), write.dependencies));
             for (const crdt::Effect& effect : change.effects) {
                 if (!TRY(commands::merge_cell(keys, key, effect))) {
-                    return base::fail(Errc::kInvalid, "a large collection has survivors or losers");
+                    return fail(Errc::kInvalid, "a large collection has survivors or losers");
                 }
             }
         }
         if (!TRY(keys.label_merges()).empty()) {
-            return base::fail(Errc::kInvalid, "the journal needs all of a large collection");
+            return fail(Errc::kInvalid, "the journal needs all of a large collection");
         }
         merged.write = write.dot;
         merged.outcome.client = write.client;
@@ -215,7 +210,7 @@ Result<Attempt> Merger::try_merge(GroupId id, const Write& write, std::vector<By
 }
 
 Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
-    const time::MonoTime due = world_.mono_now() + kAwaitsDependenciesFor;
+    const MonoTime due = world_.mono_now() + kAwaitsDependenciesFor;
     for (int loads = 0;;) {
         Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         if (leading.writes.seen().covers(write.dot)) {
@@ -225,8 +220,7 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
             const bool is_late = world_.mono_now() >= due;
             if (is_late ||
                 !co_await world::with_deadline(world_.scheduler(), due, next_applied(store_))) {
-                co_return base::fail(Errc::kRetry,
-                                     "this region's copy lacks what a write depends on");
+                co_return fail(Errc::kRetry, "this region's copy lacks what a write depends on");
             }
             continue;
         }
@@ -254,7 +248,7 @@ Task<Result<void>> Merger::merge(GroupId id, Origin peer, std::vector<Bytes> ent
         Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         const GroupState& state = store_.find(id)->now().state;
         if (!leading.active.proposed.is_whole(state)) {
-            co_return base::fail(Errc::kRetry, "this region's copy needs a difference first");
+            co_return fail(Errc::kRetry, "this region's copy needs a difference first");
         }
         if (leading.writes.seen().covers(CO_TRY(write_in(entry)))) {
             continue;

@@ -35,26 +35,25 @@ public:
         : replicas_(replicas), recency_(recency), writes_(writes), upkeep_(upkeep) {}
 
     // Fails while the branch is busy: its `seen` does not say what it has agreed to take.
-    Result<PeerStatus> status(base::GroupId id);
-    Result<void> hear(base::GroupId id, const model::Origin& peer, const PeerStatus& status,
-                      std::optional<time::MonoTime> asked_at);
+    Result<PeerStatus> status(GroupId id);
+    Result<void> hear(GroupId id, const model::Origin& peer, const PeerStatus& status,
+                      std::optional<MonoTime> asked_at);
     // Whether the branch is paused, and dropping it would lose no writes and no rights.
-    bool is_drained(base::GroupId id);
+    bool is_drained(GroupId id);
     // Stops the branch for good. A deposed leader may err, but cannot commit that.
-    void declare_outdated(base::GroupId id);
+    void declare_outdated(GroupId id);
 
     // Merges entries of a peer's log, and waits until that is committed. kOrphaned: the peer is
     // outdated.
-    Task<Result<void>> merge(base::GroupId id, model::Origin peer, std::vector<Bytes> entries);
+    Task<Result<void>> merge(GroupId id, model::Origin peer, std::vector<Bytes> entries);
 
     // backlog.cc
     using SendPiece = std::function<Task<Result<void>>(BacklogPiece)>;
     // Sends what the applied state has beyond `since`.
-    Task<Result<void>> send_difference(base::GroupId id, model::VersionVector since,
-                                       SendPiece send);
-    Task<Result<void>> lay_aside(base::GroupId id, model::Origin peer, BacklogPiece piece);
+    Task<Result<void>> send_difference(GroupId id, model::VersionVector since, SendPiece send);
+    Task<Result<void>> lay_aside(GroupId id, model::Origin peer, BacklogPiece piece);
     // Merges the backlog if it is complete, and removes the pieces that were given up.
-    Task<Result<void>> drain(base::GroupId id);
+    Task<Result<void>> drain(GroupId id);
 
     struct Counts {
         std::uint64_t writes = 0;
@@ -74,20 +73,20 @@ private:
     };
     static Result<Write> decode_write(ByteView bytes, const GroupState& state);
 
-    Result<Leading*> lead_for(base::GroupId id, const model::Origin& peer);
-    Result<Leading*> lead_to_merge(base::GroupId id, const model::Origin& peer);
-    Result<void> check_stamp(Leading& leading, time::Hlc stamp);
+    Result<Leading*> lead_for(GroupId id, const model::Origin& peer);
+    Result<Leading*> lead_to_merge(GroupId id, const model::Origin& peer);
+    Result<void> check_stamp(Leading& leading, Hlc stamp);
     Result<bool> is_next(Leading& leading, const model::Origin& peer, const Write& write);
-    Result<Attempt> try_merge(base::GroupId id, const Write& write, std::vector<Bytes>& unswept);
-    Task<Result<void>> merge_one(base::GroupId id, model::Origin peer, Write write);
-    Task<Result<void>> lay_aside(base::GroupId id, model::Origin peer, Write write);
-    Task<Result<void>> await_commit(base::GroupId id);
+    Result<Attempt> try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept);
+    Task<Result<void>> merge_one(GroupId id, model::Origin peer, Write write);
+    Task<Result<void>> lay_aside(GroupId id, model::Origin peer, Write write);
+    Task<Result<void>> await_commit(GroupId id);
 
     LocalReplicas& replicas_;
     Recency& recency_;
     Writes& writes_;
     Upkeep& upkeep_;
-    world::World& world_ = replicas_.world();
+    World& world_ = replicas_.world();
     Store& store_ = replicas_.store();
     Counts counts_;
 };

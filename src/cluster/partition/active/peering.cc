@@ -1,10 +1,6 @@
 #include "partition/active/peering.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/active/merge.h"
 #include "consistency/need.h"
 #include "model/hidden.h"
@@ -37,14 +33,14 @@ void fields(auto& f, base::Like<Peering> auto& peering) {
     f.maybe(backlog.brings, "is busy");
     f(peering.collected);
     bool has_renewals = peering.renewals > 0;
-    bool has_journal = backlog.began != time::Hlc{} || !backlog.unlabelled.empty();
+    bool has_journal = backlog.began != Hlc{} || !backlog.unlabelled.empty();
     f.bits(peering.has_copy, peering.is_outdated, has_renewals, has_journal);
     if (has_journal) {
         f(backlog.began.word);
         f.list(backlog.unlabelled, base::kUnbounded, "key",
                base::BytesUpTo{base::limits::kKeyBytesMax});
         f.bytes(backlog.next_piece, 2 * base::limits::kElementBytesMax);
-        f.check(backlog.began != time::Hlc{} || !backlog.unlabelled.empty(),
+        f.check(backlog.began != Hlc{} || !backlog.unlabelled.empty(),
                 "a backlog announces what the journal needs, and has none of it");
     }
     if (has_renewals) {
@@ -77,7 +73,7 @@ Result<PeerStatus> PeerStatus::decode(base::Decoder& in) {
 }
 
 // The oldest stay, or a branch that always lags a little would never count any.
-void PeerNews::add(const Origin& peer, PeerStatus status, std::optional<time::MonoTime> asked_at) {
+void PeerNews::add(const Origin& peer, PeerStatus status, std::optional<MonoTime> asked_at) {
     auto& waiting = heard_[peer].waiting;
     if (waiting.size() == kStatusesWaitingMax) {
         waiting.pop_back();
@@ -102,16 +98,15 @@ bool PeerNews::has_heard_all(const GroupState& state) const {
                                [this](const Origin& peer) { return heard_.contains(peer); });
 }
 
-time::Hlc PeerNews::closed_by_all(const GroupState& state) const {
-    time::Hlc least = time::kHlcMax;
+Hlc PeerNews::closed_by_all(const GroupState& state) const {
+    Hlc least = time::kHlcMax;
     for (const Origin& peer : state.peers) {
         least = std::min(least, closed_.of(peer.region));
     }
     return least;
 }
 
-std::optional<time::MonoTime> PeerNews::current_at(const GroupState& state,
-                                                   time::MonoTime now) const {
+std::optional<MonoTime> PeerNews::current_at(const GroupState& state, MonoTime now) const {
     std::optional least = now;
     for (const Origin& peer : state.peers) {
         least = std::min(least, current_at(peer));
@@ -141,12 +136,12 @@ bool PeerNews::has_delivered(const GroupState& state, const VersionVector& seen)
            std::ranges::any_of(state.peers, &PeerStatus::is_whole, last_of);
 }
 
-std::optional<time::Hlc> PeerNews::sealed_with(const GroupState& state,
-                                               const VersionVector& applied) const {
+std::optional<Hlc> PeerNews::sealed_with(const GroupState& state,
+                                         const VersionVector& applied) const {
     if (!is_fenced(state)) {
         return std::nullopt;
     }
-    time::Hlc promised;
+    Hlc promised;
     for (const Origin& peer : state.peers) {
         const PeerStatus& status = heard_.at(peer).counted;
         if (status.sealed_in != state.epoch || !status.is_whole ||
@@ -179,48 +174,46 @@ void ActiveLead::note_changed(const commands::OpenKey& key, const model::Version
 }
 
 Result<void> check_serves(const Record& record, const ActiveLead* lead,
-                          const model::Context& context, time::MonoTime now) {
+                          const model::Context& context, MonoTime now) {
     const GroupState& state = record.state;
     if (state.is_paused) {
-        return base::fail(Errc::kRetry, "this region is paused");
+        return fail(Errc::kRetry, "this region is paused");
     }
     // Another region may be the only home by now.
     if (state.sealed && !consistency::need_of(context).takes_anything()) {
-        return base::fail(Errc::kRetry, "the mode of the partition is changing");
+        return fail(Errc::kRetry, "the mode of the partition is changing");
     }
     if (record.peering.is_outdated) {
-        return base::fail(
-            Errc::kInvalid,
-            "OUTDATED this region has lost data of the keyspace; use another region, and "
-            "see `distkv cluster status`");
+        return fail(Errc::kInvalid,
+                    "OUTDATED this region has lost data of the keyspace; use another region, and "
+                    "see `distkv cluster status`");
     }
     if (!record.peering.is_whole(state)) {
-        return base::fail(Errc::kNotFound, "this region has not finished its initial sync");
+        return fail(Errc::kNotFound, "this region has not finished its initial sync");
     }
     if (record.peering.is_busy() || (lead != nullptr && lead->proposed.is_busy())) {
-        return base::fail(Errc::kRetry, "this region is merging a large batch of writes");
+        return fail(Errc::kRetry, "this region is merging a large batch of writes");
     }
     if (lead != nullptr &&
         (lead->proposed.is_outdated || (now < lead->compares_until && lead->has_stand_in()))) {
-        return base::fail(Errc::kRetry, "this node is comparing its data with the other regions");
+        return fail(Errc::kRetry, "this node is comparing its data with the other regions");
     }
     for (const Origin& peer : state.peers) {
         // A write of that region comes after all that its log had before.
-        const time::Hlc has =
-            std::max(record.seen.of(peer),
-                     lead != nullptr ? lead->news.closed().of(peer.region) : time::Hlc{});
+        const Hlc has = std::max(record.seen.of(peer),
+                                 lead != nullptr ? lead->news.closed().of(peer.region) : Hlc{});
         if (has < context.elsewhere.of(peer.region) && !MUTANT(active_ignores_the_token)) {
-            return base::fail(Errc::kRedirect,
-                              "this region lacks what the session has seen in another one; wait, "
-                              "or begin a new session");
+            return fail(Errc::kRedirect,
+                        "this region lacks what the session has seen in another one; wait, "
+                        "or begin a new session");
         }
     }
-    if (const time::Duration age_max = consistency::need_of(context).age_max;
+    if (const Duration age_max = consistency::need_of(context).age_max;
         age_max != consistency::kAnyAge) {
         const auto current_at = lead != nullptr ? lead->news.current_at(state, now) : std::nullopt;
         if (!current_at || now - *current_at > age_max) {
-            return base::fail(Errc::kRedirect,
-                              "this region has not heard from all others within the bound");
+            return fail(Errc::kRedirect,
+                        "this region has not heard from all others within the bound");
         }
     }
     return {};

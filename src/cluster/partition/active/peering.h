@@ -1,10 +1,6 @@
 // How a branch of an active keyspace stands to its *peers*, the partition's other branches.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <optional>
-
 #include "commands/workspace.h"
 #include "model/context.h"
 #include "model/region_stamps.h"
@@ -37,7 +33,7 @@ struct Peering {
         // and adds this to its `seen`.
         std::optional<model::VersionVector> brings;
         // The rest is only for the journal, and empty without one (decision 77).
-        time::Hlc began = {};  // The stamp of the entry that has made the branch busy.
+        Hlc began = {};  // The stamp of the entry that has made the branch busy.
         // Keys that the journal must be given whole before the next cell, the last one first.
         std::vector<Bytes> unlabelled = {};
         Bytes next_piece = {};  // Where that one goes on, as in commands::Piece.
@@ -75,7 +71,7 @@ struct PeerStatus {
     bool is_current = false;  // Its leader had the lease.
     // If not 0, the branch is sealed in this epoch, and has promised nothing above that stamp.
     std::uint64_t sealed_in = 0;
-    time::Hlc promised = {};
+    Hlc promised = {};
 
     void encode(base::Encoder& out) const;
     static Result<PeerStatus> decode(base::Decoder& in);
@@ -88,7 +84,7 @@ struct PeerStatus {
 class PeerNews {
 public:
     // `asked_at`: the peer has made its status after that time.
-    void add(const model::Origin& peer, PeerStatus status, std::optional<time::MonoTime> asked_at);
+    void add(const model::Origin& peer, PeerStatus status, std::optional<MonoTime> asked_at);
     void count(const model::VersionVector& applied);
 
     [[nodiscard]] bool has_heard_all(const GroupState& state) const;
@@ -98,15 +94,14 @@ public:
     [[nodiscard]] bool has_delivered(const GroupState& state,
                                      const model::VersionVector& seen) const;
     // Returns what the peers have promised, if all are sealed and have exactly these writes.
-    [[nodiscard]] std::optional<time::Hlc> sealed_with(const GroupState& state,
-                                                       const model::VersionVector& applied) const;
+    [[nodiscard]] std::optional<Hlc> sealed_with(const GroupState& state,
+                                                 const model::VersionVector& applied) const;
     [[nodiscard]] const model::RegionStamps& closed() const { return closed_; }
-    [[nodiscard]] time::Hlc closed_by_all(const GroupState& state) const;
+    [[nodiscard]] Hlc closed_by_all(const GroupState& state) const;
     // The branch has all that any peer had acknowledged then; nullopt if that is not known.
-    [[nodiscard]] std::optional<time::MonoTime> current_at(const GroupState& state,
-                                                           time::MonoTime now) const;
+    [[nodiscard]] std::optional<MonoTime> current_at(const GroupState& state, MonoTime now) const;
     // The same for one peer.
-    [[nodiscard]] std::optional<time::MonoTime> current_at(const model::Origin& peer) const {
+    [[nodiscard]] std::optional<MonoTime> current_at(const model::Origin& peer) const {
         return heard_.contains(peer) ? heard_.at(peer).current_at : std::nullopt;
     }
     // Returns the writes that all branches have, and that each write still to come has seen.
@@ -115,9 +110,9 @@ public:
 
 private:
     struct Heard {
-        std::deque<std::pair<PeerStatus, std::optional<time::MonoTime>>> waiting;
+        std::deque<std::pair<PeerStatus, std::optional<MonoTime>>> waiting;
         PeerStatus counted;
-        std::optional<time::MonoTime> current_at;
+        std::optional<MonoTime> current_at;
     };
     std::map<model::Origin, Heard> heard_;
     model::RegionStamps closed_;
@@ -128,13 +123,13 @@ private:
 struct ActiveLead {
     Peering proposed;  // As it will be when all entries are applied.
     PeerNews news = {};
-    model::Origin writer = {};                 // The branch's origin, or a stand-in.
-    time::MonoTime compares_until = {};        // Clients wait so long before a stand-in is used.
-    time::MonoTime refuses_stamps_until = {};  // A peer's write was stamped in the future.
+    model::Origin writer = {};           // The branch's origin, or a stand-in.
+    MonoTime compares_until = {};        // Clients wait so long before a stand-in is used.
+    MonoTime refuses_stamps_until = {};  // A peer's write was stamped in the future.
     commands::Treasury treasury = {};
-    std::uint64_t backlog_attempt = 0;       // Whose pieces are arriving,
-    time::MonoTime backlog_held_until = {};  // and when another sender may begin.
-    model::VersionVector littered = {};      // No later write has left anything to collect.
+    std::uint64_t backlog_attempt = 0;   // Whose pieces are arriving,
+    MonoTime backlog_held_until = {};    // and when another sender may begin.
+    model::VersionVector littered = {};  // No later write has left anything to collect.
     // The `seen` and `settled` of the last walk, if that found nothing to collect.
     std::optional<std::pair<model::VersionVector, model::VersionVector>> clean_at = {};
     std::uint64_t held_bytes = 0;    // Dead cells that are not settled yet.
@@ -151,6 +146,6 @@ struct ActiveLead {
 struct Record;
 // Checks that the branch may answer that client. `lead` is null at a follower.
 Result<void> check_serves(const Record& record, const ActiveLead* lead,
-                          const model::Context& context, time::MonoTime now);
+                          const model::Context& context, MonoTime now);
 
 }  // namespace distkv::partition

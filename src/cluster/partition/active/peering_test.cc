@@ -24,10 +24,10 @@ TEST(PeerNews, AStatusCountsOnlyOnceItsWritesAreHere) {
     news.add(kPeerB, status, std::nullopt);
     news.count(of_a_and_b(7, 3));
     EXPECT_TRUE(news.settled(state, of_a_and_b(7, 3)).empty());
-    EXPECT_EQ(news.closed_by_all(state), time::Hlc{});
+    EXPECT_EQ(news.closed_by_all(state), Hlc{});
     news.count(of_a_and_b(7, 4));
     EXPECT_EQ(news.settled(state, of_a_and_b(7, 4)), of_a_and_b(5, 4));
-    EXPECT_EQ(news.closed_by_all(state), time::Hlc{9});
+    EXPECT_EQ(news.closed_by_all(state), Hlc{9});
 }
 
 TEST(PeerNews, NothingSettlesWhileAPeerStillHearsADroppedRegion) {

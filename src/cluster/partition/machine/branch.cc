@@ -1,9 +1,5 @@
 // Applies what a branch takes from the one that it follows: log entries, or a full copy.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "base/overloaded.h"
 #include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
@@ -24,7 +20,7 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
     }
     // A position from an earlier reign of the new home means nothing: if that home has been on an
     // older copy of its disk meanwhile, it uses the position again.
-    const base::GroupId source = staged.followed.value_or(now_.followed).source;
+    const GroupId source = staged.followed.value_or(now_.followed).source;
     if (!configure.state.is_home() && configure.state.follows != now.follows &&
         configure.state.follows == source) {
         staged.followed = Record::Cursor{group_, index};
@@ -92,7 +88,7 @@ Result<void> StoreMachine::stage(const Recounted& recounted, Staged& staged) con
     staged.counts -= recounted.surplus;
     return staged.counts.is_possible()
                ? Result<void>()
-               : base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
+               : fail(Errc::kCorrupt, "an entry removes more keys than exist");
 }
 
 // Decision 42 has the reasons.
@@ -117,10 +113,10 @@ void StoreMachine::stage_new_mode(const GroupState& before, Staged& staged) cons
         return;
     }
     // Merges have changed what lies before.
-    begin_past_at(std::max(staged.seen.newest(), time::Hlc{1}), staged);
+    begin_past_at(std::max(staged.seen.newest(), Hlc{1}), staged);
     // All branches have the same writes, but indexes of their own. So each ends at another stamp,
     // and takes a copy instead of joining a log. The home's is the greatest, so none has orphans.
-    if (next.is_home() || (before.sealed && next.after != time::Hlc{})) {
+    if (next.is_home() || (before.sealed && next.after != Hlc{})) {
         const std::uint64_t place =
             next.is_home() ? kHomeAboveChangeOfMode : before.origin.region.value;
         staged.seen.raise({{next.after.word + place}, next.origin});
@@ -165,7 +161,7 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
 // Stages an entry of the home's log.
 Result<void> StoreMachine::stage_followed(Skimmed& one, Staged& staged) const {
     Entry& entry = one.entry;
-    const time::Hlc at = entry.header.hlc;
+    const Hlc at = entry.header.hlc;
     staged.cuts.firm = entry.is_firm() ? std::max(staged.cuts.firm, at) : staged.cuts.firm_at(at);
     const base::Overloaded by_kind{
         [&](Changes& changes) { return stage(changes.outcomes, one, staged); },
@@ -250,7 +246,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.steps.clear();
     std::ranges::copy(record.spans.all, std::back_inserter(staged.spans));
     staged.past_from = copied.past_from;
-    if (copied.past_from != time::Hlc{}) {
+    if (copied.past_from != Hlc{}) {
         put_past_from(copied.past_from, *staged.state, staged.batch);
     }
     return {};
@@ -269,7 +265,7 @@ Result<Bytes> StoreMachine::name_of(const Copied::Row& row, const GroupState& st
     const std::size_t shared = row.of == Copied::Row::Of::kKeys ? kSpaceBytes : rows.from.size();
     Bytes name = rows.from.substr(0, shared) + row.name;
     if (name < rows.from || name >= rows.until) {
-        return base::fail(Errc::kCorrupt, "a copy has rows of another partition");
+        return fail(Errc::kCorrupt, "a copy has rows of another partition");
     }
     return name;
 }

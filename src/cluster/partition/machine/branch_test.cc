@@ -1,17 +1,15 @@
 // A branch takes over the committed entries of another branch, or a copy of its whole state.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "partition/machine/machine_story_test.h"
 
 namespace distkv::partition {
 namespace {
 
 using namespace test;
-using world::World;
 
-constexpr storage::GroupId kHome{7};
-constexpr storage::GroupId kBranch{8};
+constexpr GroupId kHome{7};
+constexpr GroupId kBranch{8};
 
 GroupState branch_state() {
     GroupState state = state_of(0, 100);
@@ -168,7 +166,7 @@ TEST(Branch, DropsItsPositionInAnEarlierReignOfItsHome) {
         co_await two.copy();
         EXPECT_EQ(two.branch->now().followed.source, kHome);
         GroupState state = two.branch->now().state;
-        for (const storage::GroupId next : {storage::GroupId{9}, kHome}) {
+        for (const GroupId next : {GroupId{9}, kHome}) {
             ++state.epoch;
             state.follows = next;
             two.take(Configure{state});

@@ -1,16 +1,8 @@
 #include "partition/machine/journal.h"
 
-#include <algorithm>
 #include <tuple>
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 
 namespace distkv::partition {
-
-using time::Hlc;
 
 namespace {
 
@@ -33,16 +25,16 @@ Hlc second_stamp_of(const Entry& entry) {
                : changes->outcomes.front().decided_at;
 }
 
-std::unexpected<base::Error> journal_lacks(Hlc until) {
-    return base::fail(Errc::kNotFound,
-                      fmt::format("the journal lacks changes up to {}: they are too old, or it was "
-                                  "off; begin at a later moment, or now",
-                                  to_string(until)));
+std::unexpected<Error> journal_lacks(Hlc until) {
+    return fail(Errc::kNotFound,
+                "the journal lacks changes up to {}: they are too old, or it was "
+                "off; begin at a later moment, or now",
+                to_string(until));
 }
 
 }  // namespace
 
-void add_to_journal(storage::GroupId group, Hlc previous, const Entry& entry, ByteView bytes,
+void add_to_journal(GroupId group, Hlc previous, const Entry& entry, ByteView bytes,
                     storage::Batch& batch) {
     const Hlc at = entry.header.hlc;
     if (at == Hlc{}) {
@@ -54,14 +46,14 @@ void add_to_journal(storage::GroupId group, Hlc previous, const Entry& entry, By
     batch.put(storage::journal_key(group, {at}), journal_row(previous, bytes));
 }
 
-void remove_from_journal(storage::GroupId group, const Entry& entry, storage::Batch& batch) {
+void remove_from_journal(GroupId group, const Entry& entry, storage::Batch& batch) {
     if (const Hlc second = second_stamp_of(entry); second != Hlc{}) {
         batch.remove(storage::journal_key(group, {second, entry.header.hlc}));
     }
     batch.remove(storage::journal_key(group, {entry.header.hlc}));
 }
 
-void fence_journal(storage::GroupId group, Hlc until, storage::Batch& batch) {
+void fence_journal(GroupId group, Hlc until, storage::Batch& batch) {
     batch.remove_range(storage::journal_rows(group).from,
                        storage::journal_key(group, {Hlc{until.word + 1}}));
     batch.put(storage::journal_key(group, {until}), journal_row(until, {}));

@@ -19,11 +19,11 @@
 namespace distkv::partition {
 
 // `bytes` is the encoded entry. Entries without a stamp are left out.
-void add_to_journal(storage::GroupId group, time::Hlc previous, const Entry& entry, ByteView bytes,
+void add_to_journal(GroupId group, Hlc previous, const Entry& entry, ByteView bytes,
                     storage::Batch& batch);
-void remove_from_journal(storage::GroupId group, const Entry& entry, storage::Batch& batch);
+void remove_from_journal(GroupId group, const Entry& entry, storage::Batch& batch);
 // Removes the rows up to that stamp.
-void fence_journal(storage::GroupId group, time::Hlc until, storage::Batch& batch);
+void fence_journal(GroupId group, Hlc until, storage::Batch& batch);
 
 // Makes the page for a query from the rows after its stamp, in their order.
 class JournalWalk {
@@ -37,7 +37,7 @@ public:
     [[nodiscard]] Result<void> take_end();
 
     // After a failure: a later walk may begin at this stamp.
-    [[nodiscard]] time::Hlc lacks_until() const { return std::min(lacks_until_, safe_); }
+    [[nodiscard]] Hlc lacks_until() const { return std::min(lacks_until_, safe_); }
 
     // Ends the page early, at the last row of the chain. Returns false if that gains nothing.
     [[nodiscard]] bool cut_short();
@@ -46,15 +46,15 @@ public:
 
 private:
     Result<void> add(const storage::JournalPlace& place, ByteView bytes);
-    Result<void> add(time::Hlc at, model::RegionId home, const Outcome& outcome);
+    Result<void> add(Hlc at, model::RegionId home, const Outcome& outcome);
 
     const model::JournalQuery& query_;
     model::SlotRange slots_;
     model::JournalPage page_;
-    time::Hlc linked_;    // The chain is unbroken up to this stamp.
-    time::Hlc complete_;  // Invariant: all changes up to it are in the page.
-    time::Hlc safe_ = page_.until;
-    time::Hlc lacks_until_ = safe_;
+    Hlc linked_;    // The chain is unbroken up to this stamp.
+    Hlc complete_;  // Invariant: all changes up to it are in the page.
+    Hlc safe_ = page_.until;
+    Hlc lacks_until_ = safe_;
     std::size_t bytes_ = 0;
 };
 

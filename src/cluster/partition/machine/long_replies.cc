@@ -1,8 +1,6 @@
 #include "partition/machine/long_replies.h"
 
-#include <algorithm>
 #include <tuple>
-#include <utility>
 
 #include "base/codec.h"
 #include "base/crc32c.h"
@@ -23,9 +21,9 @@ Bytes digest_of_reply(ByteView answer) {
 
 }  // namespace
 
-void LongReplies::keep(base::GroupId group, const Tenure& tenure, const model::ProposalId& request,
+void LongReplies::keep(GroupId group, const Tenure& tenure, const model::ProposalId& request,
                        Bytes answer) {
-    const time::Hlc stamp{request.sequence};
+    const Hlc stamp{request.sequence};
     Kept& kept = kept_[group][{stamp, request}];
     bytes_ = bytes_ - kept.answer.size() + answer.size();
     kept = {tenure, std::move(answer)};
@@ -34,8 +32,7 @@ void LongReplies::keep(base::GroupId group, const Tenure& tenure, const model::P
     }
 }
 
-Bytes LongReplies::keep_logged(base::GroupId group, const model::ProposalId& request,
-                               Bytes answer) {
+Bytes LongReplies::keep_logged(GroupId group, const model::ProposalId& request, Bytes answer) {
     Bytes digest = digest_of_reply(answer);
     keep(group, {}, request, std::move(answer));
     return digest;
@@ -43,9 +40,9 @@ Bytes LongReplies::keep_logged(base::GroupId group, const model::ProposalId& req
 
 // Busy groups must not displace the last replies of one that elects a leader. So, unless a reply is
 // too old for a retry, the group that has the most gives up its oldest.
-void LongReplies::drop_one(time::Hlc now) {
+void LongReplies::drop_one(Hlc now) {
     const auto group = std::ranges::min_element(kept_, {}, [now](const auto& one) {
-        const time::Hlc oldest = one.second.begin()->first.first;
+        const Hlc oldest = one.second.begin()->first.first;
         return std::tuple(oldest.ahead_by(time::kDefaultTimeout) >= now, -std::ssize(one.second),
                           oldest);
     });
@@ -57,14 +54,14 @@ void LongReplies::drop_one(time::Hlc now) {
 
 // The entry of a kept reply may be lost, and another leader may have run the request with another
 // result. The digest rules that out, or else the tenure.
-std::optional<ByteView> LongReplies::find(base::GroupId group, const Tenure& tenure,
+std::optional<ByteView> LongReplies::find(GroupId group, const Tenure& tenure,
                                           const model::ProposalId& request,
                                           ByteView remembered) const {
     if (!remembered.empty() && !remembered.starts_with(kDigestHead)) {
         return remembered;
     }
     const auto all = kept_.find(group);
-    const std::pair name(time::Hlc{request.sequence}, request);
+    const std::pair name(Hlc{request.sequence}, request);
     if (all == kept_.end() || !all->second.contains(name)) {
         return std::nullopt;
     }

@@ -7,9 +7,6 @@
 // below feature level 2, if the request has changed nothing, and if the entry has no room for it.
 #pragma once
 
-#include <map>
-#include <optional>
-
 #include "partition/leading.h"
 
 namespace distkv::partition {
@@ -19,13 +16,12 @@ public:
     static bool is_long(ByteView answer) { return answer.size() > kShortBytesMax; }
 
     // Keeps a reply that this leader has made.
-    void keep(base::GroupId group, const Tenure& tenure, const model::ProposalId& request,
-              Bytes answer);
+    void keep(GroupId group, const Tenure& tenure, const model::ProposalId& request, Bytes answer);
     // Keeps the reply in an entry that is being applied, and returns its digest.
-    Bytes keep_logged(base::GroupId group, const model::ProposalId& request, Bytes answer);
+    Bytes keep_logged(GroupId group, const model::ProposalId& request, Bytes answer);
 
     // Returns the answer that `remembered` stands for; nullopt if it is long, and not here.
-    [[nodiscard]] std::optional<ByteView> find(base::GroupId group, const Tenure& tenure,
+    [[nodiscard]] std::optional<ByteView> find(GroupId group, const Tenure& tenure,
                                                const model::ProposalId& request,
                                                ByteView remembered) const;
 
@@ -38,11 +34,11 @@ private:
         Bytes answer;
     };
     // The stamp of the request comes first, so that the oldest does.
-    using OfGroup = std::map<std::pair<time::Hlc, model::ProposalId>, Kept>;
+    using OfGroup = std::map<std::pair<Hlc, model::ProposalId>, Kept>;
 
-    void drop_one(time::Hlc now);
+    void drop_one(Hlc now);
 
-    std::map<base::GroupId, OfGroup> kept_;  // Invariant: none is empty.
+    std::map<GroupId, OfGroup> kept_;  // Invariant: none is empty.
     std::size_t bytes_ = 0;  // Invariant: the sum of the answers' sizes, at most kBytesMax.
 };
 

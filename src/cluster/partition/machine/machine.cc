@@ -1,11 +1,5 @@
 #include "partition/machine/machine.h"
 
-#include <algorithm>
-#include <utility>
-#include <vector>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "base/overloaded.h"
 #include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
@@ -19,11 +13,11 @@ namespace {
 constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
 constexpr std::size_t kPoolAppliesBytesMax = std::size_t{256} << 10;
 constexpr std::size_t kPoolForgetsKeysMax = 4096;  // Forgetting their slots needs no lookups.
-constexpr time::Duration kEmptyPast = std::chrono::minutes(10);
+constexpr Duration kEmptyPast = std::chrono::minutes(10);
 
 }  // namespace
 
-StoreMachine::StoreMachine(Store& store, storage::GroupId group)
+StoreMachine::StoreMachine(Store& store, GroupId group)
     : store_(store), group_(group), events_(store.events_of(group)), life_(store.next_life()) {
     store_.enter(group_, *this);
 }
@@ -43,7 +37,7 @@ Task<Result<Bytes>> StoreMachine::own_row(Bytes key) {
         keys.push_back(key);
         CO_TRY(co_await store_.engine().prefetch(std::move(keys), nullptr));
     }
-    co_return base::fail(Errc::kRetry, "the storage engine's cache is too small for the read");
+    co_return fail(Errc::kRetry, "the storage engine's cache is too small for the read");
 }
 
 Task<Result<Mark>> StoreMachine::open() {
@@ -115,7 +109,7 @@ Result<void> StoreMachine::stage(Skimmed& one, std::uint64_t index, Staged& stag
         },
         [&](const Closed& closed) {
             staged.cuts.firm = staged.cuts.firm_at(closed.until);
-            staged.cuts.last_closed = closed.is_last ? closed.until : time::Hlc{};
+            staged.cuts.last_closed = closed.is_last ? closed.until : Hlc{};
             return Result<void>();
         },
         [&](const Audit&) {
@@ -130,10 +124,9 @@ Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one
                                  Staged& staged) const {
     const Entry& entry = one.entry;
     // A snapshot that began shortly before the first write must find the partition empty.
-    if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
-        const time::Hlc before = time::Hlc::at(entry.header.hlc.physical() - kEmptyPast);
-        begin_past_at(staged.seen.empty() ? std::max(before, time::Hlc{1}) : entry.header.hlc,
-                      staged);
+    if (staged.past_from.value_or(past_kept_from_) == Hlc{}) {
+        const Hlc before = Hlc::at(entry.header.hlc.physical() - kEmptyPast);
+        begin_past_at(staged.seen.empty() ? std::max(before, Hlc{1}) : entry.header.hlc, staged);
     }
     staged.note_stamp(entry.header);
     const GroupState& state = staged.state ? *staged.state : now_.state;
@@ -160,7 +153,7 @@ Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one
         }
         staged.counts += view.adds;
         if (!staged.counts.is_possible()) {
-            return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
+            return fail(Errc::kCorrupt, "an entry removes more keys than exist");
         }
         Bytes answer(view.answer);
         if (LongReplies::is_long(answer) && !is_failure(answer)) {
@@ -204,20 +197,19 @@ Result<void> StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged
     return {};
 }
 
-void StoreMachine::begin_past_at(time::Hlc stamp, Staged& staged) const {
+void StoreMachine::begin_past_at(Hlc stamp, Staged& staged) const {
     put_past_from(stamp, staged.state.value_or(now_.state), staged.batch);
     staged.past_from = stamp;
 }
 
 // Rows without a slot are named by a group id. While a group has its keys in its second space, it
 // uses a second id for these rows.
-storage::GroupId StoreMachine::rows_id(const GroupState& state) const {
+GroupId StoreMachine::rows_id(const GroupState& state) const {
     const bool is_second = state.own_space == model::second_space_of(group_);
-    return is_second ? storage::GroupId{group_.value + model::kGroupIdMax + 1} : group_;
+    return is_second ? GroupId{group_.value + model::kGroupIdMax + 1} : group_;
 }
 
-void StoreMachine::put_past_from(time::Hlc stamp, const GroupState& state,
-                                 storage::Batch& batch) const {
+void StoreMachine::put_past_from(Hlc stamp, const GroupState& state, storage::Batch& batch) const {
     model::VersionVector kept;
     kept.raise({stamp, state.origin});
     batch.put(storage::threshold_key(rows_id(state)), storage::encode_threshold(kept));
@@ -351,7 +343,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
             return std::unexpected(applied.error());
         }
         if (!applied) {  // No room, a stall, trouble with the disk: the log has it all.
-            return base::fail(Errc::kRetry, applied.error().detail);
+            return fail(Errc::kRetry, applied.error().detail);
         }
     }
     staged.batch.clear();
@@ -413,7 +405,7 @@ Task<Result<Mark>> StoreMachine::flush() {
     while (!recorded_ || recorded_->at.index < wanted) {
         CO_TRY(co_await store_.flush());
         if (life_ != life) {
-            co_return base::fail(Errc::kRetry, "the replica was reset during the flush");
+            co_return fail(Errc::kRetry, "the replica was reset during the flush");
         }
     }
     co_return *recorded_;

@@ -5,10 +5,6 @@
 // engine. So after a crash it is always known which partition owns the rows.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-
 #include "multiraft/machine.h"
 #include "partition/machine/past.h"
 #include "partition/machine/saved_state.h"
@@ -23,7 +19,7 @@ namespace distkv::partition {
 
 class StoreMachine : public multiraft::Machine {
 public:
-    StoreMachine(Store& store, storage::GroupId group);
+    StoreMachine(Store& store, GroupId group);
     ~StoreMachine() override;
 
     Task<Result<multiraft::Mark>> open() override;
@@ -42,7 +38,7 @@ public:
     using TakeRow = std::function<Task<Result<void>>(Copied::Row)>;
     struct Copy {
         Record record;
-        time::Hlc past_from;
+        Hlc past_from;
     };
     Task<Result<Copy>> copy(const TakeRow& take);
     // Checks that every replica of this group could apply the piece.
@@ -61,20 +57,20 @@ public:
     [[nodiscard]] const Record& now() const { return now_; }
 
     // Returns a stamp between the last write to that key and the last write to any key.
-    [[nodiscard]] time::Hlc last_written(ByteView key) const { return written_.last_written(key); }
+    [[nodiscard]] Hlc last_written(ByteView key) const { return written_.last_written(key); }
     [[nodiscard]] const LastWrites& written() const { return written_; }
 
     // Returns a stamp no earlier than the entry of the last transaction that wrote that key.
-    [[nodiscard]] time::Hlc last_transacted(ByteView key) const {
-        return now_.transactions.last_commit() == time::Hlc{}
-                   ? time::Hlc{}
+    [[nodiscard]] Hlc last_transacted(ByteView key) const {
+        return now_.transactions.last_commit() == Hlc{}
+                   ? Hlc{}
                    : std::min(transacted_.last_written(key), now_.seen.newest());
     }
 
     // The past can be read from this stamp on; 0 means not at all.
-    [[nodiscard]] time::Hlc past_kept_from() const { return past_kept_from_; }
+    [[nodiscard]] Hlc past_kept_from() const { return past_kept_from_; }
     // Checks that the state as of that moment is still kept. kInvalid says from when on it is.
-    [[nodiscard]] Result<void> check_past(time::Hlc as_of) const;
+    [[nodiscard]] Result<void> check_past(Hlc as_of) const;
 
     // trim() removes versions that were superseded by `until`, one bounded step per call. It
     // returns kRetry if the engine takes no writes.
@@ -82,16 +78,16 @@ public:
         bool all = false;        // There is nothing more to remove.
         storage::Range missing;  // Not empty: bring this into memory first.
     };
-    Result<Trimmed> trim(time::Hlc until);
+    Result<Trimmed> trim(Hlc until);
     // Bytes of names that await removal in memory. write_past_down() moves them to the engine.
     [[nodiscard]] std::size_t past_waiting() const { return past_.bytes(); }
     Result<void> write_past_down();
     void past_was_written();
 
     // Removes the journal up to about that stamp. Returns what must come into memory first, if any.
-    Result<std::optional<storage::Range>> trim_journal(time::Hlc until);
+    Result<std::optional<storage::Range>> trim_journal(Hlc until);
     // The id under which the store has the rows without a slot.
-    [[nodiscard]] storage::GroupId rows_id(const GroupState& state) const;
+    [[nodiscard]] GroupId rows_id(const GroupState& state) const;
 
     // The last audit in the log: a state that is to be summed up (audit.cc).
     struct Audited {
@@ -130,7 +126,7 @@ private:
     [[nodiscard]] Result<Bytes> name_of(const Copied::Row& row, const GroupState& state) const;
     Result<void> stage(std::span<Outcome> outcomes, const Skimmed& one, Staged& staged) const;
     Result<void> stage(Clear clear, const Entry& entry, Staged& staged) const;
-    void begin_past_at(time::Hlc stamp, Staged& staged) const;
+    void begin_past_at(Hlc stamp, Staged& staged) const;
     Task<Result<Bytes>> own_row(Bytes key);
     Task<Result<void>> open_past();
     void reset();
@@ -144,7 +140,7 @@ private:
     [[nodiscard]] std::vector<storage::Range> rows_of(const GroupState& of) const;
     [[nodiscard]] std::vector<storage::Range> rows_of(const Record& of) const;
     [[nodiscard]] storage::Range rows_of(const GroupState& state, Copied::Row::Of kind) const;
-    void put_past_from(time::Hlc stamp, const GroupState& state, storage::Batch& batch) const;
+    void put_past_from(Hlc stamp, const GroupState& state, storage::Batch& batch) const;
     struct Whole;
     bool is_stuck();
     Task<Result<Whole>> begin_save(bool may_be_mixed, world::Share share);
@@ -155,20 +151,20 @@ private:
     Task<Result<void>> load_rows(PieceReader& in, const Record& saved);
 
     Store& store_;
-    storage::GroupId group_;
+    GroupId group_;
     GroupEvents& events_;
     bool opened_ = false;   // If false, the engine may have a record not reflected here.
     bool has_rows_ = true;  // The engine may have rows or a record of this group.
     std::uint64_t life_;
     Record now_;
     raft::Position rows_until_;  // The rows contain no entry beyond it.
-    std::optional<std::pair<std::uint64_t, time::MonoTime>> asked_;  // To save that index, since.
+    std::optional<std::pair<std::uint64_t, MonoTime>> asked_;  // To save that index, since.
     LastWrites written_;  // Tells keys apart only with standbys or commit-wait.
     LastWrites transacted_;
     Past past_;
-    time::Hlc past_kept_from_;   // 0: none is kept.
-    Bytes past_written_from_;    // No row of past_rows() is before it; empty: there are none.
-    time::Hlc journal_trimmed_;  // Until then, since this process has the replica.
+    Hlc past_kept_from_;       // 0: none is kept.
+    Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.
+    Hlc journal_trimmed_;      // Until then, since this process has the replica.
     Audited audited_;
     std::optional<multiraft::Mark> recorded_;  // The mark of the last durable record.
 };

@@ -1,4 +1,3 @@
-#include "base/mutant.h"
 #include "partition/machine/machine.h"
 #include "partition/machine/machine_story_test.h"
 #include "world/scope.h"
@@ -8,8 +7,6 @@ namespace {
 
 using namespace test;
 using multiraft::Mark;
-using world::World;
-using namespace std::chrono_literals;
 
 TEST(StoreMachine, OneThatNeverWasIsEmptyAndLeavesNothing) {
     on_a_machine([](TestMachine& machine) -> Task<void> {
@@ -41,7 +38,7 @@ TEST(StoreMachine, DestroyIsOverWhenItIsDurable) {
     on_one_node([](World& world) -> Task<void> {
         {
             const auto store = co_await open_store(world);
-            auto machine = std::make_unique<StoreMachine>(*store, storage::GroupId{7});
+            auto machine = std::make_unique<StoreMachine>(*store, GroupId{7});
             EXPECT_TRUE((co_await machine->open()).has_value());
             twenty_keys().play(*machine);
             EXPECT_TRUE((co_await machine->flush()).has_value());
@@ -263,7 +260,7 @@ bool trim_around_a_crash() {
         log.set(1, "key", "first");
         log.wait(1s);
         log.set(1, "key", "second");
-        const time::Hlc first_goes = log.now();
+        const Hlc first_goes = log.now();
         log.wait(1s);
         log.remove(1, "key");
         log.wait(1s);
@@ -294,7 +291,7 @@ bool ask_for_what_has_gone() {
         Log log;
         log.configure(state_of(0, 100));
         log.set(1, "key", "first");
-        const time::Hlc was_first = log.now();
+        const Hlc was_first = log.now();
         log.wait(1s);
         log.set(1, "key", "second");
         log.play(*machine);

@@ -1,13 +1,6 @@
 // Helpers for tests of machines: a store on a node's disk, and entries as a leader would make them.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <memory>
-#include <optional>
-#include <string>
-#include <utility>
-
 #include "crdt/writer.h"
 #include "memory_engine/memory_engine.h"
 #include "partition/machine/machine.h"
@@ -47,7 +40,7 @@ public:
     }
 
     // Advances the stamp of the next entry.
-    void wait(time::Duration time) { now_ = now_.ahead_by(time); }
+    void wait(Duration time) { now_ = now_.ahead_by(time); }
 
     void add(const Entry& entry) {
         entries_.push_back({.index = entries_.size() + 1,
@@ -73,7 +66,7 @@ public:
 
     [[nodiscard]] std::uint64_t last() const { return entries_.size(); }
     [[nodiscard]] const std::vector<raft::Entry>& entries() const { return entries_; }
-    [[nodiscard]] time::Hlc now() const { return now_.ahead_by(std::chrono::milliseconds(1)); }
+    [[nodiscard]] Hlc now() const { return now_.ahead_by(std::chrono::milliseconds(1)); }
 
 private:
     template <class Command>
@@ -99,11 +92,11 @@ private:
     std::vector<raft::Entry> entries_;
     std::map<model::KeyName, crdt::KeyState> states_;
     model::VersionVector seen_;
-    time::Hlc now_{0x1000};
+    Hlc now_{0x1000};
 };
 
 // Opens a store. Destroying it acts as a crash: what the engine has not flushed is lost.
-inline Task<std::unique_ptr<Store>> open_store(world::World& world,
+inline Task<std::unique_ptr<Store>> open_store(World& world,
                                                memory_engine::MemoryEngineOptions options = {},
                                                std::size_t pool_bytes = std::size_t{64} << 10) {
     auto engine = co_await memory_engine::MemoryEngine::open(world, std::move(options));
@@ -114,8 +107,8 @@ inline Task<std::unique_ptr<Store>> open_store(world::World& world,
 // A machine with a store of its own.
 class TestMachine {
 public:
-    explicit TestMachine(world::World& its_world, memory_engine::MemoryEngineOptions options = {},
-                         storage::GroupId group = {7})
+    explicit TestMachine(World& its_world, memory_engine::MemoryEngineOptions options = {},
+                         GroupId group = {7})
         : world(its_world), options_(std::move(options)), group_(group) {}
 
     // Opens both, and returns the mark that was found. If they are open, they crash first.
@@ -131,18 +124,18 @@ public:
     StoreMachine* operator->() { return &*machine_; }
     Store& store() { return *store_; }
 
-    world::World& world;
+    World& world;
 
 private:
     memory_engine::MemoryEngineOptions options_;
-    storage::GroupId group_;
+    GroupId group_;
     std::unique_ptr<Store> store_;
     std::optional<StoreMachine> machine_;
 };
 
 inline void on_a_machine(const std::function<Task<void>(TestMachine&)>& story,
                          const memory_engine::MemoryEngineOptions& options = {}) {
-    on_one_node([&](world::World& world) -> Task<void> {
+    on_one_node([&](World& world) -> Task<void> {
         TestMachine machine(world, options);
         EXPECT_EQ(co_await machine.start_anew(), multiraft::Mark());
         co_await story(machine);

@@ -1,9 +1,6 @@
 // Tests what a machine leaves in its engine, and what it does while the engine refuses writes.
 #include "partition/machine/machine.h"
 
-#include <deque>
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "partition/machine/machine_story_test.h"
@@ -13,10 +10,8 @@ namespace {
 
 using namespace test;
 using multiraft::Mark;
-using world::World;
-using namespace std::chrono_literals;
 
-constexpr storage::GroupId kMachineGroup{7};
+constexpr GroupId kMachineGroup{7};
 
 void apply(StoreMachine& machine, std::uint64_t index, decltype(Entry::what) what) {
     const Entry entry{.what = std::move(what)};
@@ -186,7 +181,7 @@ TEST(StoreMachine, WaitsOutAStallOfTheEngine) {
         const auto store = co_await open_store(world, {.stall_ppm = 900'000});
         std::deque<StoreMachine> machines;
         for (std::uint64_t group = 1; group <= 20; ++group) {
-            machines.emplace_back(*store, storage::GroupId{group});
+            machines.emplace_back(*store, GroupId{group});
             EXPECT_TRUE((co_await machines.back().open()).has_value());
         }
         const auto flushed = co_await store->flush();

@@ -1,5 +1,4 @@
 // After a crash, the rows of a partition may be ahead of its record.
-#include "base/mutant.h"
 #include "partition/machine/machine.h"
 #include "partition/machine/machine_story_test.h"
 

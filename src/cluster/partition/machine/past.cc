@@ -1,21 +1,16 @@
 #include "partition/machine/past.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/mutant.h"
-
 namespace distkv::partition {
 
 namespace {
 
 // A chunk is removed as a whole, once its last version may go. So it must span little time.
 constexpr std::size_t kChunkBytes = std::size_t{32} << 10;
-constexpr time::Duration kChunkSpan = std::chrono::milliseconds(500);
+constexpr Duration kChunkSpan = std::chrono::milliseconds(500);
 
 }  // namespace
 
-void Past::note(time::Hlc at, std::span<const storage::EncodedChange> changes,
+void Past::note(Hlc at, std::span<const storage::EncodedChange> changes,
                 std::optional<std::uint64_t> epoch, bool is_transacted) {
     std::uint64_t piece = 0;
     for (const storage::EncodedChange& change : changes) {
@@ -30,7 +25,7 @@ void Past::note(time::Hlc at, std::span<const storage::EncodedChange> changes,
 }
 
 // The chunks of one entry need names that ascend, so `first` counts their pieces.
-void Past::take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
+void Past::take_noted(Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece) {
     const ByteView names = noted_.view();
     if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
         at >= chunks_.back().first.ahead_by(kChunkSpan) ||
@@ -61,7 +56,7 @@ Result<void> Past::remove(ByteView names, model::SpaceId space, const Cuts& cuts
     }
     while (!in.rest().empty()) {
         const std::uint64_t epoch = TRY(in.varint());
-        const time::Hlc at{TRY(in.fixed<std::uint64_t>())};
+        const Hlc at{TRY(in.fixed<std::uint64_t>())};
         const ByteView its = TRY(in.bytes(names.size()));
         if (!cuts.took_back(epoch, at) || MUTANT(partition_trims_what_shows_again)) {
             TRY(storage::remove_superseded(its, space, batch));
@@ -70,14 +65,14 @@ Result<void> Past::remove(ByteView names, model::SpaceId space, const Cuts& cuts
     return {};
 }
 
-void Past::write_down(storage::GroupId group, storage::Batch& batch) const {
+void Past::write_down(GroupId group, storage::Batch& batch) const {
     for (const Chunk& chunk : chunks_) {
         CHECK(!chunk.names.empty());
         batch.put(storage::past_key(group, chunk.last, chunk.first), chunk.names);
     }
 }
 
-const Past::Chunk* Past::due(time::Hlc until) const {
+const Past::Chunk* Past::due(Hlc until) const {
     return !chunks_.empty() && chunks_.front().last <= until ? &chunks_.front() : nullptr;
 }
 

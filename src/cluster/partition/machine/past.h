@@ -15,11 +15,6 @@
 //                             of the same. If the entry is taken back, its names do not count.
 #pragma once
 
-#include <deque>
-#include <optional>
-#include <vector>
-
-#include "base/result.h"
 #include "partition/regions/cut.h"
 #include "storage/change_set.h"
 #include "storage/version_key.h"
@@ -30,14 +25,14 @@ namespace distkv::partition {
 class Past {
 public:
     struct Chunk {
-        time::Hlc first;  // The stamps of the entries that named them. See take_noted().
-        time::Hlc last;
+        Hlc first;  // The stamps of the entries that named them. See take_noted().
+        Hlc last;
         Bytes names;
         bool has_epochs = false;
     };
 
     // Notes what the entry stamped `at` supersedes. `epoch` is needed if it may be taken back.
-    void note(time::Hlc at, std::span<const storage::EncodedChange> changes,
+    void note(Hlc at, std::span<const storage::EncodedChange> changes,
               std::optional<std::uint64_t> epoch, bool is_transacted);
 
     // Adds the removal of the versions that a chunk names to the batch.
@@ -45,18 +40,18 @@ public:
                                storage::Batch& batch);
 
     // Adds all chunks in memory to the batch. Call forget() once the batch is applied.
-    void write_down(storage::GroupId group, storage::Batch& batch) const;
+    void write_down(GroupId group, storage::Batch& batch) const;
     void forget() { chunks_.clear(), bytes_ = 0; }
 
     // Returns the first chunk if none of its stamps is above `until`, else null.
-    [[nodiscard]] const Chunk* due(time::Hlc until) const;
+    [[nodiscard]] const Chunk* due(Hlc until) const;
     void drop_first();
 
     [[nodiscard]] bool empty() const { return chunks_.empty(); }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
 private:
-    void take_noted(time::Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece);
+    void take_noted(Hlc at, std::optional<std::uint64_t> epoch, std::uint64_t piece);
 
     std::deque<Chunk> chunks_;
     std::size_t bytes_ = 0;

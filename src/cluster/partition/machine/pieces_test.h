@@ -1,10 +1,6 @@
 // Helpers for tests that save and load a whole partition: pieces in memory, and a node to run on.
 #pragma once
 
-#include <algorithm>
-#include <deque>
-#include <optional>
-
 #include <gtest/gtest.h>
 
 #include "multiraft/machine.h"
@@ -22,7 +18,7 @@ public:
 
     Task<Result<Bytes>> read(std::size_t bytes_max) override {
         if (breaks_off_after && bytes_read >= *breaks_off_after) {
-            co_return base::fail(Errc::kRetry, "the source has gone");
+            co_return fail(Errc::kRetry, "the source has gone");
         }
         if (pieces.empty() && endless) {
             pieces.emplace_back(bytes_max, 'x');

@@ -4,10 +4,6 @@
 // kept only while a listener asks for them: their loss costs only a retry, or a flushed cache.
 #pragma once
 
-#include <deque>
-#include <optional>
-
-#include "base/limits.h"
 #include "model/event.h"
 #include "time/instant.h"
 #include "world/signal.h"
@@ -20,23 +16,23 @@ public:
         : bytes_max_(bytes_max), added_(scheduler) {}
 
     // Stamps must ascend.
-    void add(time::Hlc at, time::MonoTime now, model::Event event);
+    void add(Hlc at, MonoTime now, model::Event event);
     // Drops the events up to that stamp; has_gap() reports them as missing.
-    void forget_until(time::Hlc stamp);
-    void forget_old(time::MonoTime now);
+    void forget_until(Hlc stamp);
+    void forget_old(MonoTime now);
 
-    [[nodiscard]] bool has_gap(time::Hlc after) const { return after < complete_after_; }
+    [[nodiscard]] bool has_gap(Hlc after) const { return after < complete_after_; }
     // Returns the stamp of the first event after that one; zero if there is none.
-    [[nodiscard]] time::Hlc next(time::Hlc after) const;
+    [[nodiscard]] Hlc next(Hlc after) const;
     // Returns a page that ends at `until` or before. It never cuts the events of one stamp.
-    [[nodiscard]] model::EventPage page(time::Hlc after, time::Hlc until) const;
+    [[nodiscard]] model::EventPage page(Hlc after, Hlc until) const;
 
     [[nodiscard]] world::Signal& added() { return added_; }
 
 private:
     struct Kept {
-        time::Hlc at;
-        time::MonoTime since;
+        Hlc at;
+        MonoTime since;
         model::Event event;
 
         [[nodiscard]] std::size_t bytes() const {
@@ -47,7 +43,7 @@ private:
     std::deque<Kept> kept_;
     std::size_t bytes_ = 0;
     std::size_t bytes_max_;
-    time::Hlc complete_after_;
+    Hlc complete_after_;
     world::Signal added_;
 };
 
@@ -59,12 +55,12 @@ struct GroupEvents {
 
     // Call this with the replica's newest stamp. If the stamp has changed other than through add(),
     // such as by a restart or a snapshot, the events in between are missing.
-    void stands_at(time::Hlc stamp);
+    void stands_at(Hlc stamp);
 
     RecentEvents changes;
     RecentEvents messages;
-    time::Hlc newest;
-    std::optional<time::MonoTime> changes_asked;  // Last request; nullopt: no changes are kept.
+    Hlc newest;
+    std::optional<MonoTime> changes_asked;  // Last request; nullopt: no changes are kept.
 };
 
 }  // namespace distkv::partition

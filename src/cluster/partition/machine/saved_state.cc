@@ -1,8 +1,5 @@
 #include "partition/machine/saved_state.h"
 
-#include "base/check.h"
-#include "base/limits.h"
-
 namespace distkv::partition {
 
 namespace {
@@ -51,7 +48,7 @@ Task<Result<std::optional<Bytes>>> PieceReader::next() {
             co_return std::nullopt;
         }
         if (more.empty()) {
-            co_return base::fail(Errc::kCorrupt, "a snapshot ends in the middle of a row");
+            co_return fail(Errc::kCorrupt, "a snapshot ends in the middle of a row");
         }
         held_ += more;
     }

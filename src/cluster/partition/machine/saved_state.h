@@ -5,9 +5,6 @@
 //     rows in order, each: bytes name, bytes value
 #pragma once
 
-#include <optional>
-#include <utility>
-
 #include "base/codec.h"
 #include "multiraft/machine.h"
 

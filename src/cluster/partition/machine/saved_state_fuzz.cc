@@ -2,12 +2,6 @@
 // same rows or are refused.
 #include "partition/machine/saved_state.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
-#include "base/check.h"
 #include "world/scheduler.h"
 #include "world/scope.h"
 

@@ -2,14 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
 #include "partition/machine/pieces_test.h"
 
 namespace distkv::partition {
 namespace {
 
 using test::Pieces;
-using world::World;
 
 // Reads all rows from these pieces. `outcome` gets the error that ends the reading, if any.
 Task<void> read_all(Pieces& pieces, std::vector<Bytes>& rows, Result<void>& outcome) {

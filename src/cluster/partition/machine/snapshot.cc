@@ -1,10 +1,5 @@
 // Saving and loading all of a partition.
-#include <algorithm>
-#include <map>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "partition/machine/machine.h"
 #include "partition/machine/saved_state.h"
 #include "partition/upkeep/sum.h"
@@ -26,14 +21,14 @@ constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (storage/ve
 struct StoreMachine::Whole {
     std::unique_ptr<storage::Snapshot> snapshot;
     Record record;
-    time::Hlc past_from;
-    storage::GroupId rows_id;
+    Hlc past_from;
+    GroupId rows_id;
     world::Share share;  // Of the reactor, for reading it.
 };
 
 Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed, world::Share share) {
     if (!is_exact() && !may_be_mixed) {
-        co_return base::fail(Errc::kRetry, "the replica is still replaying its log");
+        co_return fail(Errc::kRetry, "the replica is still replaying its log");
     }
     if (!past_.empty()) {
         CO_TRY(write_past_down());  // The names are saved as rows.
@@ -51,9 +46,8 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed, wo
     const auto keys = static_cast<std::uint64_t>(whole.record.counts.keys);
     const auto sum = CO_TRY(co_await sum_up(store_, whole.record.state, *whole.snapshot, share));
     if (sum.keys != keys) {
-        co_return base::fail(
-            Errc::kCorrupt,
-            fmt::format("the replica should have {} keys, but has {}", keys, sum.keys));
+        co_return fail(Errc::kCorrupt, "the replica should have {} keys, but has {}", keys,
+                       sum.keys);
     }
     co_return whole;
 }
@@ -61,8 +55,8 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed, wo
 // A state with later rows cannot be checked, so it is refused at first. But a leader may be unable
 // to commit, and so to apply the rest, until the member that needs this state has it.
 bool StoreMachine::is_stuck() {
-    constexpr time::Duration kStuckAfter = std::chrono::seconds(3);
-    const time::MonoTime now = store_.world().mono_now();
+    constexpr Duration kStuckAfter = std::chrono::seconds(3);
+    const MonoTime now = store_.world().mono_now();
     if (!asked_ || asked_->first != now_.mark.at.index) {
         asked_ = {now_.mark.at.index, now};
     }
@@ -89,11 +83,10 @@ Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
 Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     Store& store = store_;
     if (!now_.is_whole()) {
-        co_return base::fail(Errc::kRetry, "the partition has not been copied to this region yet");
+        co_return fail(Errc::kRetry, "the partition has not been copied to this region yet");
     }
     if (!now_.state.is_counted()) {
-        co_return base::fail(Errc::kRetry,
-                             "the partition has just split, and is counting its keys");
+        co_return fail(Errc::kRetry, "the partition has just split, and is counting its keys");
     }
     const Whole whole = CO_TRY(co_await begin_save(false, world::Share::kHalf));
     CHECK(whole.record.is_whole());
@@ -167,9 +160,8 @@ Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved)
         }
         std::optional<Bytes> value = CO_TRY(co_await in.next());
         if (!value || !belongs_here(*name)) {
-            co_return base::fail(Errc::kCorrupt,
-                                 value ? "a snapshot has rows of another partition"
-                                       : "a snapshot ends with a row that has no value");
+            co_return fail(Errc::kCorrupt, value ? "a snapshot has rows of another partition"
+                                                 : "a snapshot ends with a row that has no value");
         }
         batch.put(*std::move(name), *std::move(value));
         if (batch.bytes() >= kBatchBytes) {
@@ -185,7 +177,7 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
     const std::optional<Bytes> saved = CO_TRY(co_await in.next());
     Record record = CO_TRY(decode_record(saved.value_or("")));
     if (record.mark != mark) {
-        co_return base::fail(Errc::kCorrupt, "a snapshot is not the one that was announced");
+        co_return fail(Errc::kCorrupt, "a snapshot is not the one that was announced");
     }
     CO_TRY(co_await begin_load(record));
     if (record.state.is_decided()) {

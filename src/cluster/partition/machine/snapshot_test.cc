@@ -7,7 +7,6 @@ namespace {
 
 using namespace test;
 using multiraft::Mark;
-using world::World;
 
 Log keys_of(std::uint64_t from, std::uint64_t until, int keys) {
     Log log;

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <forward_list>
-#include <optional>
-#include <vector>
 
 #include <boost/container/small_vector.hpp>
 
@@ -19,7 +17,7 @@ struct StoreMachine::Staged {
 
     storage::Batch batch;
     struct Set {
-        time::Hlc at;
+        Hlc at;
         model::SpaceId space;
         raft::Position in;
         std::size_t first_change = 0;  // In `changes`.
@@ -33,16 +31,16 @@ struct StoreMachine::Staged {
     std::vector<storage::EncodedChange> changes;  // They point into entries, or into `received`.
     raft::Position position;                      // Of the entry that is being staged.
     std::forward_list<Followed> received;
-    std::vector<std::pair<time::Hlc, model::Event>> messages;
+    std::vector<std::pair<Hlc, model::Event>> messages;
     struct Done {
         model::ProposalId id;
         std::uint64_t needs_from = 0;
-        time::Hlc at;
+        Hlc at;
         Bytes answer;
         bool is_taken_back = false;
     };
     ForEachRequest<Done> done;
-    std::vector<std::pair<time::Hlc, TxnStep>> steps;
+    std::vector<std::pair<Hlc, TxnStep>> steps;
     std::vector<Span> spans;
     model::VersionVector seen;  // As it will be after the run.
     Cuts cuts;                  // As it will be after the run.
@@ -59,7 +57,7 @@ struct StoreMachine::Staged {
     std::optional<Record> copied;
     KeyCounts counts;     // As they will be after the run.
     bool clears = false;  // What the buffer pool has is outdated, and so are names of the past.
-    std::optional<time::Hlc> past_from;
+    std::optional<Hlc> past_from;
     bool audits = false;
 
     [[nodiscard]] std::span<const storage::EncodedChange> changes_of(const Set& set) const {
@@ -70,7 +68,7 @@ struct StoreMachine::Staged {
         if (header.begins_tenure) {
             starts.push_back({seen.newest(), header.hlc});
         }
-        if (header.hlc != time::Hlc{}) {
+        if (header.hlc != Hlc{}) {
             seen.raise({header.hlc, header.origin});
         }
         if (!header.causes.empty()) {

@@ -1,25 +1,17 @@
 #include "partition/machine/store.h"
 
-#include <utility>
-#include <vector>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "partition/machine/machine.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kAgainAfter = 10ms;
+constexpr Duration kAgainAfter = 10ms;
 constexpr std::size_t kKeyLoadBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-Store::Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t pool_bytes)
+Store::Store(World& world, std::unique_ptr<storage::Engine> engine, std::size_t pool_bytes)
     : world_(world),
       engine_(std::move(engine)),
       pool_(pool_bytes),

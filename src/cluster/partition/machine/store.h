@@ -9,15 +9,7 @@
 // applied once more, which changes nothing: a cell that is there already is written as it is.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
-#include <set>
-#include <vector>
-
 #include "base/id_map.h"
-#include "base/result.h"
 #include "commands/workspace.h"
 #include "lua/interpreter.h"
 #include "partition/machine/long_replies.h"
@@ -35,12 +27,12 @@ class StoreMachine;
 
 class Store {
 public:
-    Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t pool_bytes);
+    Store(World& world, std::unique_ptr<storage::Engine> engine, std::size_t pool_bytes);
     ~Store();
     Store(const Store&) = delete;
     Store& operator=(const Store&) = delete;
 
-    [[nodiscard]] world::World& world() { return world_; }
+    [[nodiscard]] World& world() { return world_; }
     [[nodiscard]] storage::Engine& engine() { return *engine_; }
     [[nodiscard]] storage::BufferPool& pool() { return pool_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
@@ -64,36 +56,34 @@ public:
     [[nodiscard]] KeyWaits& key_waits() { return key_waits_; }
     [[nodiscard]] LongReplies& long_replies() { return long_replies_; }
 
-    [[nodiscard]] std::map<storage::GroupId, GroupEvents>& events() { return events_; }
-    [[nodiscard]] GroupEvents& events_of(storage::GroupId group) {
+    [[nodiscard]] std::map<GroupId, GroupEvents>& events() { return events_; }
+    [[nodiscard]] GroupEvents& events_of(GroupId group) {
         return events_.try_emplace(group, world_.scheduler()).first->second;
     }
 
     // Each partition here registers its machine for as long as it lives.
-    void enter(storage::GroupId group, StoreMachine& machine);
-    void leave(storage::GroupId group);
+    void enter(GroupId group, StoreMachine& machine);
+    void leave(GroupId group);
     [[nodiscard]] std::uint64_t next_life() { return ++lives_; }
-    [[nodiscard]] StoreMachine* find(storage::GroupId group);
+    [[nodiscard]] StoreMachine* find(GroupId group);
     // Groups whose removal is not durable yet: a crash would bring their rows back.
-    [[nodiscard]] std::set<storage::GroupId>& being_removed() { return being_removed_; }
-    [[nodiscard]] const base::IdMap<storage::GroupId, StoreMachine*>& machines() const {
-        return machines_;
-    }
+    [[nodiscard]] std::set<GroupId>& being_removed() { return being_removed_; }
+    [[nodiscard]] const base::IdMap<GroupId, StoreMachine*>& machines() const { return machines_; }
 
 private:
     struct Recorded;
 
-    Task<Result<void>> put_record(storage::GroupId group, std::vector<Recorded>& recorded);
+    Task<Result<void>> put_record(GroupId group, std::vector<Recorded>& recorded);
     Task<Result<void>> flush_alone();
 
-    world::World& world_;
+    World& world_;
     std::unique_ptr<storage::Engine> engine_;
     storage::BufferPool pool_;
     lua::Interpreter interpreter_;
     commands::Workspace::Spare spare_buffers_;
-    base::IdMap<storage::GroupId, StoreMachine*> machines_;
-    std::set<storage::GroupId> being_removed_;
-    std::map<storage::GroupId, GroupEvents> events_;
+    base::IdMap<GroupId, StoreMachine*> machines_;
+    std::set<GroupId> being_removed_;
+    std::map<GroupId, GroupEvents> events_;
     std::uint64_t lives_ = 0;
     bool flushing_ = false;
     world::Signal flushed_;

@@ -1,14 +1,11 @@
 // Whether this replica may answer a read. GETs, other reads and scans all ask here.
-#include <algorithm>
 
-#include "base/mutant.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
 using consistency::Answerer;
 using consistency::Need;
 using consistency::Verdict;
@@ -26,10 +23,10 @@ bool has_real_state(const LocalReplica& here) {
 // session has been told of that loss, and would not be told again when they vanish.
 Result<void> check_knows_failover(const Record& record, std::uint64_t epoch) {
     if (record.state.epoch < epoch) {
-        return base::fail(Errc::kRedirect, "this region has not learned of the failover yet");
+        return fail(Errc::kRedirect, "this region has not learned of the failover yet");
     }
     if (!record.state.is_home() && record.followed.source != record.state.follows) {
-        return base::fail(Errc::kRedirect, "this region does not follow its new home yet");
+        return fail(Errc::kRedirect, "this region does not follow its new home yet");
     }
     return {};
 }
@@ -47,7 +44,7 @@ Reads::Way Reads::way_for(GroupId id, const LocalReplica& here, const Need& need
 }
 
 Task<Result<void>> Reads::prepare(GroupId id, const model::Context& context, Way way) {
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     const Need need = consistency::need_of(context);
     if (way == Way::kLease || need.counts_versions()) {
         static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
@@ -68,7 +65,7 @@ Task<Result<void>> Reads::prepare(GroupId id, const model::Context& context, Way
 }
 
 // Only the leader of a following branch waits. For any other replica, that leader is close by.
-time::Duration Reads::patience(GroupId id, const Need& need) {
+Duration Reads::patience(GroupId id, const Need& need) {
     const Result<LocalReplica> here = replicas_.here(id);
     if (!here || here->machine.now().state.is_home() || !here->group.is_leader()) {
         return {};
@@ -90,10 +87,10 @@ Result<void> Reads::admit(GroupId id, const LocalReplica& here, std::uint64_t ep
         basis.leading = replicas_.lead(id, here).value_or(nullptr);
     }
     if (basis.leading == nullptr && !has_real_state(here)) {
-        return base::fail(Errc::kRedirect, "this replica has not caught up yet");
+        return fail(Errc::kRedirect, "this replica has not caught up yet");
     }
     if (!record.is_whole()) {
-        return base::fail(Errc::kRedirect, "this region has not finished its initial sync");
+        return fail(Errc::kRedirect, "this region has not finished its initial sync");
     }
     if (basis.way == Way::kFreshness) {
         return basis.need.takes_anything() ? Result<void>() : admit_fresh(id, here, epoch, basis);
@@ -134,7 +131,7 @@ Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint6
     } else if (const auto polled = recency_.of_follower(id, here)) {
         basis.fresh = *polled;
     } else if (record.state.has_standbys) {
-        return base::fail(Errc::kRedirect, "this replica has not heard from its leader lately");
+        return fail(Errc::kRedirect, "this replica has not heard from its leader lately");
     } else {
         basis.fresh.closed = record.seen.newest();  // Stamps ascend along the log.
     }
@@ -145,18 +142,18 @@ Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint6
 
 std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
                                               const Basis& basis) {
-    time::Duration age = basis.fresh.age;
+    Duration age = basis.fresh.age;
     if (here.machine.now().state.rules().has_peers) {
         age = (host_.lease_index(id) ? replicas_.age_of(id) : std::nullopt)
                   .value_or(consistency::kAnyAge);
     } else if (basis.need.is_snapshot) {
         age = basis.fresh.safe_age;
     } else if (basis.way == Way::kLease) {
-        age = basis.need.who == Answerer::kHomeLeader ? age : time::Duration::zero();
+        age = basis.need.who == Answerer::kHomeLeader ? age : Duration::zero();
     } else if (basis.need.takes_anything() && basis.leading != nullptr) {
         const bool is_current = here.machine.now().state.is_home() && host_.is_current(id) &&
                                 standbys_.check_permission(id, here);
-        age = is_current ? time::Duration::zero() : basis.leading->freshness(world_.mono_now()).age;
+        age = is_current ? Duration::zero() : basis.leading->freshness(world_.mono_now()).age;
     }
     if (age == consistency::kAnyAge) {
         return std::nullopt;

@@ -1,5 +1,4 @@
 // Events: replicas keep them as entries are applied, and the leader serves them to listeners.
-#include <algorithm>
 
 #include "partition/machine/staged.h"
 #include "partition/read/reads.h"
@@ -8,18 +7,15 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kListenFor = 500ms;  // Less than a coordinator waits for an attempt.
-constexpr time::Duration kListenEagerlyFor = 100ms;
-constexpr time::Duration kChangesWantedFor = 5s;
-constexpr time::Duration kListenedAgeMax = 2s;  // Listeners leave an older branch for the home.
+constexpr Duration kListenFor = 500ms;  // Less than a coordinator waits for an attempt.
+constexpr Duration kListenEagerlyFor = 100ms;
+constexpr Duration kChangesWantedFor = 5s;
+constexpr Duration kListenedAgeMax = 2s;  // Listeners leave an older branch for the home.
 
-Task<Result<void>> wait_for_event(RecentEvents& events, time::Hlc after) {
-    while (!events.has_gap(after) && events.next(after) == time::Hlc{}) {
+Task<Result<void>> wait_for_event(RecentEvents& events, Hlc after) {
+    while (!events.has_gap(after) && events.next(after) == Hlc{}) {
         co_await events.added().wait();
     }
     co_return Result<void>();
@@ -27,7 +23,7 @@ Task<Result<void>> wait_for_event(RecentEvents& events, time::Hlc after) {
 
 // A home had its lease and permission after the query arrived.
 std::optional<model::Coverage> coverage_of(const Record& record, const Leading& leading,
-                                           time::MonoTime arrived) {
+                                           MonoTime arrived) {
     const auto current_at = record.state.is_home()
                                 ? leading.active.news.current_at(record.state, arrived)
                                 : leading.following.current_at();
@@ -39,7 +35,7 @@ std::optional<model::Coverage> coverage_of(const Record& record, const Leading& 
     model::Coverage coverage{static_cast<std::uint64_t>(age.count()), record.seen.newest(),
                              record.seen.newest()};
     for (const auto& [attempt, intent] : record.transactions.intents()) {
-        coverage.finished = std::min(coverage.finished, time::Hlc{intent.at.word - 1});
+        coverage.finished = std::min(coverage.finished, Hlc{intent.at.word - 1});
     }
     return coverage;
 }
@@ -47,7 +43,7 @@ std::optional<model::Coverage> coverage_of(const Record& record, const Leading& 
 }  // namespace
 
 void StoreMachine::note_events(Staged& staged) {
-    const time::Hlc newest = staged.seen.newest();
+    const Hlc newest = staged.seen.newest();
     events_.stands_at(now_.seen.newest());
     if (staged.copied || staged.takes_back) {
         events_.stands_at(newest);
@@ -57,7 +53,7 @@ void StoreMachine::note_events(Staged& staged) {
     if (staged.messages.empty() && !events_.changes_asked) {
         return;
     }
-    const time::MonoTime now = store_.world().mono_now();
+    const MonoTime now = store_.world().mono_now();
     for (auto& [at, message] : staged.messages) {
         events_.messages.add(at, now, std::move(message));
     }
@@ -99,7 +95,7 @@ void StoreMachine::note_steps(const Staged& staged) {
 }
 
 void Reads::forget_old_events() {
-    const time::MonoTime now = world_.mono_now();
+    const MonoTime now = world_.mono_now();
     for (auto& [group, events] : store_.events()) {
         events.messages.forget_old(now);
         events.changes.forget_old(now);
@@ -119,9 +115,8 @@ Task<Result<void>> Reads::check_recent(GroupId id, const model::EventQuery& quer
     if (record.state.is_home()) {
         co_return standbys_.check_permission(id, replica);
     }
-    if (!record.is_whole() ||
-        replicas_.age_of(id).value_or(time::Duration::max()) > kListenedAgeMax) {
-        co_return base::fail(Errc::kRedirect, "this region's replica lags");
+    if (!record.is_whole() || replicas_.age_of(id).value_or(Duration::max()) > kListenedAgeMax) {
+        co_return fail(Errc::kRedirect, "this region's replica lags");
     }
     co_return Result<void>();
 }
@@ -129,8 +124,8 @@ Task<Result<void>> Reads::check_recent(GroupId id, const model::EventQuery& quer
 // Like a read, it shows no message that the standbys lack. Changes do not wait for them, because
 // a write may be acknowledged without them.
 Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query) {
-    const time::MonoTime arrived = world_.mono_now();
-    const time::MonoTime due = arrived + (query.is_eager ? kListenEagerlyFor : kListenFor);
+    const MonoTime arrived = world_.mono_now();
+    const MonoTime due = arrived + (query.is_eager ? kListenEagerlyFor : kListenFor);
     CO_TRY(co_await check_recent(id, query));
     const Tenure tenure = CO_TRY(replicas_.lead_now(id))->tenure;
     GroupEvents& all = store_.events_of(id);
@@ -141,7 +136,7 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
         events.forget_until(all.newest);
     }
     bool has_event = false;
-    if (query.after != time::Hlc{}) {
+    if (query.after != Hlc{}) {
         has_event = (co_await world::with_deadline(world_.scheduler(), due,
                                                    wait_for_event(events, query.after)))
                         .has_value();
@@ -157,8 +152,8 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
         query.after, record.state.has_standbys && !is_changes
                          ? std::min(StandbyGate::acknowledged(leading, record), all.newest)
                          : all.newest);
-    if (!is_changes && !record.state.is_home() && page.has_gap && query.after != time::Hlc{}) {
-        co_return base::fail(Errc::kRedirect, "this region lacks messages that the home may have");
+    if (!is_changes && !record.state.is_home() && page.has_gap && query.after != Hlc{}) {
+        co_return fail(Errc::kRedirect, "this region lacks messages that the home may have");
     }
     if (page.until >= all.newest && leading.tenure == tenure) {
         page.coverage = coverage_of(record, leading, arrived);

@@ -1,5 +1,4 @@
 // A listener gets the events after its stamp, or is told that some are missing.
-#include "base/mutant.h"
 #include "partition/leader_test.h"
 
 namespace distkv::partition {
@@ -8,7 +7,7 @@ namespace {
 using namespace test;
 
 // Writes the key, and returns what a listener at stamp `after` hears.
-Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
+Task<std::string> heard_of(Leader& leader, std::string key, Hlc& after) {
     co_await serve_op(leader, op_of("SADD " + key + " member"));
     const auto page = co_await leader.partitions.reads.listen(
         kGroup, {.keyspace = {1}, .policy_version = 1, .slot = {}, .after = after});
@@ -24,7 +23,7 @@ Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
 std::string heard_at_a_new_leader() {
     std::string heard;
     on_a_leader([&](Leader& leader) -> Task<void> {
-        time::Hlc after = (co_await serve_op(leader, op_of("SET a 1"))).at;
+        Hlc after = (co_await serve_op(leader, op_of("SET a 1"))).at;
         heard = co_await heard_of(leader, "b", after);
         heard += "," + co_await heard_of(leader, "c", after);
     });

@@ -10,7 +10,7 @@ struct OwnPage : model::JournalPage {
     bool is_gap = false;  // The changes up to `until` are trimmed, missing or unreadable.
 };
 
-Task<Result<OwnPage>> read_own_journal(Partitions& partitions, base::GroupId id,
+Task<Result<OwnPage>> read_own_journal(Partitions& partitions, GroupId id,
                                        model::JournalQuery query);
 
 }  // namespace distkv::partition

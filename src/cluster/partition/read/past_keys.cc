@@ -1,9 +1,5 @@
 #include "partition/read/past_keys.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/limits.h"
 #include "crdt/liveness.h"
 
 namespace distkv::partition {
@@ -16,8 +12,7 @@ constexpr std::size_t kWholeCellsMax = 1024;  // Recently removed ones count too
 
 }  // namespace
 
-PastKeys::PastKeys(Store& store, const StoreMachine& machine, const LastWrites& removed,
-                   time::Hlc as_of)
+PastKeys::PastKeys(Store& store, const StoreMachine& machine, const LastWrites& removed, Hlc as_of)
     : store_(store),
       machine_(machine),
       removed_(removed),
@@ -40,7 +35,7 @@ Result<void> PastKeys::take(storage::Load load, KeyState& into) {
         if (missing_.size() < kLoadAtOnce) {
             missing_.push_back(std::move(load.missing));
         }
-        return base::fail(Errc::kRetry, "not in memory");
+        return fail(Errc::kRetry, "not in memory");
     }
     into = *std::move(load.state);
     return {};
@@ -51,10 +46,10 @@ Result<void> PastKeys::core(model::KeyName& name, KeyState& into) {
     TRY(present_.workspace().source().core(name, now));
     const crdt::Header header = crdt::header_of(now);
     const bool is_gone = crdt::type_at(now, header, {}) == crdt::Type::kNone;
-    const time::Hlc written =
-        std::max(crdt::last_written(now), is_gone ? removed_.last_written(name.key) : time::Hlc{});
+    const Hlc written =
+        std::max(crdt::last_written(now), is_gone ? removed_.last_written(name.key) : Hlc{});
     // Hidden keys also have expiries in their values.
-    const time::Hlc changed = model::is_hidden(name.key) ? as_of_ : gone_since(header, as_of_);
+    const Hlc changed = model::is_hidden(name.key) ? as_of_ : gone_since(header, as_of_);
     same_since_ = std::min(as_of_, std::max({same_since_, written, changed}));
     if (written <= as_of_) {
         into = std::move(now);

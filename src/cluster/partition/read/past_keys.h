@@ -5,8 +5,6 @@
 // one is loaded whole, and a large one by parts, along its index as of that moment.
 #pragma once
 
-#include <map>
-
 #include "partition/local_replicas.h"
 #include "partition/write/evaluation.h"
 
@@ -15,13 +13,13 @@ namespace distkv::partition {
 class PastKeys final : public commands::Source {
 public:
     // `removed` says until when a missing key may have existed.
-    PastKeys(Store& store, const StoreMachine& machine, const LastWrites& removed, time::Hlc as_of);
+    PastKeys(Store& store, const StoreMachine& machine, const LastWrites& removed, Hlc as_of);
 
     // What the partition had seen at that moment.
     [[nodiscard]] const model::VersionVector& seen() const { return seen_; }
 
     // The keys that were opened have been as they are at the moment since this stamp.
-    [[nodiscard]] time::Hlc same_since() const { return same_since_; }
+    [[nodiscard]] Hlc same_since() const { return same_since_; }
 
     // As in Evaluation.
     [[nodiscard]] bool is_complete() const override {
@@ -41,8 +39,8 @@ private:
     Store& store_;
     const StoreMachine& machine_;
     const LastWrites& removed_;
-    time::Hlc as_of_;
-    time::Hlc same_since_;
+    Hlc as_of_;
+    Hlc same_since_;
     model::VersionVector seen_;
     Evaluation present_;
     // The keys that have changed, with all their cells; nullopt if they are read by parts.

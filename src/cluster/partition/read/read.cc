@@ -1,10 +1,5 @@
 // Reads. They look at the state applied here, once that is recent enough.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/key_view.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
@@ -12,14 +7,13 @@
 #include "world/deadline.h"
 namespace distkv::partition {
 
-using base::GroupId;
 using model::Reply;
 using model::Request;
 
 namespace {
 
 // Longer than a home needs to hear from a standby anywhere on Earth.
-constexpr time::Duration kStandbyTimeout = std::chrono::milliseconds(500);
+constexpr Duration kStandbyTimeout = std::chrono::milliseconds(500);
 
 // Only the home's leader can run a read in steps. That may be far or cut off, so another replica
 // does more at once before it sends the read there.
@@ -37,14 +31,14 @@ Result<void> check_needs_no_leader(const Record& record, Evaluation& evaluation)
     };
     if (evaluation.has_listed() ||
         std::ranges::any_of(evaluation.workspace().keys(), needs_leader)) {
-        return base::fail(Errc::kRedirect,
-                          "only the leader can read a key that expires or is in a transaction");
+        return fail(Errc::kRedirect,
+                    "only the leader can read a key that expires or is in a transaction");
     }
     return {};
 }
 
 // Adds a step to the explanation, if the client asked for one.
-void explain_layer(const Request& request, base::NodeId node, bool was_in_memory) {
+void explain_layer(const Request& request, NodeId node, bool was_in_memory) {
     if (request.context.explanation != nullptr) {
         request.context.explanation->add({.kind = was_in_memory ? model::StepKind::kFoundInMemory
                                                                 : model::StepKind::kFoundInStore,
@@ -61,8 +55,7 @@ void Reads::count(const Basis& basis) {
 
 // The long way waits for the standbys or for a transaction, and tells the session of a transaction
 // that it has not seen.
-bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc seen,
-                         ByteView key) {
+bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, Hlc seen, ByteView key) {
     const Record& record = here.machine.now();
     const bool is_held_back = StandbyGate::holds_reads_back(record.state, basis.need) &&
                               here.machine.last_written(key) > basis.fresh.acknowledged;
@@ -76,7 +69,7 @@ bool Reads::may_show_now(const LocalReplica& here, const Basis& basis, time::Hlc
 // For a missing key, a counter, a string with a lifetime, and one that is not in the pool. An
 // expired key needs a ceiling, and takes the long way.
 std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, const Basis& basis,
-                                                   model::SlotId slot, ByteView key) {
+                                                   SlotId slot, ByteView key) {
     const GroupState& state = here.machine.now().state;
     if (basis.need.is_snapshot || state.rules().merges || state.prefixes.is_set() ||
         key.size() > base::limits::kKeyBytesMax) {
@@ -90,7 +83,7 @@ std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, con
     if ((view.exists() && view.type != crdt::Type::kString) ||
         (view.header.depends_on_time() &&
          view.header.expired(basis.leading != nullptr ? replicas_.expiry_time(*basis.leading)
-                                                      : time::Hlc::at(clock_.stamping_wall())))) {
+                                                      : Hlc::at(clock_.stamping_wall())))) {
         return std::nullopt;
     }
     if (!view.exists()) {
@@ -103,8 +96,7 @@ std::optional<model::ValueView> Reads::load_string(const LocalReplica& here, con
 
 // Returns the string if it can be shown without a wait. It is valid until the next call.
 std::optional<model::ValueView> Reads::string_now(const LocalReplica& here, const Basis& basis,
-                                                  time::Hlc seen, model::SlotId slot,
-                                                  ByteView key) {
+                                                  Hlc seen, SlotId slot, ByteView key) {
     const Record& record = here.machine.now();
     auto value = store_.pool().find_lone_value({record.state.space(), slot, key},
                                                storage::BufferPool::Which::kApplied);
@@ -122,7 +114,7 @@ std::optional<model::ValueView> Reads::string_now(const LocalReplica& here, cons
 
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
                                                std::uint64_t epoch, const model::Context& context,
-                                               model::SlotId slot, ByteView key) {
+                                               SlotId slot, ByteView key) {
     const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || context.as_of) {
         return std::nullopt;
@@ -169,10 +161,10 @@ bool Reads::get_all_now(const LocalReplica& here, const Request& request, const 
         return false;
     }
     std::vector<model::OpReply> answers;
-    time::Hlc transacted;
+    Hlc transacted;
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
-        const model::SlotId slot = model::slot_of(op.key);
+        const SlotId slot = model::slot_of(op.key);
         const auto value = here.machine.now().state.holds(slot) && bytes < kGottenBytesMax
                                ? string_now(here, basis, request.context.seen, slot, op.key)
                                : std::nullopt;
@@ -245,7 +237,7 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
             const GroupState& state = store_.find(id)->now().state;
             const bool for_time = CommitWait::holds_back(state, need);
             if (StandbyGate::holds_reads_back(state, need) && !need.is_snapshot) {
-                const time::MonoTime waited_from = world_.mono_now();
+                const MonoTime waited_from = world_.mono_now();
                 CO_TRY(co_await await_held_back(id, held->reply.at, way));
                 replicas_.explain(id, request.context, waited_from,
                                   {.kind = model::StepKind::kAwaitedStandby, .at = held->reply.at});
@@ -259,12 +251,12 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     }
 }
 
-Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, Way way) {
-    const time::Duration timeout = way == Way::kLease ? kStandbyPermission : kStandbyTimeout;
+Task<Result<void>> Reads::await_held_back(GroupId id, Hlc at, Way way) {
+    const Duration timeout = way == Way::kLease ? kStandbyPermission : kStandbyTimeout;
     if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + timeout,
                                        standbys_.await_standbys(id, at))) {
-        co_return base::fail(Errc::kRedirect,
-                             "the standby region has not acknowledged the last write to the key");
+        co_return fail(Errc::kRedirect,
+                       "the standby region has not acknowledged the last write to the key");
     }
     co_return Result<void>();
 }
@@ -276,7 +268,7 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here, co
     const Record& record = here.machine.now();
     const auto& keys = evaluation.workspace().keys();
     progress.began_at = progress.began_at.value_or(record.seen.newest());
-    const time::Hlc until = basis.intents_until(*progress.began_at);
+    const Hlc until = basis.intents_until(*progress.began_at);
     for (const auto& [name, key] : keys) {
         if (basis.way == Way::kLease && !MUTANT(partition_reads_past_locks)) {
             // A later holder locked the key while the read waited. The key has not changed since,
@@ -307,7 +299,7 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     TRY(admit(id, here, request.epoch, basis));
     TRY(admit_as_peer(here.machine.now(), basis, request.context));
     if (!request.watched.empty() && (basis.leading == nullptr || basis.need.is_snapshot)) {
-        return base::fail(Errc::kRedirect, "only the leader knows whether a key has changed");
+        return fail(Errc::kRedirect, "only the leader knows whether a key has changed");
     }
     Result<Attempt> attempt = basis.need.is_snapshot
                                   ? try_snapshot(id, here, request, basis, progress.seed)
@@ -331,7 +323,7 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     // which nothing was written. (Only at the home, where the writes are made.)
     Reply reply{.at = record.seen.newest(), .age_us = age_us_of(id, here, basis)};
     if (leading == nullptr && basis.need.takes_anything() && state.is_home() && !state.sealed) {
-        reply.at = MUTANT(partition_claims_to_be_recent) ? time::Hlc::at(clock_.stamping_wall())
+        reply.at = MUTANT(partition_claims_to_be_recent) ? Hlc::at(clock_.stamping_wall())
                                                          : std::max(reply.at, host_.closed(id));
     }
     const std::uint64_t misses = store_.pool().counts().misses;
@@ -356,8 +348,8 @@ Result<std::optional<Attempt>> Reads::evaluate_present(GroupId id, const LocalRe
     const Record& record = here.machine.now();
     const GroupState& state = record.state;
     Leading* const leading = basis.leading;
-    const time::Hlc now = leading != nullptr ? replicas_.expiry_time(*leading)
-                                             : time::Hlc::at(clock_.stamping_wall());
+    const Hlc now =
+        leading != nullptr ? replicas_.expiry_time(*leading) : Hlc::at(clock_.stamping_wall());
     const LastWrites none;
     Evaluation evaluation(store_, state);
     evaluation.workspace().set_feature_level(options_.feature_level());
@@ -393,15 +385,14 @@ Result<std::optional<Attempt>> Reads::evaluate_present(GroupId id, const LocalRe
             record.transactions.intent_on(name) != nullptr) {
             // That transaction may be acknowledged. At the home, the leader nearby knows.
             if (state.is_home() && leading == nullptr && !basis.need.takes_anything()) {
-                return base::fail(Errc::kRedirect, "the key is in a transaction");
+                return fail(Errc::kRedirect, "the key is in a transaction");
             }
             reply.age_us.reset();
         }
     }
     CHECK(model::fits(reply, request));
-    const time::Hlc gone = evaluation.gone_since();
-    if (basis.way == Way::kLease && gone != time::Hlc{} &&
-        !MUTANT(partition_expires_beyond_ceiling) &&
+    const Hlc gone = evaluation.gone_since();
+    if (basis.way == Way::kLease && gone != Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
         !replicas_.ceiling_covers(id, here, *leading, gone)) {
         return Attempt{AwaitCeiling{gone}};
     }

@@ -1,7 +1,5 @@
 // Pages of the journal. They end at the safe time, so they are admitted as snapshots are.
-#include <utility>
 
-#include "base/mutant.h"
 #include "partition/machine/journal.h"
 #include "partition/read/own_journal.h"
 #include "partition/read/reads.h"
@@ -9,15 +7,13 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
-
 namespace {
 
-constexpr time::Duration kFeedLagMax = std::chrono::seconds(2);  // Then a feed asks the home.
+constexpr Duration kFeedLagMax = std::chrono::seconds(2);  // Then a feed asks the home.
 
-storage::Range rows_after(time::Hlc after, const StoreMachine& machine) {
-    const storage::GroupId id = machine.rows_id(machine.now().state);
-    return {storage::journal_key(id, {time::Hlc{after.word + 1}}), storage::journal_rows(id).until};
+storage::Range rows_after(Hlc after, const StoreMachine& machine) {
+    const GroupId id = machine.rows_id(machine.now().state);
+    return {storage::journal_key(id, {Hlc{after.word + 1}}), storage::journal_rows(id).until};
 }
 
 // Returns what must come from the disk; nullopt once the walk has a page.
@@ -47,8 +43,8 @@ Task<Result<model::JournalPage>> Reads::read_journal(GroupId id, model::JournalQ
     for (Attempts attempts(replicas_, id);;) {
         model::JournalPage page;
         Attempt attempt = CO_TRY(try_journal(id, query, way, page));
-        if (attempts.failed() == 0 && way == Way::kLease && page.until == time::Hlc{}) {
-            attempt = {AwaitCeiling{time::Hlc::at(clock_.stamping_wall())}};  // It was idle.
+        if (attempts.failed() == 0 && way == Way::kLease && page.until == Hlc{}) {
+            attempt = {AwaitCeiling{Hlc::at(clock_.stamping_wall())}};  // It was idle.
         }
         if (std::holds_alternative<Scanned>(attempt.result)) {
             counts_.journal_changes += page.changes.size();
@@ -68,7 +64,7 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
     TRY(check_route(record.state, query.context.keyspace, query.policy_version));
     TRY(check_slot(record.state, query.slot));
     if (record.state.journal_ms == 0) {
-        return base::fail(Errc::kRetry, "the partition has not begun its journal yet");
+        return fail(Errc::kRetry, "the partition has not begun its journal yet");
     }
     if (way == Way::kLease) {
         TRY(standbys_.check_permission(id, replica));
@@ -78,9 +74,9 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
     TRY(admit_as_peer(record, basis, query.context));  // So each backlog in the journal has ended.
     page.newest = record.seen.newest();
     page.until = std::max(basis.fresh.safe,
-                          MUTANT(journal_passes_the_safe_time) ? basis.fresh.closed : time::Hlc{});
+                          MUTANT(journal_passes_the_safe_time) ? basis.fresh.closed : Hlc{});
     if (page.until <= query.after && way != Way::kLease && basis.fresh.safe_age > kFeedLagMax) {
-        return base::fail(Errc::kRedirect, "this replica lags");
+        return fail(Errc::kRedirect, "this replica lags");
     }
     const bool names_entries = record.state.rules().merges;
     if (page.until < query.after || (page.until == query.after && !names_entries)) {

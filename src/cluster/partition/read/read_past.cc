@@ -1,10 +1,5 @@
 // Reads of the past, and snapshots. The state as of a moment never changes once it has been read.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/request.h"
 #include "partition/read/past_keys.h"
 #include "partition/read/reads.h"
@@ -12,20 +7,19 @@
 #include "partition/write/ticks.h"
 namespace distkv::partition {
 
-using base::GroupId;
 using model::Reply;
 using model::Request;
 
 // Stamps may be ahead of the clock, and their writes exist all the same. So "now" is never before
 // the newest stamp. BEGIN takes the end of the tick of its node's last stamp.
-Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
+Task<Result<Hlc>> Reads::close_past(GroupId id, Hlc as_of) {
     static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
-    const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
-    const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest).end_of_micro();
-    as_of = as_of == time::Hlc{} ? now : as_of.end_of_micro();
+    const Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
+    const Hlc now = std::max(Hlc::at(clock_.stamping_wall()), newest).end_of_micro();
+    as_of = as_of == Hlc{} ? now : as_of.end_of_micro();
     if (as_of > end_of_tick(std::max(now, clock_.last()))) {
-        co_return base::fail(Errc::kInvalid, fmt::format("{} is in the future; the time is {}",
-                                                         as_of.physical(), now.physical()));
+        co_return fail(Errc::kInvalid, "{} is in the future; the time is {}", as_of.physical(),
+                       now.physical());
     }
     Leading* leading = CO_TRY(replicas_.lead_now(id));
     if (as_of > host_.find(id)->core.ceiling()) {
@@ -33,7 +27,7 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
         CO_TRY(co_await replicas_.wait(id, ceiling, {}));
         leading = CO_TRY(replicas_.lead_now(id));
         if (as_of > host_.find(id)->core.ceiling()) {
-            co_return base::fail(Errc::kRetry, "the leader has changed");
+            co_return fail(Errc::kRetry, "the leader has changed");
         }
     }
     CO_TRY(standbys_.check_permission(id, CO_TRY(replicas_.here(id))));
@@ -54,9 +48,9 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
 
 Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
     CHECK(request.context.as_of.has_value());
-    time::Hlc as_of = request.context.as_of->end_of_micro();
+    Hlc as_of = request.context.as_of->end_of_micro();
     for (Attempts attempts(replicas_, id);;) {
-        const time::Hlc moment = CO_TRY(replicas_.here(id)).machine.now().spans.moment_for(as_of);
+        const Hlc moment = CO_TRY(replicas_.here(id)).machine.now().spans.moment_for(as_of);
         if (moment != as_of) {
             as_of = CO_TRY(co_await close_past(id, moment));
             continue;
@@ -64,7 +58,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
         Attempt attempt = CO_TRY(try_read_past(id, request, as_of));
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             // A transaction's entry is later than its rows, and a failover might still lose it.
-            if (const time::Hlc at = answered->reply.transacted; at > answered->reply.at) {
+            if (const Hlc at = answered->reply.transacted; at > answered->reply.at) {
                 CO_TRY(co_await standbys_.await_standbys(id, at));
             }
             co_return std::move(answered->reply);
@@ -78,7 +72,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
 
 // A transaction may yet put rows into the closed past, if it locked their key before it was closed.
 std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, ByteView key,
-                                              time::Hlc as_of) {
+                                              Hlc as_of) {
     const Intent* const intent = record.transactions.intent_on(key);
     const Result<Leading*> leading = replicas_.lead_now(id);
     const Locks::Holder* const holder = leading && replicas_.writer_of(id, **leading, record, key)
@@ -89,7 +83,7 @@ std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, 
     return waits ? std::optional(Attempt{AwaitLock{Bytes(key)}}) : std::nullopt;
 }
 
-Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::Hlc as_of) {
+Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, Hlc as_of) {
     const LocalReplica replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, request));
@@ -119,14 +113,14 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, time::H
 Result<Attempt> Reads::try_snapshot(GroupId id, const LocalReplica& here, const Request& request,
                                     const Basis& basis, std::uint64_t seed) {
     const Record& record = here.machine.now();
-    const bool is_chosen = request.context.moment != time::Hlc{};
-    const time::Hlc moment = is_chosen ? request.context.moment : basis.fresh.safe;
+    const bool is_chosen = request.context.moment != Hlc{};
+    const Hlc moment = is_chosen ? request.context.moment : basis.fresh.safe;
     if (judge(basis.need, basis.fresh) != consistency::Verdict::kAnswer ||
         !here.machine.check_past(moment)) {
         if (basis.way == Way::kLease) {
             return Attempt{NeedsDriver{}};
         }
-        return base::fail(Errc::kRedirect, "this replica's history begins after the snapshot");
+        return fail(Errc::kRedirect, "this replica's history begins after the snapshot");
     }
     CHECK(moment <= basis.fresh.safe);
     PastKeys source(store_, here.machine, here.machine.written(), moment);
@@ -154,17 +148,17 @@ Result<Attempt> Reads::try_snapshot(GroupId id, const LocalReplica& here, const 
 // keys. Its driver fetches those of other partitions.
 Task<Result<Reply>> Reads::snapshot_at_home(GroupId id, Request request) {
     model::Context& context = request.context;
-    const time::Hlc least = consistency::need_of(context).safe_min;
+    const Hlc least = consistency::need_of(context).safe_min;
     Result<Reply> reply;
     // The first moment may lose its history, to a FLUSHDB for example.
     for (int n = 0; n < 2; ++n) {
-        const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
-        const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest);
+        const Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
+        const Hlc now = std::max(Hlc::at(clock_.stamping_wall()), newest);
         if (least > end_of_tick(std::max(now, clock_.last()))) {
-            co_return base::fail(Errc::kRetry, "the session is ahead of the home's clock");
+            co_return fail(Errc::kRetry, "the session is ahead of the home's clock");
         }
-        const time::Hlc moment =
-            context.moment != time::Hlc{} ? context.moment : end_of_tick(std::max(now, least));
+        const Hlc moment =
+            context.moment != Hlc{} ? context.moment : end_of_tick(std::max(now, least));
         context.as_of = moment;
         reply = co_await read(id, request);
         if (reply) {

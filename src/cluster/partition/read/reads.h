@@ -4,9 +4,6 @@
 // (raft/core.h), and may wait for a quorum to promise it.
 #pragma once
 
-#include <optional>
-#include <vector>
-
 #include "model/journal.h"
 #include "model/past.h"
 #include "model/scan.h"
@@ -24,29 +21,29 @@ public:
         : replicas_(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
 
     // The request must not write. It must stay alive and in place until it is answered.
-    Task<Result<model::Reply>> read(base::GroupId id, const model::Request& request);
+    Task<Result<model::Reply>> read(GroupId id, const model::Request& request);
 
     // Like read(), but returns nullopt if it would have to wait.
-    std::optional<Result<model::Reply>> read_now(base::GroupId id, const model::Request& request);
+    std::optional<Result<model::Reply>> read_now(GroupId id, const model::Request& request);
 
     // The fast path of most GETs: a string or a missing key. Returns nullopt for anything else, and
     // if the read would have to wait or be refused. The value is valid until the next call.
-    std::optional<model::ValueView> get_now(base::GroupId id, std::uint64_t policy_version,
+    std::optional<model::ValueView> get_now(GroupId id, std::uint64_t policy_version,
                                             std::uint64_t epoch, const model::Context& context,
-                                            model::SlotId slot, ByteView key);
+                                            SlotId slot, ByteView key);
 
     // A page of the keys of a partition, as recent as the level asks.
-    Task<Result<model::ScanPage>> scan(base::GroupId id, model::Scan scan);
+    Task<Result<model::ScanPage>> scan(GroupId id, model::Scan scan);
 
     // The versions that a key has had, as its leader knows them.
-    Task<Result<model::PastPage>> versions(base::GroupId id, model::PastQuery query);
+    Task<Result<model::PastPage>> versions(GroupId id, model::PastQuery query);
 
     // Returns events of a partition, as its leader knows them. Waits a while if there are none.
-    Task<Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
+    Task<Result<model::EventPage>> listen(GroupId id, model::EventQuery query);
     void forget_old_events();
 
     // A page of the journal. kInvalid: it lacks some of the changes that are asked for.
-    Task<Result<model::JournalPage>> read_journal(base::GroupId id, model::JournalQuery query);
+    Task<Result<model::JournalPage>> read_journal(GroupId id, model::JournalQuery query);
 
     // Reads of keys that were answered here.
     struct Counts {
@@ -58,16 +55,16 @@ public:
 
     // Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps
     // at or below it, and all writes up to it are applied here, but for those of transactions.
-    Task<Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
+    Task<Result<Hlc>> close_past(GroupId id, Hlc as_of);
     // Returns what to wait for, if a transaction may yet write the key as of that moment.
-    [[nodiscard]] std::optional<Attempt> find_lock_as_of(base::GroupId id, const Record& record,
-                                                         ByteView key, time::Hlc as_of);
+    [[nodiscard]] std::optional<Attempt> find_lock_as_of(GroupId id, const Record& record,
+                                                         ByteView key, Hlc as_of);
 
 private:
     // What the attempts of one read share.
     struct Progress {
         std::uint64_t seed = 0;
-        std::optional<time::Hlc> began_at = {};  // The newest write at its first attempt.
+        std::optional<Hlc> began_at = {};  // The newest write at its first attempt.
         LockWaits waits = {};
     };
 
@@ -85,79 +82,76 @@ private:
         consistency::Freshness fresh = {};  // Only as much as the need calls for.
 
         // A weak read waits for the intents up to this stamp. An age covers all that are here.
-        [[nodiscard]] time::Hlc intents_until(time::Hlc newest) const {
+        [[nodiscard]] Hlc intents_until(Hlc newest) const {
             return need.age_max != consistency::kAnyAge ? newest : need.closed_min;
         }
     };
 
     // admit.cc
-    [[nodiscard]] Way way_for(base::GroupId id, const LocalReplica& here,
-                              const consistency::Need& need);
+    [[nodiscard]] Way way_for(GroupId id, const LocalReplica& here, const consistency::Need& need);
     // Waits for the lease, for the majority, or briefly for the branch to catch up.
-    Task<Result<void>> prepare(base::GroupId id, const model::Context& context, Way way);
-    [[nodiscard]] time::Duration patience(base::GroupId id, const consistency::Need& need);
+    Task<Result<void>> prepare(GroupId id, const model::Context& context, Way way);
+    [[nodiscard]] Duration patience(GroupId id, const consistency::Need& need);
     // For Way::kLease, the caller checks lease and permission.
-    Result<void> admit(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
-                       Basis& basis);
+    Result<void> admit(GroupId id, const LocalReplica& here, std::uint64_t epoch, Basis& basis);
     // Adds what a branch with peers must check. Any other passes.
     Result<void> admit_as_peer(const Record& record, const Basis& basis,
                                const model::Context& context);
-    Result<void> admit_fresh(base::GroupId id, const LocalReplica& here, std::uint64_t epoch,
+    Result<void> admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
                              Basis& basis);
-    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const LocalReplica& here,
+    [[nodiscard]] std::optional<std::uint64_t> age_us_of(GroupId id, const LocalReplica& here,
                                                          const Basis& basis);
 
     // read.cc
-    Result<Attempt> try_read(base::GroupId id, const LocalReplica& here,
-                             const model::Request& request, Way way, Progress& progress);
-    Result<Attempt> try_present(base::GroupId id, const LocalReplica& here,
-                                const model::Request& request, const Basis& basis,
-                                Progress& progress);
-    Result<std::optional<Attempt>> evaluate_present(base::GroupId id, const LocalReplica& here,
+    Result<Attempt> try_read(GroupId id, const LocalReplica& here, const model::Request& request,
+                             Way way, Progress& progress);
+    Result<Attempt> try_present(GroupId id, const LocalReplica& here, const model::Request& request,
+                                const Basis& basis, Progress& progress);
+    Result<std::optional<Attempt>> evaluate_present(GroupId id, const LocalReplica& here,
                                                     const model::Request& request,
                                                     const Basis& basis, Progress& progress,
                                                     model::Reply& reply);
     bool get_all_now(const LocalReplica& here, const model::Request& request, const Basis& basis,
                      model::Reply& reply);
     std::optional<model::ValueView> string_now(const LocalReplica& here, const Basis& basis,
-                                               time::Hlc seen, model::SlotId slot, ByteView key);
+                                               Hlc seen, SlotId slot, ByteView key);
     std::optional<model::ValueView> load_string(const LocalReplica& here, const Basis& basis,
-                                                model::SlotId slot, ByteView key);
-    [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis,
-                                           time::Hlc seen, ByteView key);
-    std::optional<Attempt> find_lock(base::GroupId id, const LocalReplica& here, const Basis& basis,
+                                                SlotId slot, ByteView key);
+    [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis, Hlc seen,
+                                           ByteView key);
+    std::optional<Attempt> find_lock(GroupId id, const LocalReplica& here, const Basis& basis,
                                      Evaluation& evaluation, Progress& progress);
-    Task<Result<void>> await_held_back(base::GroupId id, time::Hlc at, Way way);
+    Task<Result<void>> await_held_back(GroupId id, Hlc at, Way way);
     void count(const Basis& basis);
 
     // read_past.cc
-    Task<Result<model::Reply>> read_closed(base::GroupId id, const model::Request& request);
-    Result<Attempt> try_read_past(base::GroupId id, const model::Request& request, time::Hlc as_of);
-    Result<Attempt> try_snapshot(base::GroupId id, const LocalReplica& here,
+    Task<Result<model::Reply>> read_closed(GroupId id, const model::Request& request);
+    Result<Attempt> try_read_past(GroupId id, const model::Request& request, Hlc as_of);
+    Result<Attempt> try_snapshot(GroupId id, const LocalReplica& here,
                                  const model::Request& request, const Basis& basis,
                                  std::uint64_t seed);
-    Task<Result<model::Reply>> snapshot_at_home(base::GroupId id, model::Request request);
+    Task<Result<model::Reply>> snapshot_at_home(GroupId id, model::Request request);
 
     // versions.cc
-    Task<Result<std::vector<time::Hlc>>> moments_of(base::GroupId id, const model::KeyName& name,
-                                                    time::Hlc until, std::size_t most);
+    Task<Result<std::vector<Hlc>>> moments_of(GroupId id, const model::KeyName& name, Hlc until,
+                                              std::size_t most);
 
     // listen.cc
-    Task<Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
+    Task<Result<void>> check_recent(GroupId id, const model::EventQuery& query);
 
     // read_journal.cc
-    Result<Attempt> try_journal(base::GroupId id, const model::JournalQuery& query, Way way,
+    Result<Attempt> try_journal(GroupId id, const model::JournalQuery& query, Way way,
                                 model::JournalPage& page);
 
     // scan.cc
-    Task<Result<void>> await_intents(base::GroupId id, time::Hlc until);
-    Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, Way way, ScanWalk& walk);
+    Task<Result<void>> await_intents(GroupId id, Hlc until);
+    Result<Attempt> try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Follower& follower_;
     Recency& recency_;
-    world::World& world_ = replicas_.world();
+    World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();

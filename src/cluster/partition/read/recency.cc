@@ -1,34 +1,29 @@
 #include "partition/read/recency.h"
 
-#include <algorithm>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "partition/write/ticks.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
 using consistency::Freshness;
 
 namespace {
 
-constexpr time::Duration kPolledFor = std::chrono::seconds(2);  // After the last read.
+constexpr Duration kPolledFor = std::chrono::seconds(2);  // After the last read.
 // A replica that has lost touch with its leader would keep every promise, but be needlessly stale.
-constexpr time::Duration kVoucherLasts = std::chrono::milliseconds(250);
-constexpr time::Duration kFarVoucherLasts = std::chrono::seconds(1);  // It crosses oceans.
+constexpr Duration kVoucherLasts = std::chrono::milliseconds(250);
+constexpr Duration kFarVoucherLasts = std::chrono::seconds(1);  // It crosses oceans.
 
 // A transaction puts its rows above the floor of its locks. A holder without a floor, and any later
 // one, gets a floor above the closed time.
-time::Hlc settled_below(time::Hlc closed, const Leading& leading, const Record& record) {
-    time::Hlc settled = closed;
+Hlc settled_below(Hlc closed, const Leading& leading, const Record& record) {
+    Hlc settled = closed;
     for (const auto& [attempt, holder] : leading.locks.holders()) {
-        if (!holder.is_shared && holder.floor != time::Hlc{}) {
+        if (!holder.is_shared && holder.floor != Hlc{}) {
             settled = std::min(settled, holder.floor);
         }
     }
     for (const auto& [attempt, intent] : record.transactions.intents()) {
-        settled = std::min(settled, time::Hlc{intent.first.word - 1});
+        settled = std::min(settled, Hlc{intent.first.word - 1});
     }
     return last_whole_tick(MUTANT(partition_safe_time_passes_locks) ? closed : settled);
 }
@@ -49,11 +44,11 @@ Recency::Closing Recency::close(GroupId id) {
     Leading& leading = **found;
     const Record& record = replicas_.store().find(id)->now();
     CHECK(record.state.is_home(), "only the home closes time");
-    time::Hlc closed = record.seen.newest();
+    Hlc closed = record.seen.newest();
     const bool is_idle = leading.proposals.last_index() <= record.mark.at.index ||
                          MUTANT(partition_closes_too_early);
     const raft::Core& core = replicas_.host().find(id)->core;
-    const time::Hlc now = time::Hlc::at(replicas_.clock().stamping_wall());
+    const Hlc now = Hlc::at(replicas_.clock().stamping_wall());
     // A global group would stand still for a round trip after its last write.
     if (is_idle || record.state.is_global) {
         replicas_.renew_ceiling(id, leading, core.ceiling(), now);
@@ -63,7 +58,7 @@ Recency::Closing Recency::close(GroupId id) {
         leading.promises.raise_floor(closed);
         leading.promises.raise_closed(closed);
     }
-    const time::Hlc settled = settled_below(closed, leading, record);
+    const Hlc settled = settled_below(closed, leading, record);
     leading.safe_time.add({settled, record.seen.newest(), world_.mono_now()});
     leading.safe_time.advance(StandbyGate::acknowledged(leading, record));
     return {closed, settled};
@@ -82,7 +77,7 @@ Freshness Recency::of_leader(GroupId id, const LocalReplica& here, Leading& lead
         fresh.age = {};
         // An idle group has no ceiling, so its time stands still. close() has asked for one.
         if (leading.proposals.last_index() <= record.mark.at.index &&
-            here.group.core.ceiling() < time::Hlc::at(replicas_.clock().stamping_wall())) {
+            here.group.core.ceiling() < Hlc::at(replicas_.clock().stamping_wall())) {
             fresh.safe = {};
         }
     }
@@ -133,16 +128,16 @@ std::optional<Freshness> Recency::of_follower(GroupId id, const LocalReplica& he
     Freshness fresh = polled.applied->voucher.fresh;
     fresh.closed = std::max(fresh.closed, record.seen.newest());
     // An age of 0 would pass for the answer of the home's leader.
-    return fresh.older_by(std::max(polled.read_at - polled.applied->asked_at, time::Duration(1)));
+    return fresh.older_by(std::max(polled.read_at - polled.applied->asked_at, Duration(1)));
 }
 
-time::Duration Recency::lifetime(GroupId id) const {
+Duration Recency::lifetime(GroupId id) const {
     const StoreMachine* const machine = replicas_.store().find(id);
     return machine != nullptr && machine->now().state.is_global ? kFarVoucherLasts : kVoucherLasts;
 }
 
 std::vector<GroupId> Recency::wanted() {
-    const time::MonoTime now = world_.mono_now();
+    const MonoTime now = world_.mono_now();
     std::erase_if(polled_, [now](const auto& at) { return now - at.second.read_at > kPolledFor; });
     std::vector<GroupId> groups;
     groups.reserve(polled_.size());
@@ -152,7 +147,7 @@ std::vector<GroupId> Recency::wanted() {
     return groups;
 }
 
-void Recency::take(GroupId id, const Voucher& voucher, time::MonoTime asked_at) {
+void Recency::take(GroupId id, const Voucher& voucher, MonoTime asked_at) {
     const auto found = polled_.find(id);
     const Result<LocalReplica> here = replicas_.here(id);
     if (found == polled_.end() || !here) {

@@ -2,11 +2,6 @@
 // leader while clients read from it (coordinator/polls.h), and can then answer like that leader.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "partition/regions/standby_gate.h"
 
 namespace distkv::partition {
@@ -29,47 +24,47 @@ public:
 
     // For a home that has its lease and permission. Both stamps are zero if it is not led here.
     struct Closing {
-        time::Hlc closed;   // All entries up to this are applied, and no more will be stamped.
-        time::Hlc settled;  // The same for rows. It is the end of a tick (write/ticks.h).
+        Hlc closed;   // All entries up to this are applied, and no more will be stamped.
+        Hlc settled;  // The same for rows. It is the end of a tick (write/ticks.h).
     };
-    Closing close(base::GroupId id);
+    Closing close(GroupId id);
 
     // `is_current`: the leader is that of the home, and has its lease and permission.
-    consistency::Freshness of_leader(base::GroupId id, const LocalReplica& here, Leading& leading,
+    consistency::Freshness of_leader(GroupId id, const LocalReplica& here, Leading& leading,
                                      bool is_current);
     // Returns nullopt unless this node is certain that it leads the group.
-    std::optional<Voucher> vouch(base::GroupId id);
+    std::optional<Voucher> vouch(GroupId id);
 
     // ---- At another replica
 
     // Returns nullopt without a recent voucher. In any case, the group is polled for a while.
-    std::optional<consistency::Freshness> of_follower(base::GroupId id, const LocalReplica& here);
+    std::optional<consistency::Freshness> of_follower(GroupId id, const LocalReplica& here);
 
     // `begin` is called when the first group needs polls.
     void set_poller(std::function<void()> begin) { begin_polls_ = std::move(begin); }
     // Returns the groups to poll. Once that is none, the polls end.
-    std::vector<base::GroupId> wanted();
+    std::vector<GroupId> wanted();
     // Returns how long after the question a voucher for that group is of use.
-    [[nodiscard]] time::Duration lifetime(base::GroupId id) const;
-    void take(base::GroupId id, const Voucher& voucher, time::MonoTime asked_at);
+    [[nodiscard]] Duration lifetime(GroupId id) const;
+    void take(GroupId id, const Voucher& voucher, MonoTime asked_at);
 
 private:
     struct Polled {
         struct Answer {
             Voucher voucher;
-            time::MonoTime asked_at;
+            MonoTime asked_at;
         };
         void catch_up(const Record& record);
 
-        time::MonoTime read_at;
+        MonoTime read_at;
         std::optional<Answer> applied;
         std::optional<Answer> latest;  // Its index may not be applied yet.
     };
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
-    world::World& world_ = replicas_.world();
-    std::map<base::GroupId, Polled> polled_;
+    World& world_ = replicas_.world();
+    std::map<GroupId, Polled> polled_;
     std::function<void()> begin_polls_;
 };
 

@@ -14,7 +14,7 @@ Task<consistency::Freshness> vouched_by(Leader& leader) {
     co_return leader.partitions.recency.vouch(kGroup).value().fresh;
 }
 
-Request snapshot_of(Bytes key, time::Hlc moment = {}) {
+Request snapshot_of(Bytes key, Hlc moment = {}) {
     Request request = request_of({{std::move(key), Get{}}});
     request.context.level = model::Level::kCausal;
     request.context.moment = moment;
@@ -30,7 +30,7 @@ TEST(Recency, TheSafeTimeStaysBelowALockAndItsIntent) {
         consistency::Freshness fresh = co_await vouched_by(leader);
         EXPECT_LT(fresh.safe, attempt.commit_stamp());
         EXPECT_GT(fresh.closed, attempt.commit_stamp());
-        const time::Hlc at = (co_await attempt.ask(attempt.setting("k", "new"))).at;
+        const Hlc at = (co_await attempt.ask(attempt.setting("k", "new"))).at;
         EXPECT_LT((co_await vouched_by(leader)).safe, attempt.commit_stamp());
         EXPECT_EQ(first_answer<MaybeBytes>(co_await served(leader, snapshot_of("k"))), "old");
 
@@ -53,7 +53,7 @@ TEST(Recency, TheSafeTimeStaysBelowALockAndItsIntent) {
 
 TEST(Recency, AMomentBeforeTheFirstWriteReadsAsEmpty) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        const time::Hlc before = (co_await vouched_by(leader)).safe;
+        const Hlc before = (co_await vouched_by(leader)).safe;
         co_await serve_op(leader, {"k", Set{.value = "v"}});
         const Reply reply = co_await served(leader, snapshot_of("k", before));
         EXPECT_EQ(first_answer<MaybeBytes>(reply), std::nullopt);
@@ -103,7 +103,7 @@ TEST(Recency, AVoucherHoldsFromItsIndexToTheEndOfItsEpoch) {
         EXPECT_FALSE(polled());
         Voucher voucher = recency.vouch(kGroup).value();
         ++voucher.index;
-        const time::MonoTime asked_at = leader.world.mono_now() - 10ms;
+        const MonoTime asked_at = leader.world.mono_now() - 10ms;
         recency.take(kGroup, voucher, asked_at);
         EXPECT_FALSE(polled());
         co_await serve_op(leader, {"k", Set{.value = "v"}});

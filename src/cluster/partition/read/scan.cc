@@ -1,18 +1,13 @@
 // Pages of keys. They obey the level as reads do (admit.cc), but always show the present.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "partition/read/reads.h"
 #include "partition/read/scan_walk.h"
 #include "partition/route.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-
 // An acknowledged transaction may still have intents, and a scan would miss its keys.
-Task<Result<void>> Reads::await_intents(GroupId id, time::Hlc until) {
+Task<Result<void>> Reads::await_intents(GroupId id, Hlc until) {
     for (;;) {
         const auto& intents = CO_TRY(replicas_.here(id)).machine.now().transactions.intents();
         const auto found =
@@ -35,8 +30,8 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     }
     const bool strong = way == Way::kLease;
     CO_TRY(co_await prepare(id, scan.context, way));
-    const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
-    const time::Hlc until = strong ? newest : Basis{need}.intents_until(newest);
+    const Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
+    const Hlc until = strong ? newest : Basis{need}.intents_until(newest);
     CO_TRY(co_await await_intents(id, until));
     ScanWalk walk(scan);
     for (Attempts attempts(replicas_, id);;) {
@@ -79,7 +74,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
     TRY(admit(id, replica, scan.epoch, basis));
     TRY(admit_as_peer(record, basis, scan.context));
     if (scan.keys_min == 0 && !record.state.is_counted()) {
-        return base::fail(Errc::kRetry, "the partition has just split, and is counting its keys");
+        return fail(Errc::kRetry, "the partition has just split, and is counting its keys");
     }
     Leading* const leading = basis.leading;
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.shown());
@@ -90,17 +85,17 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
     if (scan.keys_min == 0 || (scan.hidden && record.counts.hidden == 0)) {
         return Attempt{Scanned{}};
     }
-    if (walk.as_of == time::Hlc{}) {
+    if (walk.as_of == Hlc{}) {
         if (scan.is_in_advance && walk.page.keys_there > scan.keys_min) {
             walk.page.next = scan.from;
             return Attempt{Scanned{}};
         }
-        walk.as_of = leading != nullptr ? replicas_.expiry_time(*leading)
-                                        : time::Hlc::at(clock_.stamping_wall());
+        walk.as_of =
+            leading != nullptr ? replicas_.expiry_time(*leading) : Hlc::at(clock_.stamping_wall());
         walk.space = record.state.space();
     }
     if (walk.space != record.state.space()) {
-        return base::fail(Errc::kRetry, "this region was resynchronised during the scan");
+        return fail(Errc::kRetry, "this region was resynchronised during the scan");
     }
     CHECK(!strong || leading != nullptr);
     if (strong && record.counts.expiring > 0 &&

@@ -1,9 +1,5 @@
 #include "partition/read/scan_walk.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
 #include "storage/version_key.h"
 
 namespace distkv::partition {
@@ -31,7 +27,7 @@ storage::PageLimit ScanWalk::next_look() {
     return {.items = std::min(lacking, most - ahead) + ahead, .looked_at = kLookAtOnce.looked_at};
 }
 
-Result<Attempt> ScanWalk::go_on(storage::Engine& engine, model::SlotId until) {
+Result<Attempt> ScanWalk::go_on(storage::Engine& engine, SlotId until) {
     for (int n = 0; n < (scan_.hidden ? kSeeksAtOnce : 1); ++n) {
         storage::Range rows = storage::slots(space, {slot_, until});
         if (!at.empty()) {
@@ -103,7 +99,7 @@ bool ScanWalk::take(storage::ScannedKey key) {
     return true;
 }
 
-bool ScanWalk::is_of_another_page(model::SlotId slot, ByteView key) const {
+bool ScanWalk::is_of_another_page(SlotId slot, ByteView key) const {
     if (!scan_.is_by_position || slot != slot_) {
         return false;
     }
@@ -155,10 +151,9 @@ Result<Attempt> ScanWalk::end() {
     }
     if (of_slot_.size() > model::kScanKeysMax ||
         (!of_slot_.empty() && bytes_ > kPositionBytesMax)) {
-        return base::fail(
-            Errc::kInvalid,
-            "slot " + std::to_string(slot_.value) +
-                " has more keys with the same hash than a page holds; list them with KEYS");
+        return fail(Errc::kInvalid,
+                    "slot " + std::to_string(slot_.value) +
+                        " has more keys with the same hash than a page holds; list them with KEYS");
     }
     close_slot();
     return Attempt{Scanned{}};

@@ -1,8 +1,6 @@
 // Cuts the keys of a partition into pages of a scan (model/scan.h). Private to the module.
 #pragma once
 
-#include <map>
-
 #include "model/scan.h"
 #include "partition/attempt.h"
 #include "storage/scan.h"
@@ -17,7 +15,7 @@ public:
           finds_(!scan.is_by_position && scan.from.hash() != 0) {}
 
     // Looks at some more keys of the slots below `until`. Returns Scanned if the page is complete.
-    Result<Attempt> go_on(storage::Engine& engine, model::SlotId until);
+    Result<Attempt> go_on(storage::Engine& engine, SlotId until);
 
     // Takes the next key in the order of the store. Returns false if the page ends before this key.
     bool take(storage::ScannedKey key);
@@ -27,22 +25,22 @@ public:
 
     // Where to resume in the store; empty means at the beginning of slot().
     Bytes at;
-    [[nodiscard]] model::SlotId slot() const { return slot_; }
+    [[nodiscard]] SlotId slot() const { return slot_; }
 
-    time::Hlc as_of;       // One moment for the whole page: a later one would need a new promise.
+    Hlc as_of;             // One moment for the whole page: a later one would need a new promise.
     model::SpaceId space;  // `at` is a row of this one.
 
     model::ScanPage page;
 
 private:
     storage::PageLimit next_look();
-    [[nodiscard]] bool is_of_another_page(model::SlotId slot, ByteView key) const;
+    [[nodiscard]] bool is_of_another_page(SlotId slot, ByteView key) const;
     bool add_by_position(model::ScannedKey key);
     void close_slot();
 
     model::Scan scan_;
-    model::SlotId slot_;  // The slot of the last key.
-    bool finds_;          // Still skipping keys, up to the one that ended the last page.
+    SlotId slot_;  // The slot of the last key.
+    bool finds_;   // Still skipping keys, up to the one that ended the last page.
     std::size_t bytes_ = 0;
     std::size_t others_ = 0;      // Keys that it has passed because they are of another kind.
     std::size_t look_ahead_ = 1;  // The next look reads so many keys more than the page lacks.

@@ -1,9 +1,5 @@
 // Lists the versions that a key has had, as clients saw it, at the leader.
-#include <set>
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
 #include "commands/evaluate.h"
 #include "model/slot.h"
 #include "partition/read/reads.h"
@@ -12,7 +8,6 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
 using model::PastPage;
 using model::PastQuery;
 
@@ -24,16 +19,16 @@ constexpr storage::PageLimit kVersionsAtOnce{.items = 1000, .looked_at = 1000};
 
 // Returns when any cell of the key was written, newest first: at most `most` moments, and the one
 // before. Writes within one microsecond or span belong to one request, and count as one moment.
-Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::KeyName& name,
-                                                       time::Hlc until, std::size_t most) {
-    std::set<time::Hlc> moments;
+Task<Result<std::vector<Hlc>>> Reads::moments_of(GroupId id, const model::KeyName& name, Hlc until,
+                                                 std::size_t most) {
+    std::set<Hlc> moments;
     Bytes from;
     for (bool ended = false; !ended;) {
         const LocalReplica replica = CO_TRY(replicas_.here(id));
-        const time::Hlc kept_from = replica.machine.past_kept_from();
+        const Hlc kept_from = replica.machine.past_kept_from();
         auto rows = CO_TRY(storage::history(store_.engine(), name, from, kVersionsAtOnce, nullptr));
         for (const crdt::Effect& row : rows.items) {
-            if (const time::Hlc at = replica.machine.now().spans.moment_for(row.cell.dot.hlc);
+            if (const Hlc at = replica.machine.now().spans.moment_for(row.cell.dot.hlc);
                 at <= until) {
                 moments.insert(at);
             }
@@ -53,20 +48,20 @@ Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::
         ended = !rows.next;
         from = std::move(rows.next).value_or(Bytes());
     }
-    co_return std::vector<time::Hlc>(moments.rbegin(), moments.rend());
+    co_return std::vector<Hlc>(moments.rbegin(), moments.rend());
 }
 
 Task<Result<PastPage>> Reads::versions(GroupId id, PastQuery query) {
-    const time::Hlc until = CO_TRY(co_await close_past(id, query.until));
+    const Hlc until = CO_TRY(co_await close_past(id, query.until));
     const GroupState state = CO_TRY(replicas_.here(id)).machine.now().state;
     CO_TRY(check_route(state, query.keyspace, query.policy_version));
-    const model::SlotId slot = model::slot_of(query.key);
+    const SlotId slot = model::slot_of(query.key);
     CO_TRY(check_slot(state, slot));
     const auto moments = CO_TRY(
         co_await moments_of(id, {state.space(), slot, query.key}, until, query.versions_max));
     PastPage page;
     std::size_t bytes = 0;
-    for (const time::Hlc at : moments) {
+    for (const Hlc at : moments) {
         CHECK(at <= until, "only the closed past is read");
         page.kept_from = CO_TRY(replicas_.here(id)).machine.past_kept_from();
         page.goes_on =
@@ -82,7 +77,7 @@ Task<Result<PastPage>> Reads::versions(GroupId id, PastQuery query) {
         read.context.as_of = std::max(at, page.kept_from);
         const model::Reply seen = CO_TRY(co_await read_closed(id, read));
         model::PastVersion version{.at = seen.answers.at(0).version.hlc, .info = {}, .value = {}};
-        version.at = version.at == time::Hlc{} ? at : version.at;
+        version.at = version.at == Hlc{} ? at : version.at;
         version.info = std::get<model::KeyInfo>(seen.answers.at(0).answer);
         if (const auto* value = std::get_if<model::MaybeBytes>(&seen.answers.at(1).answer)) {
             version.value = *value;

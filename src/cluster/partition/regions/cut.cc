@@ -1,23 +1,17 @@
 #include "partition/regions/cut.h"
 
-#include <algorithm>
 #include <ranges>
-#include <utility>
 
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/mutant.h"
 #include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
 #include "partition/regions/follower.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-
 namespace {
 
-constexpr time::Duration kHomeSilentAfter = std::chrono::seconds(1);
+constexpr Duration kHomeSilentAfter = std::chrono::seconds(1);
 constexpr std::size_t kTakenBackBytes = std::size_t{1} << 20;  // Per entry, or one larger write.
 
 // Removes what a request has written. What it replaced is still there, and shows again.
@@ -31,7 +25,7 @@ Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
             continue;
         }
         if (summary == outcome.hints.summaries.rend()) {
-            return base::fail(Errc::kCorrupt, "a write lacks the summary that it replaced");
+            return fail(Errc::kCorrupt, "a write lacks the summary that it replaced");
         }
         const Bytes row = storage::summary_key(change.name);
         *summary == crdt::Summary{} ? batch.remove(row)
@@ -55,11 +49,11 @@ TxnStep inverse_of(TxnStep step, const Outcome& outcome) {
 
 }  // namespace
 
-time::Hlc Cuts::firm_at(time::Hlc closed) const {
-    return std::max(firm, time::Hlc::at(closed.physical() - kCutReach));
+Hlc Cuts::firm_at(Hlc closed) const {
+    return std::max(firm, Hlc::at(closed.physical() - kCutReach));
 }
 
-bool Cuts::took_back(std::uint64_t epoch, time::Hlc at) const {
+bool Cuts::took_back(std::uint64_t epoch, Hlc at) const {
     return std::any_of(made.lower_bound(epoch), made.end(),
                        [at](const auto& cut) { return at > cut.second; });
 }
@@ -94,7 +88,7 @@ Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Sta
             staged.counts -= outcome.adds;
             staged.done.push_back({.id = outcome.request, .is_taken_back = true});
             for (const TxnStep& step : std::views::reverse(outcome.steps)) {
-                staged.steps.emplace_back(time::Hlc{}, inverse_of(step, outcome));
+                staged.steps.emplace_back(Hlc{}, inverse_of(step, outcome));
             }
         }
         if (state.journal_ms > 0) {
@@ -120,11 +114,11 @@ Result<void> Follower::note_closed(GroupId id) {
         return {};
     }
     Leading& leading = *TRY(replicas_.lead_now(id));
-    const time::Hlc newest = record.seen.newest();
+    const Hlc newest = record.seen.newest();
     const Closed closed{
         .until = std::max(leading.promises.closed(), record.cuts.last_closed),
         .is_last = replicas_.age_of(id).value_or(kHomeSilentAfter) >= kHomeSilentAfter};
-    const bool is_news = record.cuts.last_closed != (closed.is_last ? closed.until : time::Hlc{}) ||
+    const bool is_news = record.cuts.last_closed != (closed.is_last ? closed.until : Hlc{}) ||
                          (record.cuts.firm < newest && record.cuts.firm_at(closed.until) >= newest);
     if (is_news && !leading.proposals.state() &&
         leading.following.closed_index_ <= record.mark.at.index) {
@@ -133,19 +127,19 @@ Result<void> Follower::note_closed(GroupId id) {
     return {};
 }
 
-Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
-    CHECK(cut != time::Hlc{}, "a rollback to the time zero would take back everything");
+Result<void> Follower::check_cut(GroupId id, Hlc cut) {
+    CHECK(cut != Hlc{}, "a rollback to the time zero would take back everything");
     Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (leading.proposals.last_index() > record.mark.at.index) {
-        return base::fail(Errc::kRetry, "this region's copy is still applying its log");
+        return fail(Errc::kRetry, "this region's copy is still applying its log");
     }
     const Loss loss{record.tip(), cut};
     // The cut may take back their decisions, and the old home may have no loss that names them.
     if (!record.transactions.intents().empty() && leading.following.listed_ != loss) {
         leading.following.loss_ = loss;
-        return base::fail(Errc::kRetry,
-                          "this region's copy has not listed its prepared transactions yet");
+        return fail(Errc::kRetry,
+                    "this region's copy has not listed its prepared transactions yet");
     }
     return MUTANT(partition_skips_the_cut) ? Result<void>() : check_listed(leading, loss);
 }
@@ -169,9 +163,8 @@ Task<Result<TakenBack>> Follower::latest_writes(GroupId id, Loss& loss, std::uin
                 continue;
             }
             if (header->hlc <= record.cuts.firm) {
-                co_return base::fail(
-                    Errc::kNotFound,
-                    "a write after the point of the rollback cannot be taken back");
+                co_return fail(Errc::kNotFound,
+                               "a write after the point of the rollback cannot be taken back");
             }
             bytes += write.size();
             if (bytes > kTakenBackBytes && !back.entries.empty()) {
@@ -184,13 +177,13 @@ Task<Result<TakenBack>> Follower::latest_writes(GroupId id, Loss& loss, std::uin
             }
         }
     }
-    co_return base::fail(Errc::kNotFound, "the log does not have the latest writes");
+    co_return fail(Errc::kNotFound, "the log does not have the latest writes");
 }
 
 Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
     const Record& began = CO_TRY(replicas_.here(id)).machine.now();
     if (began.cuts.firm >= loss.tip.newest) {
-        co_return base::fail(Errc::kNotFound, "the latest write is firm");
+        co_return fail(Errc::kNotFound, "the latest write is firm");
     }
     const std::uint64_t epoch = began.state.epoch;
     for (std::uint64_t index = began.mark.at.index; loss.tip.newest > loss.cutoff;) {
@@ -201,7 +194,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         if (leading.proposals.state() || leading.tenure.epoch != epoch ||
             !leading.following.loss_ || leading.following.loss_->cutoff != loss.cutoff ||
             store_.find(id)->now().tip() != loss.tip) {
-            co_return base::fail(Errc::kRetry, "this region's copy changed during the rollback");
+            co_return fail(Errc::kRetry, "this region's copy changed during the rollback");
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(back)));
         leading.proposals.note_data(at.index);
@@ -210,7 +203,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         CO_TRY(co_await host_.outcome(id, at));
         Leading& still = *CO_TRY(replicas_.lead_now(id));
         if (still.tenure.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
-            co_return base::fail(Errc::kRetry, "this region's copy changed during the rollback");
+            co_return fail(Errc::kRetry, "this region's copy changed during the rollback");
         }
         still.following.loss_ = loss = next;
     }

@@ -4,30 +4,25 @@
 //     varint  firm stamp, last closed stamp; number of cuts, then of each, ascending: epoch, stamp
 #pragma once
 
-#include <chrono>
-#include <cstdint>
-#include <map>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "time/hlc.h"
 
 namespace distkv::partition {
 
 // A branch can take back writes up to this long before its closed time.
-inline constexpr time::Duration kCutReach = std::chrono::seconds(10);
+inline constexpr Duration kCutReach = std::chrono::seconds(10);
 
 struct Cuts {
     // Writes up to this are never taken back. Every replica keeps what later writes replace.
-    time::Hlc firm;
+    Hlc firm;
     // The closed time of a branch whose home is silent, else 0. Its next leader needs it.
-    time::Hlc last_closed;
+    Hlc last_closed;
     // By epoch: writes of that epoch or an earlier one were taken back above that stamp.
-    std::map<std::uint64_t, time::Hlc> made;
+    std::map<std::uint64_t, Hlc> made;
 
     // Returns what `firm` becomes once the branch has every write up to `closed`.
-    [[nodiscard]] time::Hlc firm_at(time::Hlc closed) const;
-    [[nodiscard]] bool took_back(std::uint64_t epoch, time::Hlc at) const;
+    [[nodiscard]] Hlc firm_at(Hlc closed) const;
+    [[nodiscard]] bool took_back(std::uint64_t epoch, Hlc at) const;
 
     void encode(base::Encoder& out) const;
     static Result<Cuts> decode(base::Decoder& in);

@@ -1,15 +1,9 @@
 // How a branch takes over what another region's branch has committed.
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "base/overloaded.h"
 #include "partition/regions/follower.h"
 
 namespace distkv::partition {
-
-using base::GroupId;
 
 namespace {
 
@@ -32,14 +26,13 @@ bool is_second_hand(const Entry& entry) {
 Result<void> check_has_all_slots(const GroupState& home, const GroupState& own) {
     return home.holds(own.slots.from) && home.slots.until >= own.slots.until
                ? Result<void>()
-               : base::fail(Errc::kRetry, "the home has split, and this group has not yet");
+               : fail(Errc::kRetry, "the home has split, and this group has not yet");
 }
 
 // Refuses entries that no replica could apply: unreadable, or written while the source was no home.
 // Each write names the one before it. Returns the stamp of the last, or nullopt if they do not
 // continue the write `newest`.
-Result<std::optional<time::Hlc>> check_entries(const Followed& next, const GroupState& own,
-                                               time::Hlc newest) {
+Result<std::optional<Hlc>> check_entries(const Followed& next, const GroupState& own, Hlc newest) {
     for (Skimmed one; const ByteView bytes : TRY(next.unbundled())) {
         TRY(skim_entry(bytes, one));
         std::vector<storage::EncodedChange> changes;
@@ -51,15 +44,13 @@ Result<std::optional<time::Hlc>> check_entries(const Followed& next, const Group
         }
         const Entry& entry = one.entry;
         if (is_second_hand(entry)) {
-            return base::fail(
-                Errc::kRetry,
-                fmt::format("group {} was not the home when it committed these entries",
-                            next.source));
+            return fail(Errc::kRetry, "group {} was not the home when it committed these entries",
+                        next.source);
         }
         if (const auto* const home = std::get_if<Configure>(&entry.what)) {
             TRY(check_has_all_slots(home->state, own));
         }
-        if (entry.header.hlc != time::Hlc{} &&
+        if (entry.header.hlc != Hlc{} &&
             std::exchange(newest, entry.header.hlc) != entry.header.dependencies.newest()) {
             return std::nullopt;
         }
@@ -79,9 +70,8 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
     };
     if (!follows(store_.find(id)->now().state) ||
         (leading->proposals.state() && !follows(*leading->proposals.state()))) {
-        return base::fail(Errc::kRetry,
-                          fmt::format("the group does not follow group {} in epoch {}",
-                                      to_string(source), epoch));
+        return fail(Errc::kRetry, "the group does not follow group {} in epoch {}",
+                    to_string(source), epoch);
     }
     return leading;
 }
@@ -125,7 +115,7 @@ Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatu
     }
     if (appends) {
         const auto before = is_pending ? last.newest : record->seen.newest();
-        const std::optional<time::Hlc> newest = CO_TRY(check_entries(next, record->state, before));
+        const std::optional<Hlc> newest = CO_TRY(check_entries(next, record->state, before));
         if (!newest) {
             co_return BranchStatus{.differs = true};
         }
@@ -174,19 +164,19 @@ Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
     const Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (!record.state.is_decided() || (!record.is_whole() && !may_be_empty)) {
-        return base::fail(Errc::kRetry, "this region has not finished its initial sync");
+        return fail(Errc::kRetry, "this region has not finished its initial sync");
     }
-    const time::Hlc told = std::max(leading.promises.closed(), record.cuts.last_closed);
+    const Hlc told = std::max(leading.promises.closed(), record.cuts.last_closed);
     CHECK(leading.following.permitted_at_ <= world_.mono_now());
     CHECK(leading.following.heard_at_ <= world_.mono_now());
     return Survivor{.epoch = record.state.epoch,
                     .tip = record.tip(),
                     .closed = std::max(told, record.seen.newest()),
-                    .silence = replicas_.age_of(id).value_or(time::Duration::max()),
+                    .silence = replicas_.age_of(id).value_or(Duration::max()),
                     .permitted = world_.mono_now() - leading.following.permitted_at_,
                     .unheard = world_.mono_now() - leading.following.heard_at_,
                     .firm = std::min(record.cuts.firm_at(told), record.seen.newest()),
-                    .closed_by_home = told != time::Hlc{},
+                    .closed_by_home = told != Hlc{},
                     .is_verified = leading.following.is_verified_};
 }
 
@@ -216,7 +206,7 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
     const Record& now = CO_TRY(replicas_.here(id)).machine.now();
     const bool taken = is_last ? now.followed == as_of : now.copying == after;
     co_return taken ? Result<void>()
-                    : base::fail(Errc::kRetry, "the piece does not continue the current copy");
+                    : fail(Errc::kRetry, "the piece does not continue the current copy");
 }
 
 Task<Result<void>> Follower::wait_followed() {

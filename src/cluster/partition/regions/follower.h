@@ -3,8 +3,6 @@
 // back those above a cut (cut.h).
 #pragma once
 
-#include <optional>
-
 #include "partition/regions/following.h"
 #include "partition/regions/standby_gate.h"
 
@@ -17,47 +15,47 @@ public:
 
     // Appends entries that the followed branch has committed (entry.h), and returns once they are
     // committed here too. Appends nothing if they do not begin at BranchStatus::expects.
-    Task<Result<BranchStatus>> follow(base::GroupId id, Followed next, HomeStatus told);
+    Task<Result<BranchStatus>> follow(GroupId id, Followed next, HomeStatus told);
 
     // Lets a branch continue in the log of a new home, if it holds what that home began with.
-    Task<Result<void>> join(base::GroupId id, std::uint64_t epoch, Joined home);
+    Task<Result<void>> join(GroupId id, std::uint64_t epoch, Joined home);
 
     // Takes a piece of a copy. Returns kRetry if another piece, or another copy, is expected.
-    Task<Result<void>> take_copy(base::GroupId id, std::uint64_t epoch, Copied piece);
+    Task<Result<void>> take_copy(GroupId id, std::uint64_t epoch, Copied piece);
 
     // Waits until some branch here has made progress.
     Task<Result<void>> wait_followed();
 
     // Describes a branch that is led here and could take over: it has had its first copy, or
     // `may_be_empty` is set.
-    [[nodiscard]] Result<Survivor> survivor(base::GroupId id, bool may_be_empty);
+    [[nodiscard]] Result<Survivor> survivor(GroupId id, bool may_be_empty);
 
     // A branch that is led here takes no copy until its loss is listed.
-    [[nodiscard]] std::optional<Loss> unlisted(base::GroupId id);
-    void note_listed(base::GroupId id, const Loss& loss);
+    [[nodiscard]] std::optional<Loss> unlisted(GroupId id);
+    void note_listed(GroupId id, const Loss& loss);
     // Returns kRetry while a branch that is led here has writes above the cut: they are its loss.
-    Result<void> check_cut(base::GroupId id, time::Hlc cut);
+    Result<void> check_cut(GroupId id, Hlc cut);
     // Takes a listed loss back, and sets `loss` to what is left. Returns kNotFound if it cannot.
-    Task<Result<void>> take_back(base::GroupId id, Loss& loss);
+    Task<Result<void>> take_back(GroupId id, Loss& loss);
 
     // Commits up to which stamp the branch has every write, if that is news.
-    Result<void> note_closed(base::GroupId id);
+    Result<void> note_closed(GroupId id);
 
 private:
     // follow.cc
-    Result<Leading*> lead_follower(base::GroupId id, base::GroupId source, std::uint64_t epoch);
-    void take_news(base::GroupId id, Leading& leading, const HomeStatus& told);
+    Result<Leading*> lead_follower(GroupId id, GroupId source, std::uint64_t epoch);
+    void take_news(GroupId id, Leading& leading, const HomeStatus& told);
 
     // loss.cc
     static Result<void> check_listed(Leading& leading, const Record& record, const Reigns& home);
     static Result<void> check_listed(Leading& leading, const Loss& loss);
 
     // cut.cc
-    Task<Result<TakenBack>> latest_writes(base::GroupId id, Loss& loss, std::uint64_t& index);
+    Task<Result<TakenBack>> latest_writes(GroupId id, Loss& loss, std::uint64_t& index);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
-    world::World& world_ = replicas_.world();
+    World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     world::Signal followed_{world_.scheduler()};

@@ -1,10 +1,6 @@
 // What a home and the branches that follow it tell each other, beside the entries of the log.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
-#include <optional>
-
 #include "partition/state/reigns.h"
 #include "time/instant.h"
 
@@ -12,18 +8,18 @@ namespace distkv::partition {
 
 // A standby's receipt permits its home to answer for this long after the parcel was sent. It equals
 // the silence that starts a failover, so it has run out by then if the home is dead.
-inline constexpr time::Duration kStandbyPermission = std::chrono::seconds(2);
+inline constexpr Duration kStandbyPermission = std::chrono::seconds(2);
 
 // What a home tells a branch along with entries of its log. It holds once the branch has them.
 struct HomeStatus {
     std::uint64_t epoch = 0;
     // The home had no further entries at that time, by the branch's clock. nullopt: it may have
     // had.
-    std::optional<time::MonoTime> current_at = {};
-    time::Hlc closed;        // The home will stamp nothing more up to this.
-    time::Hlc acknowledged;  // All other standbys have the writes up to this.
+    std::optional<MonoTime> current_at = {};
+    Hlc closed;        // The home will stamp nothing more up to this.
+    Hlc acknowledged;  // All other standbys have the writes up to this.
     bool asks_permission = false;
-    time::Hlc settled = {};             // No further row will appear up to this (read/recency.h).
+    Hlc settled = {};                   // No further row will appear up to this (read/recency.h).
     std::uint64_t versions_behind = 0;  // If not 0, a promise. It counts from `current_at`.
 };
 
@@ -31,7 +27,7 @@ struct HomeStatus {
 struct BranchStatus {
     std::uint64_t taken = 0;    // The position in the home's log that the branch has committed.
     std::uint64_t expects = 0;  // The same, including pending entries.
-    time::Hlc newest;           // The stamp of the last write up to `taken`.
+    Hlc newest;                 // The stamp of the last write up to `taken`.
     bool permits = false;       // See kStandbyPermission.
     std::uint64_t reign = 0;    // The epoch in which the branch's last reign began.
     bool differs = false;       // The entries were refused: they continue other writes than these.
@@ -53,21 +49,21 @@ struct Progress {
     std::uint64_t committed = 0;         // At the home.
     // The branch has everything that was committed this long ago. Until it has `caught_up` once,
     // this is the time since the leader began to send.
-    time::Duration lag{};
+    Duration lag{};
     bool caught_up = false;
-    time::Hlc closed;          // The branch knows that it has every write up to this.
-    time::Duration silence{};  // Since its last receipt. It is zero while it is sent a copy.
+    Hlc closed;          // The branch knows that it has every write up to this.
+    Duration silence{};  // Since its last receipt. It is zero while it is sent a copy.
 };
 
 // What the leader of a branch says when its home seems to be lost.
 struct Survivor {
     std::uint64_t epoch = 0;  // The branch accepts nothing from earlier epochs any more.
     Tip tip;
-    time::Hlc closed;            // It has every write up to this.
-    time::Duration silence{};    // Since it last knew that it had everything.
-    time::Duration permitted{};  // Since it last gave permission, at least.
-    time::Duration unheard{};    // Since it last got news, from its home or through another region.
-    time::Hlc firm;              // It can take back every write above this.
+    Hlc closed;            // It has every write up to this.
+    Duration silence{};    // Since it last knew that it had everything.
+    Duration permitted{};  // Since it last gave permission, at least.
+    Duration unheard{};    // Since it last got news, from its home or through another region.
+    Hlc firm;              // It can take back every write above this.
     bool closed_by_home = false;  // `closed` came from the home. Else it is only the last write.
     bool is_verified = false;     // Its disk cannot be an older copy: it has caught up since.
 

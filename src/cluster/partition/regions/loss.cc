@@ -1,17 +1,10 @@
 #include "partition/regions/loss.h"
 
-#include <algorithm>
-#include <set>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "partition/regions/follower.h"
 #include "partition/route.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
-
-using base::GroupId;
 
 namespace {
 
@@ -46,8 +39,8 @@ Fate fate_of(const LostWrite& write, const Record& home) {
     if (const auto fate = remembered_fate(write, home)) {
         return *fate;
     }
-    const time::Hlc revived_until = next->inherited.ahead_by(time::SkewLimits{}.refusal);
-    if (revived && time::Hlc{write.request.sequence} <= revived_until) {
+    const Hlc revived_until = next->inherited.ahead_by(time::SkewLimits{}.refusal);
+    if (revived && Hlc{write.request.sequence} <= revived_until) {
         return Fate::kUnsure;
     }
     const auto covers = [&](const Reign& in) { return home.retries.covers(write.request, in); };
@@ -75,7 +68,7 @@ Result<void> Follower::check_listed(Leading& leading, const Loss& loss) {
         return {};
     }
     leading.following.loss_ = loss;
-    return base::fail(Errc::kRetry, "this region's copy has not listed its lost writes yet");
+    return fail(Errc::kRetry, "this region's copy has not listed its lost writes yet");
 }
 
 std::optional<Loss> Follower::unlisted(GroupId id) {
@@ -102,18 +95,18 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     const Record& record = replica.machine.now();
     CO_TRY(check_takes_writes(record.state));
     if (leading.proposals.state() || !options_.directory_permits(id, record.state.epoch)) {
-        co_return base::fail(Errc::kRetry, "the home of the partition may be changing");
+        co_return fail(Errc::kRetry, "the home of the partition may be changing");
     }
     std::vector<Fate> fates;
     std::set<model::ProposalId> may_come;
     for (const LostWrite& write : writes) {
         if (leading.writes.index_of(write.request) ||
             (write.reign > record.state.epoch && write.reign != kForgottenReign)) {
-            co_return base::fail(Errc::kRetry, "the home is still applying its log");
+            co_return fail(Errc::kRetry, "the home is still applying its log");
         }
         for (const auto& [attempt, intent] : record.transactions.intents()) {
             if (intent.request == write.request) {  // The write may be its finish, once more.
-                co_return base::fail(Errc::kRetry, "the home is still finishing a transaction");
+                co_return fail(Errc::kRetry, "the home is still finishing a transaction");
             }
         }
         fates.push_back(fate_of(write, record));
@@ -126,14 +119,12 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     if (may_come.empty() || MUTANT(partition_takes_listed_requests)) {
         co_return fates;
     }
-    time::Hlc stamp;
+    Hlc stamp;
     if (CO_TRY(take_stamps(leading, replica, 1, stamp))) {
-        co_return base::fail(Errc::kRetry,
-                             "the clock of the home's leader cannot issue timestamps");
+        co_return fail(Errc::kRetry, "the clock of the home's leader cannot issue timestamps");
     }
     Entry entry{.header = header_of(leading, record.state, stamp), .what = Changes()};
-    const Bytes refusal =
-        encode_answer(base::fail(Errc::kOrphaned, "the write is listed as an orphan"));
+    const Bytes refusal = encode_answer(fail(Errc::kOrphaned, "the write is listed as an orphan"));
     for (const model::ProposalId& request : may_come) {
         std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});
     }

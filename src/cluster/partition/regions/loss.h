@@ -1,8 +1,6 @@
 // Writes that a branch holds beyond its cutoff (reigns.h), and what the home knows about them.
 #pragma once
 
-#include <cstdint>
-
 #include "partition/state/record.h"
 
 namespace distkv::partition {
@@ -11,7 +9,7 @@ namespace distkv::partition {
 // replaces them.
 struct Loss {
     Tip tip;
-    time::Hlc cutoff;
+    Hlc cutoff;
     bool is_forgotten = false;  // An old disk has lost them (tenures.h), and no failover says so.
 
     bool operator==(const Loss&) const = default;
@@ -26,8 +24,8 @@ inline constexpr std::uint64_t kForgottenReign = UINT64_MAX;
 struct LostWrite {
     model::ProposalId request;  // Sequence 0: not known.
     std::uint64_t reign = 0;    // The epoch in which its reign began.
-    time::Hlc at;
-    time::Hlc cutoff;
+    Hlc at;
+    Hlc cutoff;
 
     bool operator==(const LostWrite&) const = default;
 };

@@ -1,16 +1,10 @@
 #include "partition/regions/standby_gate.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "partition/route.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
 using model::Reply;
 using model::Request;
 using model::WriteLevel;
@@ -18,7 +12,7 @@ using model::WriteLevel;
 // An answer's place among those that wait for standbys.
 class StandbyGate::Waiting {
 public:
-    Waiting(StandbyGate& owner, GroupId group, time::Hlc stamp)
+    Waiting(StandbyGate& owner, GroupId group, Hlc stamp)
         : owner_(owner),
           woken_(owner.world_.scheduler()),
           place_(owner.waiting_.emplace(std::pair(group, stamp), &woken_)) {}
@@ -34,9 +28,9 @@ private:
     decltype(StandbyGate::waiting_)::iterator place_;
 };
 
-void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
+void StandbyGate::wake_answers(GroupId id, Hlc until) {
     const auto end = waiting_.upper_bound({id, until});
-    for (auto each = waiting_.lower_bound({id, time::Hlc{}}); each != end; ++each) {
+    for (auto each = waiting_.lower_bound({id, Hlc{}}); each != end; ++each) {
         each->second->wake_all();
     }
 }
@@ -45,16 +39,15 @@ void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
 
 Result<void> StandbyGate::check_still_home(GroupId id, const GroupState& state) {
     if (!options_.directory_permits(id, state.epoch)) {
-        return base::fail(Errc::kRetry,
-                          "the metadata group has not confirmed this home lately; another region "
-                          "may have taken over");
+        return fail(Errc::kRetry,
+                    "the metadata group has not confirmed this home lately; another region "
+                    "may have taken over");
     }
     if (const History history = history_of_(id); history != History::kAgreed) {
-        return base::fail(
-            Errc::kRetry,
-            history == History::kComparing
-                ? "the home has just started, and is comparing its log with other regions"
-                : "the home runs on an older copy of its disk, and is being replaced");
+        return fail(Errc::kRetry,
+                    history == History::kComparing
+                        ? "the home has just started, and is comparing its log with other regions"
+                        : "the home runs on an older copy of its disk, and is being replaced");
     }
     return {};
 }
@@ -71,7 +64,7 @@ Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here)
         const auto receipt = leading.acknowledgements.receipts_.find(standby);
         if (receipt == leading.acknowledgements.receipts_.end() ||
             world_.mono_now() >= receipt->second.permits_until) {
-            return base::fail(
+            return fail(
                 Errc::kRetry,
                 std::string("the standby region does not answer; it may have taken over") +
                     (state.needs_standby ? "; acknowledge=semi-sync would go on without it" : ""));
@@ -86,7 +79,7 @@ Result<void> StandbyGate::check_without_leader(GroupId id, const LocalReplica& h
     const GroupState& state = here.machine.now().state;
     TRY(check_takes_writes(state));
     if (state.has_standbys || !state.standbys.empty()) {
-        return base::fail(Errc::kRedirect, "only the leader knows what the standby region has");
+        return fail(Errc::kRedirect, "only the leader knows what the standby region has");
     }
     return state.has_branches ? check_still_home(id, state) : Result<void>();
 }
@@ -98,13 +91,13 @@ bool StandbyGate::has_permission(GroupId id) {
 
 // ---- What the standbys have
 
-time::Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
-    time::Hlc held = record.seen.newest();
+Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
+    Hlc held = record.seen.newest();
     for (const GroupId standby : record.state.standbys) {
         const auto receipt = leading.acknowledgements.receipts_.find(standby);
         if (standby != but) {
             held = std::min(held, receipt == leading.acknowledgements.receipts_.end()
-                                      ? time::Hlc{}
+                                      ? Hlc{}
                                       : receipt->second.newest);
         }
     }
@@ -112,7 +105,7 @@ time::Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& re
 }
 
 // Never decreases: a branch that becomes a standby later is confirmed only when it has all this.
-time::Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
+Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
     if (record.state.is_home()) {
         leading.acknowledgements.until_ = held_by_standbys(leading, record);
     }
@@ -120,9 +113,9 @@ time::Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
 }
 
 // Returns the stamp up to which writes are acknowledged, and also in at least one other region.
-time::Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
+Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
     CHECK(record.state.is_home());
-    time::Hlc foremost;
+    Hlc foremost;
     for (const auto& [follower, receipt] : leading.acknowledgements.receipts_) {
         foremost = std::max(foremost, receipt.newest);
     }
@@ -144,15 +137,15 @@ void StandbyGate::take_receipt(GroupId id, const Receipt& receipt) {
     wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
 }
 
-void StandbyGate::take_acknowledged(GroupId id, Leading& leading, time::Hlc until) {
+void StandbyGate::take_acknowledged(GroupId id, Leading& leading, Hlc until) {
     const Record& record = store_.find(id)->now();
     CHECK(!record.state.is_home(), "a home learns it from receipts only");
-    time::Hlc& known = leading.acknowledgements.until_;
+    Hlc& known = leading.acknowledgements.until_;
     known = std::max(known, std::min(until, record.seen.newest()));
     wake_answers(id, known);
 }
 
-std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follower) {
+std::optional<Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follower) {
     const Result<Leading*> leading = replicas_.lead_now(id);
     if (!leading || !options_.directory_permits(id, (*leading)->tenure.epoch)) {
         return std::nullopt;
@@ -163,7 +156,7 @@ std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follo
 
 // ---- Bounds by versions
 
-std::uint64_t StandbyGate::promise(GroupId id, GroupId follower, time::MonoTime heard_at) {
+std::uint64_t StandbyGate::promise(GroupId id, GroupId follower, MonoTime heard_at) {
     const Record& record = store_.find(id)->now();
     Leading* const leading =
         record.state.versions_behind > 0 ? replicas_.lead_now(id).value_or(nullptr) : nullptr;
@@ -174,7 +167,7 @@ std::uint64_t StandbyGate::promise(GroupId id, GroupId follower, time::MonoTime 
 
 // A step of a transaction has no answers, and may stand for any number of writes.
 Task<Result<void>> StandbyGate::keep_promises(GroupId id, const Reply& reply) {
-    const bool is_counted = !reply.answers.empty() && reply.transacted == time::Hlc{};
+    const bool is_counted = !reply.answers.empty() && reply.transacted == Hlc{};
     const consistency::Backlog::Write write{reply.at,
                                             is_counted ? reply.answers.size() : UINT64_MAX};
     Waiting waiting(*this, id, {});
@@ -202,8 +195,8 @@ bool StandbyGate::holds_reads_back(const GroupState& state, const consistency::N
 
 // Ends a read. It is held back only if a key that it may have read has an unacknowledged write,
 // or one that is still in its commit-wait.
-Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& request,
-                                 time::Hlc acknowledged, Reply reply) {
+Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& request, Hlc acknowledged,
+                                 Reply reply) {
     const Record& record = here.machine.now();
     const consistency::Need need = consistency::need_of(request.context);
     const bool for_standbys = holds_reads_back(record.state, need);
@@ -211,7 +204,7 @@ Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& reques
     if (!for_standbys && !for_time) {
         return Attempt{Answered{std::move(reply)}};
     }
-    time::Hlc safe = for_time ? replicas_.commit_wait().passed() : time::kHlcMax;
+    Hlc safe = for_time ? replicas_.commit_wait().passed() : time::kHlcMax;
     if (for_standbys) {
         safe = std::min(safe, acknowledged);
     }
@@ -231,7 +224,7 @@ Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& reques
 
 // Waits until the standbys have what is applied here up to that stamp. Fails if another home or a
 // copy comes first: the same stamp may stand for other writes then.
-Task<Result<void>> StandbyGate::await_standbys(GroupId id, time::Hlc stamp, WriteLevel level) {
+Task<Result<void>> StandbyGate::await_standbys(GroupId id, Hlc stamp, WriteLevel level) {
     const Record* record = &CO_TRY(replicas_.here(id)).machine.now();
     if (record->state.is_home() && record->state.standbys.empty() && level != WriteLevel::kStrong) {
         co_return Result<void>();
@@ -242,7 +235,7 @@ Task<Result<void>> StandbyGate::await_standbys(GroupId id, time::Hlc stamp, Writ
         Leading& leading = *CO_TRY(replicas_.lead_now(id));
         record = &store_.find(id)->now();
         if (history != std::pair(record->state.epoch, record->tip().reign)) {
-            co_return base::fail(Errc::kRedirect, "the home of the partition has changed");
+            co_return fail(Errc::kRedirect, "the home of the partition has changed");
         }
         if (stamp <= (level == WriteLevel::kStrong ? held_elsewhere(leading, *record)
                                                    : acknowledged(leading, *record))) {
@@ -255,17 +248,16 @@ Task<Result<void>> StandbyGate::await_standbys(GroupId id, time::Hlc stamp, Writ
 Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
                                             const model::Context& context, Reply& reply) {
     const auto unknown = [](const std::string& why) {
-        return base::fail(Errc::kUnknown, "the write is not acknowledged: " + why);
+        return fail(Errc::kUnknown, "the write is not acknowledged: " + why);
     };
     CHECK(state.has_branches);
     const std::uint64_t epoch = state.epoch;
     const bool has_promises = state.versions_behind > 0;
     const WriteLevel level = context.write_level;
     // A retry may have found the answer of a transaction, which waits at every level.
-    const bool is_protected = level == WriteLevel::kKeyspace || reply.transacted != time::Hlc{};
+    const bool is_protected = level == WriteLevel::kKeyspace || reply.transacted != Hlc{};
     const bool waits = level == WriteLevel::kStrong || (is_protected && !state.standbys.empty());
-    const time::MonoTime began =
-        context.explanation != nullptr ? world_.mono_now() : time::MonoTime{};
+    const MonoTime began = context.explanation != nullptr ? world_.mono_now() : MonoTime{};
     if (waits && !MUTANT(partition_acknowledges_alone)) {
         if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
             co_return unknown(held.error().detail);
@@ -281,7 +273,7 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
     }
     // These receipts do not tell who has the other parts of a transaction.
     if (const Leading* const leading = replicas_.last_led(id);
-        leading != nullptr && reply.transacted == time::Hlc{}) {
+        leading != nullptr && reply.transacted == Hlc{}) {
         for (const auto& [follower, receipt] : leading->acknowledgements.receipts_) {
             reply.replicated_to |=
                 receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;

@@ -1,5 +1,4 @@
 // A home answers only while it has permission.
-#include "base/mutant.h"
 #include "partition/leader_test.h"
 
 namespace distkv::partition {

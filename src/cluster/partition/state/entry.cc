@@ -1,14 +1,6 @@
 #include "partition/state/entry.h"
 
-#include <algorithm>
-#include <array>
-#include <string>
-#include <utility>
-
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "base/overloaded.h"
 
 namespace distkv::partition {
@@ -127,7 +119,7 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     bool has_steps = !outcome.steps.empty();
     bool has_span = !outcome.span.empty();
     bool has_labels = outcome.labels.has_value();
-    bool has_decision = outcome.decided_at != time::Hlc{};
+    bool has_decision = outcome.decided_at != Hlc{};
     f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages, has_steps,
            outcome.hints.is_guarded, has_span, has_labels, has_decision);
     f.list(outcome.hints.increments, kUnbounded, "increment",
@@ -154,15 +146,14 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
     }
     if (has_decision) {
         f(outcome.decided_at);
-        f.check(outcome.decided_at != time::Hlc{},
-                "a decision is announced, and its timestamp is zero");
+        f.check(outcome.decided_at != Hlc{}, "a decision is announced, and its timestamp is zero");
     }
 }
 
 // This holds for entries, but not for the changes of an intent: release 1.0 leaves the decision in
 // an intent that a cut restores.
 void check_decision(auto& f, const Outcome& outcome) {
-    f.check(outcome.decided_at == time::Hlc{} || !outcome.steps.empty(),
+    f.check(outcome.decided_at == Hlc{} || !outcome.steps.empty(),
             "only a finish names a decision");
 }
 
@@ -346,10 +337,10 @@ Result<void> read_entry(ByteView bytes, model::SpaceId space, Entry& entry,
     entry.header = TRY(model::EntryHeader::decode(in));
     const std::uint64_t level = entry.header.feature_level;
     if (level > model::kFeatureLevelKnown) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("an entry needs feature level {}, and this program knows {}: "
-                                      "it is too old for this cluster",
-                                      level, model::kFeatureLevelKnown));
+        return fail(Errc::kInvalid,
+                    "an entry needs feature level {}, and this program knows {}: "
+                    "it is too old for this cluster",
+                    level, model::kFeatureLevelKnown);
     }
     base::FromBytes f(in);
     fields(f, entry, space, views);
@@ -406,7 +397,7 @@ bool is_steering(ByteView bytes) {
 }
 
 Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
-                                            std::optional<base::GroupId> source) {
+                                            std::optional<GroupId> source) {
     if (entry.kind != raft::EntryKind::kNormal) {
         return std::nullopt;
     }
@@ -427,7 +418,7 @@ Result<model::Reply> decode_answer(ByteView bytes) {
     if (!is_failure(bytes)) {
         return model::decode_reply(bytes);
     }
-    return std::unexpected(TRY(base::from_bytes<base::Error>(bytes, {}, kFailureFields)));
+    return std::unexpected(TRY(base::from_bytes<Error>(bytes, {}, kFailureFields)));
 }
 
 bool is_failure(ByteView answer) {

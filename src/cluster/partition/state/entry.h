@@ -35,14 +35,6 @@
 //       then, if any request is a pipeline, of each: byte 1 it is, else 0. That needs level 2.
 #pragma once
 
-#include <cstdint>
-#include <span>
-#include <variant>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "base/result.h"
 #include "commands/labels.h"
 #include "model/context.h"
 #include "model/entry_header.h"
@@ -99,8 +91,8 @@ struct Outcome {
     Span span = {};
     // Only a keyspace with a journal has these three (machine/journal.h).
     std::optional<std::vector<commands::Label>> labels = {};
-    time::Hlc cause = {};       // As in model::Change.
-    time::Hlc decided_at = {};  // Of a finish.
+    Hlc cause = {};       // As in model::Change.
+    Hlc decided_at = {};  // Of a finish.
 
     // If not empty, this is the change set in its encoding, and `set` is empty.
     Bytes encoded_set = {};
@@ -141,7 +133,7 @@ struct Changes {
 // Says how the reign of a home began. A branch that holds exactly what the home inherited goes on
 // at position `since` of the home's log; in any other branch this changes nothing.
 struct Joined {
-    base::GroupId source;
+    GroupId source;
     std::uint64_t since = 0;
     Reigns reigns;
     bool has_standbys = false;  // As in GroupState.
@@ -174,7 +166,7 @@ struct Audit {
 // log. Empty ones stand for entries that do not concern keys. They take effect together with the
 // new position in that log, or not at all if they do not begin where the last Followed ended.
 struct Followed {
-    base::GroupId source;
+    GroupId source;
     std::uint64_t after = 0;
     std::uint64_t until = 0;
     std::vector<Bytes> entries;
@@ -197,20 +189,20 @@ struct Copied {
 
         bool operator==(const Row&) const = default;
     };
-    base::GroupId source;
+    GroupId source;
     std::uint64_t index = 0;
     std::uint64_t attempt = 0;  // Pieces of different attempts must not be combined.
     std::uint64_t number = 0;
     std::vector<Row> rows;
-    Bytes record;         // The source's record. Only the last piece has it.
-    time::Hlc past_from;  // Where the readable past begins. Only the last piece has it.
+    Bytes record;   // The source's record. Only the last piece has it.
+    Hlc past_from;  // Where the readable past begins. Only the last piece has it.
 
     bool operator==(const Copied&) const = default;
 };
 
 // A branch has every write up to that stamp (cut.h).
 struct Closed {
-    time::Hlc until;
+    Hlc until;
     bool is_last = false;  // Its home is silent.
 
     bool operator==(const Closed&) const = default;
@@ -280,7 +272,7 @@ Result<void> skim_entry(ByteView bytes, Skimmed& into);
 // follows a group other than `source`, where positions mean something else. Without a `source`, any
 // group will do.
 Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
-                                            std::optional<base::GroupId> source = std::nullopt);
+                                            std::optional<GroupId> source = std::nullopt);
 
 // For an entry of an active branch: returns the write that it has for peers; zero if it has none.
 Result<model::Dot> write_in(ByteView bytes);

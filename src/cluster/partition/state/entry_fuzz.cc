@@ -1,12 +1,6 @@
 // Any log entry is refused, or keeps its meaning when it is encoded again.
 #include "partition/state/entry.h"
 
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);

@@ -11,7 +11,7 @@ namespace {
 storage::ChangeSet one_register() {
     crdt::KeyState state;
     const model::VersionVector seen;
-    const crdt::Writer writer{{time::Hlc{0x1000}, {{1}, 3}}, seen};
+    const crdt::Writer writer{{Hlc{0x1000}, {{1}, 3}}, seen};
     return {{storage::merge_into(state, {{1}, {2}, "k"},
                                  {crdt::set_value(state, crdt::Tag::kRegister, {}, writer, "v")})}};
 }
@@ -26,7 +26,7 @@ Outcome outcome() {
 }
 
 Entry changes() {
-    return {.header = {.hlc = time::Hlc{0x1000}, .origin = {{1}, 3}, .policy_version = 5},
+    return {.header = {.hlc = Hlc{0x1000}, .origin = {{1}, 3}, .policy_version = 5},
             .what = Changes{{outcome()}}};
 }
 
@@ -71,7 +71,7 @@ Entry copied() {
                            .number = 3,
                            .rows = {{{}, "k", "v"}, {Copied::Row::Of::kPast, "", "w"}},
                            .record = "r",
-                           .past_from = time::Hlc{5}}};
+                           .past_from = Hlc{5}}};
 }
 
 TEST(Entry, BundlesKeepTheirBytes) {
@@ -132,7 +132,7 @@ TEST(PartitionEntry, GoldenBytes) {
         {followed(), Bytes("\x01\x01\0\x06\x07\x14\x16\x02\x02"
                            "ab\0",
                            12)},
-        {{.what = Merged{.write = {time::Hlc{5}, {{2}, 3}}}},
+        {{.what = Merged{.write = {Hlc{5}, {{2}, 3}}}},
          Bytes("\1\1\0\x0c\5\0\0\0\0\0\0\0\2\3", 14) + Bytes(15, '\0') + Bytes("\1\2\0\0\0", 5)},
         {copied(), Bytes("\x01\x01\0\x07\x07\x14\x03\x02\0\x01k\x01v\x01\0\x01w\x01r\x05\x09", 21)},
     };
@@ -175,9 +175,9 @@ TEST(PartitionEntry, AnUnknownKindIsCorrupt) {
 }
 
 TEST(PartitionEntry, AnAnswerIsAReplyOrAFailure) {
-    const model::Reply reply{.answers = {{.answer = std::int64_t{7}}}, .at = time::Hlc{9}};
+    const model::Reply reply{.answers = {{.answer = std::int64_t{7}}}, .at = Hlc{9}};
     EXPECT_EQ(decode_answer(encode_answer(reply)).value(), reply);
-    const base::Error failure{Errc::kFull, "no room"};
+    const Error failure{Errc::kFull, "no room"};
     EXPECT_EQ(encode_answer(std::unexpected(failure)), Bytes("\0\x06\x07no room", 10));
     EXPECT_EQ(decode_answer(encode_answer(std::unexpected(failure))).error(), failure);
     EXPECT_EQ(decode_answer(Bytes("\0\x08\0", 3)).error().code, Errc::kCorrupt);

@@ -1,47 +1,42 @@
 #include "partition/state/group_state.h"
 
-#include <string>
-
 #include "base/fields.h"
-#include "base/format.h"
 
 namespace distkv::partition {
 
 Result<void> GroupState::check_next(const GroupState& next) const {
     if (!next.is_decided() || next.slots.from >= next.slots.until ||
         next.slots.until.value > model::kSlots) {
-        return base::fail(Errc::kInvalid, "a partition needs a keyspace and at least one slot");
+        return fail(Errc::kInvalid, "a partition needs a keyspace and at least one slot");
     }
     if (!is_decided()) {
         return {};
     }
     if (next.keyspace != keyspace || next.lineage != lineage) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("this group holds a part of keyspace {}, lineage {}, and no other",
-                        keyspace, lineage));
+        return fail(Errc::kInvalid,
+                    "this group holds a part of keyspace {}, lineage {}, and no other", keyspace,
+                    lineage);
     }
     if (next.own_space != own_space) {
-        return base::fail(Errc::kInvalid, "the storage space of a group cannot change");
+        return fail(Errc::kInvalid, "the storage space of a group cannot change");
     }
     if ((next.follows != follows || next.rules().has_peers != rules().has_peers) &&
         next.epoch <= epoch) {
-        return base::fail(Errc::kInvalid, "a change of home or mode needs a new epoch");
+        return fail(Errc::kInvalid, "a change of home or mode needs a new epoch");
     }
     if (next.slots != slots &&
         (next.slots.from < slots.from || next.slots.until > slots.until || next.epoch <= epoch)) {
-        return base::fail(Errc::kInvalid, "a group can only give up slots, and in a new epoch");
+        return fail(Errc::kInvalid, "a group can only give up slots, and in a new epoch");
     }
     if (sealed && !next.sealed && next.epoch == epoch) {
-        return base::fail(Errc::kInvalid, "unsealing a group needs a new epoch");
+        return fail(Errc::kInvalid, "unsealing a group needs a new epoch");
     }
     if (next.epoch == epoch && next.standbys_version < standbys_version) {
-        return base::fail(Errc::kInvalid, "the group has a newer set of standbys");
+        return fail(Errc::kInvalid, "the group has a newer set of standbys");
     }
     if (next.epoch < epoch || next.policy_version < policy_version) {
-        return base::fail(
-            Errc::kInvalid,
-            fmt::format("epoch {} and policy version {} cannot decrease", epoch, policy_version));
+        return fail(Errc::kInvalid, "epoch {} and policy version {} cannot decrease", epoch,
+                    policy_version);
     }
     return {};
 }

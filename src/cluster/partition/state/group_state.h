@@ -20,12 +20,7 @@
 //             two slots and the position as varints, or byte 0
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/access.h"
 #include "model/key_name.h"
 #include "model/memory_limit.h"
@@ -45,7 +40,7 @@ struct Uncounted {
 };
 
 struct GroupState {
-    model::KeyspaceId keyspace;        // 0: nothing was decided yet.
+    KeyspaceId keyspace;               // 0: nothing was decided yet.
     std::uint64_t policy_version = 0;  // The version of the keyspace's policy that applies here.
     std::uint64_t lineage = 0;         // The group's id.
     std::uint64_t epoch = 0;           // Identifies the writer; grows with each hand-over.
@@ -58,11 +53,11 @@ struct GroupState {
     // How long superseded versions are kept; 0 means kShortHistory.
     std::uint64_t history_ms = 0;
     // The branch whose log this one takes over (entry.h, Followed); 0: it takes writes itself.
-    base::GroupId follows;
+    GroupId follows;
     // For a home that was a follower before: `after` bounds what the former home stamped or
     // promised. Its log is a home's from `home_since` on; before that, it holds followed entries.
     // A home without branches has 0 there: a new branch cannot join its log, and needs a copy.
-    time::Hlc after;
+    Hlc after;
     std::uint64_t home_since = 0;
     bool has_branches = false;  // Another branch could take over, so a home needs permission.
     // Writes may be unacknowledged. A branch learns it from its home's log, before any such write.
@@ -70,7 +65,7 @@ struct GroupState {
     bool needs_standby = false;  // The home takes no writes without one.
     // At a home: the branches that must have a write before it is acknowledged.
     std::uint64_t standbys_version = 0;
-    std::vector<base::GroupId> standbys;
+    std::vector<GroupId> standbys;
     model::MemoryLimit limit = {};      // This partition's share.
     bool commit_wait = false;           // Stamps follow true time (partition/commit_wait.h).
     std::uint64_t versions_behind = 0;  // If not 0, the bound of consistency/backlog.h.
@@ -91,7 +86,7 @@ struct GroupState {
 
     bool operator==(const GroupState&) const = default;
 
-    [[nodiscard]] bool is_home() const { return follows == base::GroupId{}; }
+    [[nodiscard]] bool is_home() const { return follows == GroupId{}; }
     // Whether it takes all writes of its partition. Among peers, each branch is a home.
     [[nodiscard]] bool is_sole_home() const { return is_home() && rules().has_home; }
     // Returns the rules of the partition's own mode, which its keyspace may have left already.
@@ -112,9 +107,7 @@ struct GroupState {
     [[nodiscard]] model::SpaceId space() const {
         return own_space.value == 0 ? model::SpaceId{keyspace.value} : own_space;
     }
-    [[nodiscard]] bool holds(model::SlotId slot) const {
-        return slots.from <= slot && slot < slots.until;
-    }
+    [[nodiscard]] bool holds(SlotId slot) const { return slots.from <= slot && slot < slots.until; }
 
     // Checks that `next` may replace this state: same keyspace, same lineage, nothing goes back.
     // That includes its slots: the rows of those that it has given up are gone.

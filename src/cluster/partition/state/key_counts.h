@@ -7,9 +7,6 @@
 //     signed varint  keys, expiring, bytes, evicted, hidden, sagas
 #pragma once
 
-#include <cstdint>
-
-#include "base/bytes.h"
 #include "crdt/key_state.h"
 
 namespace distkv::partition {

@@ -44,7 +44,7 @@ struct Record {
     Remembered remembered;
     // How far the log of another branch has been taken over; 0: nothing of it is here.
     struct Cursor {
-        base::GroupId source;
+        GroupId source;
         std::uint64_t index = 0;
 
         bool operator==(const Cursor&) const = default;

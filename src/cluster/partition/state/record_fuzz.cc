@@ -2,11 +2,6 @@
 // encoded again.
 #include "partition/state/record.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);

@@ -14,8 +14,8 @@ Record example_record() {
         .copying = {.as_of = {{7}, 30}, .attempt = 9, .next_piece = 2},
         .cuts = {.firm = {4}, .last_closed = {9}, .made = {{3, {5}}}},
         .rows_until = {301, 4}};
-    record.seen.raise({time::Hlc{0x1000}, {{1}, 2}});
-    record.remembered.add({1, 1, 7}, 0, time::Hlc{0x1000}, "a");
+    record.seen.raise({Hlc{0x1000}, {{1}, 2}});
+    record.remembered.add({1, 1, 7}, 0, Hlc{0x1000}, "a");
     record.reigns.add({3, {10}, {11}});
     record.retries.add({1, 2, 7}, record.reigns.last());
     return record;

@@ -1,10 +1,6 @@
 #include "partition/state/reigns.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/mutant.h"
 
 namespace distkv::partition {
 
@@ -16,14 +12,14 @@ void Reigns::add(const Reign& next) {
     CHECK(reigns_.size() <= kReignsMax, "the record can be decoded again");
 }
 
-const Reign& Reigns::at(time::Hlc stamp) const {
+const Reign& Reigns::at(Hlc stamp) const {
     return *std::find_if(reigns_.rbegin(), reigns_.rend() - 1,
                          [stamp](const Reign& reign) { return reign.inherited < stamp; });
 }
 
-time::Hlc Reigns::cutoff(time::Hlc newest, const Reigns& home) const {
+Hlc Reigns::cutoff(Hlc newest, const Reigns& home) const {
     CHECK(!reigns_.empty());
-    time::Hlc ends_here = newest;
+    Hlc ends_here = newest;
     for (std::size_t i = reigns_.size(); i-- > 0; ends_here = reigns_[i].inherited) {
         auto there = std::ranges::find(home.reigns_, reigns_[i].epoch, &Reign::epoch);
         if (there != home.reigns_.end()) {
@@ -34,8 +30,8 @@ time::Hlc Reigns::cutoff(time::Hlc newest, const Reigns& home) const {
     return {};
 }
 
-bool Reigns::may_join(time::Hlc newest, const Reigns& home) const {
-    const time::Hlc inherited = home.last().inherited;
+bool Reigns::may_join(Hlc newest, const Reigns& home) const {
+    const Hlc inherited = home.last().inherited;
     return last().epoch < home.last().epoch && cutoff(newest, home) == inherited &&
            (newest == inherited || MUTANT(partition_joins_past_the_cutoff));
 }

@@ -7,12 +7,7 @@
 //     varint  number of reigns, then of each: varint epoch, stamp inherited, stamp above
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/origin.h"
 #include "time/hlc.h"
 
@@ -23,8 +18,8 @@ inline constexpr std::uint64_t kHomeAboveChangeOfMode = model::kRegionIdMax + 1;
 
 struct Reign {
     std::uint64_t epoch = 0;  // The epoch in which it began; 0 for the partition's founder.
-    time::Hlc inherited;      // The newest write of earlier reigns that it has: their cutoff.
-    time::Hlc above;          // All its own writes are stamped above this.
+    Hlc inherited;            // The newest write of earlier reigns that it has: their cutoff.
+    Hlc above;                // All its own writes are stamped above this.
 
     bool operator==(const Reign&) const = default;
 };
@@ -33,7 +28,7 @@ struct Reign {
 // tip has all acknowledged writes that a smaller one has.
 struct Tip {
     std::uint64_t reign = 0;
-    time::Hlc newest;
+    Hlc newest;
 
     auto operator<=>(const Tip&) const = default;
 };
@@ -46,15 +41,15 @@ public:
     [[nodiscard]] const Reign& last() const { return reigns_.back(); }
     [[nodiscard]] const std::vector<Reign>& all() const { return reigns_; }
     // Returns the reign that has written what the branch holds with that stamp.
-    [[nodiscard]] const Reign& at(time::Hlc stamp) const;
+    [[nodiscard]] const Reign& at(Hlc stamp) const;
 
     // A branch has these reigns, and writes up to `newest`. Returns the stamp up to which a home
     // with the reigns `home` has the same writes; the branch's later ones are orphans. Returns
     // zero if the two remember no common reign.
-    [[nodiscard]] time::Hlc cutoff(time::Hlc newest, const Reigns& home) const;
+    [[nodiscard]] Hlc cutoff(Hlc newest, const Reigns& home) const;
 
     // Whether that branch is of an earlier reign, and holds exactly what the home began with.
-    [[nodiscard]] bool may_join(time::Hlc newest, const Reigns& home) const;
+    [[nodiscard]] bool may_join(Hlc newest, const Reigns& home) const;
 
     void encode(base::Encoder& out) const;
     static Result<Reigns> decode(base::Decoder& in);

@@ -1,15 +1,8 @@
 #include "partition/state/remembered.h"
 
-#include <algorithm>
-#include <set>
-#include <string>
 #include <tuple>
-#include <utility>
 
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 
 namespace distkv::partition {
 
@@ -34,13 +27,12 @@ Result<std::optional<Bytes>> Remembered::find(const model::ProposalId& id) const
         }
     }
     if (id.sequence <= gone) {
-        return base::fail(Errc::kUnknown, std::string(kTooOldToDeduplicate));
+        return fail(Errc::kUnknown, std::string(kTooOldToDeduplicate));
     }
     return std::nullopt;
 }
 
-void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at,
-                     Bytes answer) {
+void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, Hlc at, Bytes answer) {
     if (id.sequence == 0) {
         return;
     }
@@ -110,7 +102,7 @@ void Remembered::keep_within_bounds() {
 }
 
 // Forgets coordinators that have long been silent; then, while too many are left, the least recent.
-void Remembered::forget_the_silent(time::Hlc now) {
+void Remembered::forget_the_silent(Hlc now) {
     const auto highest_of = [](const Life& its) {
         return its.answers.empty() ? its.gone : its.answers.back().sequence;
     };
@@ -123,7 +115,7 @@ void Remembered::forget_the_silent(time::Hlc now) {
     };
     for (auto life = lives_.begin(); life != lives_.end();) {
         // If numbers that are ahead of the time were forgotten, all new ones would seem too old.
-        const time::Hlc last = std::max(life->second.last, time::Hlc{highest_of(life->second)});
+        const Hlc last = std::max(life->second.last, Hlc{highest_of(life->second)});
         life = last.ahead_by(limits_.forgotten_after) < now ? forget(life) : std::next(life);
     }
     while (lives_.size() > limits_.coordinators_max && lives_.size() > room_for_coordinators()) {
@@ -135,7 +127,7 @@ void Remembered::forget_the_silent(time::Hlc now) {
 // Release 1.0 has fewer than 32 nodes, so its replicas forget the same coordinators.
 std::size_t Remembered::room_for_coordinators() const {
     constexpr std::size_t kNodesAtOnce = 32;
-    std::set<base::NodeId> nodes;
+    std::set<NodeId> nodes;
     for (const auto& [name, life] : lives_) {
         nodes.insert(model::ProposalId{.coordinator = name.coordinator}.node());
     }

@@ -14,15 +14,9 @@
 //     varint  highest number of a coordinator that was forgotten as a whole
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string_view>
-
 #include <boost/container/devector.hpp>
 
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/entry_header.h"
 
 namespace distkv::partition {
@@ -38,7 +32,7 @@ struct RememberedLimits {
     // Bounds the answers of all coordinators together. They are all in one record, which is written
     // with every flush, and must fit into a piece of a saved state.
     std::size_t all_bytes_max = std::size_t{4} << 20;
-    time::Duration forgotten_after = std::chrono::minutes(10);  // Far longer than any retry.
+    Duration forgotten_after = std::chrono::minutes(10);  // Far longer than any retry.
 };
 
 class Remembered {
@@ -50,7 +44,7 @@ public:
     [[nodiscard]] Result<std::optional<Bytes>> find(const model::ProposalId& id) const;
 
     // Records a proposal applied at `at`. Its coordinator needs no answers below `needs_from`.
-    void add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at, Bytes answer);
+    void add(const model::ProposalId& id, std::uint64_t needs_from, Hlc at, Bytes answer);
 
     // Forgets a proposal that was taken back, so that it may run again.
     void remove(const model::ProposalId& id);
@@ -78,7 +72,7 @@ private:
     using Answers = boost::container::devector<Answer>;  // An array that shrinks at its front too.
     struct Life {
         std::uint64_t gone = 0;  // Answers up to this number were dropped.
-        time::Hlc last;
+        Hlc last;
         Answers answers;  // Their numbers ascend.
         std::size_t bytes = 0;
         bool operator==(const Life&) const = default;
@@ -87,7 +81,7 @@ private:
     static Answers::const_iterator place_of(const Answers& answers, std::uint64_t sequence);
     void drop_first(Life& life);
     void keep_within_bounds();
-    void forget_the_silent(time::Hlc now);
+    void forget_the_silent(Hlc now);
     [[nodiscard]] std::size_t room_for_coordinators() const;
 
     RememberedLimits limits_;

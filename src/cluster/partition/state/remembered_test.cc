@@ -2,17 +2,15 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 
 namespace distkv::partition {
 namespace {
 
 using model::ProposalId;
-using namespace std::chrono_literals;
 
-time::Hlc at(time::Duration since_1970) {
-    return time::Hlc::at(time::WallTime(since_1970));
+Hlc at(Duration since_1970) {
+    return Hlc::at(WallTime(since_1970));
 }
 
 Bytes to_stored(const Remembered& remembered) {
@@ -158,7 +156,7 @@ TEST(Remembered, ForgetsWhoSpokeFirstWhenThereAreTooMany) {
 std::string first_of(std::uint64_t nodes, std::uint64_t reactors) {
     Remembered all;
     std::uint64_t sequence = at(1s).word;
-    for (base::NodeId node{1}; node.value <= nodes; ++node.value) {
+    for (NodeId node{1}; node.value <= nodes; ++node.value) {
         for (base::ReactorId reactor; reactor.value < reactors; ++reactor.value) {
             all.add({ProposalId::coordinator_at(node, reactor), 1, ++sequence}, 0, at(1s), "kept");
         }
@@ -191,7 +189,7 @@ TEST(Remembered, ManyCoordinatorsTakeNoMoreThanAllMay) {
     Remembered all;
     for (std::uint64_t coordinator = 1; coordinator <= 200; ++coordinator) {
         for (std::uint64_t sequence = 1; sequence <= 60; ++sequence) {
-            all.add({coordinator, 1, sequence}, 0, time::Hlc{at(1s).word + coordinator},
+            all.add({coordinator, 1, sequence}, 0, Hlc{at(1s).word + coordinator},
                     Bytes(4000, 'x'));
         }
     }
@@ -206,11 +204,11 @@ TEST(Remembered, ManyCoordinatorsTakeNoMoreThanAllMay) {
 TEST(Remembered, GoldenBytes) {
     EXPECT_EQ(to_stored({}), Bytes("\x01\0\0", 3));
     Remembered all({.answers_max = 2, .coordinators_max = 2});
-    all.add({9, 1, 4}, 0, time::Hlc{0x100}, "");
-    all.add({1, 2, 6}, 0, time::Hlc{0x200}, "a");
-    all.add({1, 2, 7}, 0, time::Hlc{0x201}, "bc");
-    all.add({1, 2, 300}, 0, time::Hlc{0x203}, "");
-    all.add({2, 1, 5}, 0, time::Hlc{0x202}, "d");
+    all.add({9, 1, 4}, 0, Hlc{0x100}, "");
+    all.add({1, 2, 6}, 0, Hlc{0x200}, "a");
+    all.add({1, 2, 7}, 0, Hlc{0x201}, "bc");
+    all.add({1, 2, 300}, 0, Hlc{0x203}, "");
+    all.add({2, 1, 5}, 0, Hlc{0x202}, "d");
     const Bytes golden(
         "\x01\x02"
         "\x01\x02\x06\x03\x02\0\0\0\0\0\0"
@@ -249,11 +247,10 @@ TEST(Remembered, DisorderIsCorrupt) {
 // bytes again and again. An applied request must be found or unknown, and never count as new.
 void replicas_agree(std::uint64_t seed) {
     base::Rng rng(seed);
-    const RememberedLimits limits{
-        .answers_max = 1 + rng.below(6),
-        .bytes_max = 1 + rng.below(60),
-        .coordinators_max = 1 + rng.below(4),
-        .forgotten_after = time::Duration(rng.between(1, 40) * 1'000'000)};
+    const RememberedLimits limits{.answers_max = 1 + rng.below(6),
+                                  .bytes_max = 1 + rng.below(60),
+                                  .coordinators_max = 1 + rng.below(4),
+                                  .forgotten_after = Duration(rng.between(1, 40) * 1'000'000)};
     Remembered one(limits);
     Remembered other(limits);
     std::vector<ProposalId> applied;
@@ -267,7 +264,7 @@ void replicas_agree(std::uint64_t seed) {
         if ((!known || known->has_value()) && !overtaken) {
             continue;
         }
-        const time::Hlc when = at(std::chrono::milliseconds(clock));
+        const Hlc when = at(std::chrono::milliseconds(clock));
         const std::uint64_t needs_from = clock > 30 ? clock - rng.below(30) : 0;
         const Bytes answer(rng.below(20), 'a');
         one.add(id, needs_from, when, answer);

@@ -1,9 +1,6 @@
 #include "partition/state/retries.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/mutant.h"
 
 namespace distkv::partition {
 

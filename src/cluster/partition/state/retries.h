@@ -7,10 +7,6 @@
 //       incarnation
 #pragma once
 
-#include <array>
-#include <map>
-#include <set>
-
 #include "model/entry_header.h"
 #include "partition/state/reigns.h"
 

@@ -1,7 +1,5 @@
 #include "partition/state/spans.h"
 
-#include <algorithm>
-
 #include "partition/write/ticks.h"
 
 namespace distkv::partition {
@@ -17,7 +15,7 @@ void Spans::add(Span span) {
     }
 }
 
-time::Hlc Spans::moment_for(time::Hlc at) const {
+Hlc Spans::moment_for(Hlc at) const {
     at = at.end_of_micro();
     for (const Span& span : all) {
         if (span.first <= at && at < span.last) {

@@ -3,22 +3,20 @@
 // one moves to its end. So no read of the past shows half of a request.
 #pragma once
 
-#include <vector>
-
 #include "time/hlc.h"
 
 namespace distkv::partition {
 
 struct Span {
-    time::Hlc first;
-    time::Hlc last;
+    Hlc first;
+    Hlc last;
 
-    [[nodiscard]] bool empty() const { return last == time::Hlc{}; }
+    [[nodiscard]] bool empty() const { return last == Hlc{}; }
     auto operator<=>(const Span&) const = default;
 };
 
 // Returns an empty span if the stamps lie in one microsecond.
-constexpr Span span_of(time::Hlc first, time::Hlc last) {
+constexpr Span span_of(Hlc first, Hlc last) {
     return last <= first.end_of_micro() ? Span() : Span{first, last};
 }
 
@@ -31,7 +29,7 @@ struct Spans {
 
     void add(Span span);
     // Returns the first moment from `at` on that is within no span.
-    [[nodiscard]] time::Hlc moment_for(time::Hlc at) const;
+    [[nodiscard]] Hlc moment_for(Hlc at) const;
 
     bool operator==(const Spans&) const = default;
 };

@@ -10,8 +10,8 @@ namespace {
 
 using namespace std::string_literals;
 
-time::Hlc in_micro(std::uint64_t micro) {
-    return {micro << time::Hlc::kCounterBits};
+Hlc in_micro(std::uint64_t micro) {
+    return {micro << Hlc::kCounterBits};
 }
 
 TEST(Spans, AMomentMovesPastAllThatOverlap) {

@@ -5,10 +5,6 @@
 // leader names its tenure, and two replicas tell from their lists where their histories part.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <vector>
-
 #include "base/fields.h"
 #include "time/hlc.h"
 
@@ -18,8 +14,8 @@ struct Tenures {
     static constexpr std::size_t kKeptMax = 256;  // Older ones are forgotten.
 
     struct Start {
-        time::Hlc inherited;  // The write before the first.
-        time::Hlc first;
+        Hlc inherited;  // The write before the first.
+        Hlc first;
 
         bool operator==(const Start&) const = default;
     };
@@ -32,8 +28,7 @@ struct Tenures {
     // Compares the writes up to `until` with those of a later history that ends at `their_newest`.
     // If that lacks some, returns the stamp up to which it has all. A fork older than either
     // list is not found.
-    [[nodiscard]] std::optional<time::Hlc> fork(time::Hlc until, const Tenures& theirs,
-                                                time::Hlc their_newest) const;
+    [[nodiscard]] std::optional<Hlc> fork(Hlc until, const Tenures& theirs, Hlc their_newest) const;
 
     bool operator==(const Tenures&) const = default;
 };

@@ -27,7 +27,7 @@ TEST(Tenures, TwoListsShowWhereTheirHistoriesPart) {
         {"only writes beyond the cutoff differ", {first, {{9}, {20}}}, 12, {first}, 12, {}}};
     for (const auto& one : cases) {
         const auto fork = Tenures{one.own}.fork({one.until}, {one.theirs}, {one.their_newest});
-        EXPECT_EQ(fork.transform([](time::Hlc at) { return at.word; }), one.fork) << one.name;
+        EXPECT_EQ(fork.transform([](Hlc at) { return at.word; }), one.fork) << one.name;
     }
 }
 

@@ -1,7 +1,6 @@
 #include "partition/state/transactions.h"
 
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::partition {
 
@@ -16,7 +15,7 @@ constexpr std::size_t kStepItemBytes = 4;    // The same for a slot, or a key's 
 // What Transactions keeps in the record.
 struct KeptSteps {
     std::vector<TxnStep> steps;
-    time::Hlc last_commit;
+    Hlc last_commit;
 };
 constexpr auto kKeptStepsFields = [](auto& f, auto& kept) {
     f.list(kept.steps, kUnbounded, "transaction");
@@ -94,7 +93,7 @@ const Intent* Transactions::find_on(ByteView key) const {
     return found == by_key_.end() ? nullptr : intent_of(found->second);
 }
 
-void Transactions::apply(const TxnStep& step, time::Hlc at) {
+void Transactions::apply(const TxnStep& step, Hlc at) {
     std::visit([&](const auto& what) { step.removes ? remove(what) : add(what); }, step.what);
     if (step.commits()) {
         last_commit_ = std::max(last_commit_, at);
@@ -154,7 +153,7 @@ Result<Transactions> Transactions::decode(base::Decoder& in) {
     }
     all.last_commit_ = kept.last_commit;
     if (all.steps() != kept.steps) {
-        return base::fail(Errc::kCorrupt, "the transactions of a record are out of order");
+        return fail(Errc::kCorrupt, "the transactions of a record are out of order");
     }
     return all;
 }

@@ -13,13 +13,7 @@
 //     forget            the primary removes the decision
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <variant>
-#include <vector>
-
 #include "base/codec.h"
-#include "base/result.h"
 #include "model/entry_header.h"
 #include "model/key_name.h"
 
@@ -51,10 +45,10 @@ struct WrittenKeys {
 struct Intent {
     AttemptId attempt;
     model::ProposalId request;  // The one that the changes name.
-    model::SlotId primary;
-    time::Hlc first;  // The rows carry stamps from this one, the commit stamp,
+    SlotId primary;
+    Hlc first;        // The rows carry stamps from this one, the commit stamp,
     model::Dot last;  // up to this one. Invariant: first <= last.hlc < at.
-    time::Hlc at;     // The stamp of the entry that prepared it.
+    Hlc at;           // The stamp of the entry that prepared it.
     WrittenKeys keys;
     Bytes changes;  // An Outcome (entry.h). Empty in a finish, whose entry has it.
 
@@ -71,9 +65,9 @@ struct Intent {
 // The attempt has committed. The decision stays until every owner has finished.
 struct Decision {
     AttemptId attempt;
-    time::Hlc at;                       // The stamp of its entry.
-    std::vector<model::SlotId> owners;  // Those with an intent. If none, it is not kept.
-    bool is_strong = false;             // Each step waits for a second region.
+    Hlc at;                      // The stamp of its entry.
+    std::vector<SlotId> owners;  // Those with an intent. If none, it is not kept.
+    bool is_strong = false;      // Each step waits for a second region.
 
     [[nodiscard]] std::size_t bytes() const;
     bool operator==(const Decision&) const = default;
@@ -103,10 +97,10 @@ public:
     }
 
     // No entry that commits a transaction has a later stamp.
-    [[nodiscard]] time::Hlc last_commit() const { return last_commit_; }
+    [[nodiscard]] Hlc last_commit() const { return last_commit_; }
 
     // Applies a step of the entry with that stamp.
-    void apply(const TxnStep& step, time::Hlc at);
+    void apply(const TxnStep& step, Hlc at);
 
     void encode(base::Encoder& out) const;
     static Result<Transactions> decode(base::Decoder& in);
@@ -123,7 +117,7 @@ private:
 
     std::map<AttemptId, Intent> intents_;
     std::map<AttemptId, Decision> decisions_;
-    time::Hlc last_commit_;
+    Hlc last_commit_;
     // These two follow from the intents and decisions.
     std::map<Bytes, AttemptId, std::less<>> by_key_;
     std::size_t bytes_ = 0;

@@ -1,6 +1,4 @@
 // Step 1 of a transaction, at an owner: locks keys, and reads the cells that the driver asks for.
-#include <algorithm>
-#include <utility>
 
 #include "crdt/liveness.h"
 #include "model/slot.h"
@@ -16,8 +14,8 @@ namespace distkv::partition {
 namespace {
 
 // A key without a core was fetched before, and has been locked since.
-time::Hlc last_change_in(const Fetched& fetched, const LastWrites& removed) {
-    time::Hlc last;
+Hlc last_change_in(const Fetched& fetched, const LastWrites& removed) {
+    Hlc last;
     for (const auto& [name, key] : fetched.keys) {
         if (key.core) {
             last = std::max({last, crdt::last_written(*key.core), removed.last_written(name)});
@@ -107,7 +105,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     // Without new keys the floor stays, and with it the stamps of the next run. The holder keeps
     // the first one: this call may be a late copy, whose reply the driver never takes.
     fetched.floor = has_new_keys ? writes_.floor_for_locks(home.leading, home.here) : holder->floor;
-    holder->floor = holder->floor == time::Hlc{} ? fetched.floor : holder->floor;
+    holder->floor = holder->floor == Hlc{} ? fetched.floor : holder->floor;
     fetched.now = replicas_.expiry_time(home.leading);
     fetched.seen = home.record().seen;
     fetched.origin = state.origin;
@@ -128,7 +126,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     return Attempt{Answered{}};
 }
 
-std::optional<crdt::KeyState> Participant::peek(base::GroupId id, const AttemptId& attempt,
+std::optional<crdt::KeyState> Participant::peek(GroupId id, const AttemptId& attempt,
                                                 const Hold& hold, model::KeyName name,
                                                 const ElementName& element) {
     const Result<LocalReplica> here = replicas_.here(id);
@@ -149,24 +147,24 @@ std::optional<crdt::KeyState> Participant::peek(base::GroupId id, const AttemptI
 }
 
 // The clock that chose the moment may be ahead of this one. Then the moment is yet to come.
-Task<Result<void>> Participant::close_past(base::GroupId id, time::Hlc as_of) {
-    constexpr time::Duration kEarlyMax = std::chrono::milliseconds(250);
-    const time::Duration early =
-        as_of.physical() - end_of_tick(time::Hlc::at(replicas_.clock().stamping_wall())).physical();
-    if (early > time::Duration::zero() && early < kEarlyMax) {
+Task<Result<void>> Participant::close_past(GroupId id, Hlc as_of) {
+    constexpr Duration kEarlyMax = std::chrono::milliseconds(250);
+    const Duration early =
+        as_of.physical() - end_of_tick(Hlc::at(replicas_.clock().stamping_wall())).physical();
+    if (early > Duration::zero() && early < kEarlyMax) {
         co_await world_.sleep_for(early);
     }
-    const Result<time::Hlc> closed = co_await reads_.close_past(id, as_of);
+    const Result<Hlc> closed = co_await reads_.close_past(id, as_of);
     if (closed) {
         co_return Result<void>();
     }
     const auto& [code, detail] = closed.error();
-    co_return base::fail(code == Errc::kInvalid ? Errc::kRetry : code, detail);
+    co_return fail(code == Errc::kInvalid ? Errc::kRetry : code, detail);
 }
 
 Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
                                       const FetchPast& fetch, TxnReply& reply) {
-    time::Hlc shown = fetch.as_of;
+    Hlc shown = fetch.as_of;
     for (const auto& [key, wanted] : fetch.keys) {
         TRY(check_slot(home.record().state, model::slot_of(key)));
         TRY(check_prefix(home.record().state, key));
@@ -175,7 +173,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
         }
         shown = std::max(shown, home.here.machine.last_transacted(key));
     }
-    if (const time::Hlc moment = home.record().spans.moment_for(fetch.as_of);
+    if (const Hlc moment = home.record().spans.moment_for(fetch.as_of);
         moment > fetch.as_of.end_of_micro()) {
         reply = {.status = TxnReply::Status::kLost, .at = moment};
         return Attempt{Answered{}};

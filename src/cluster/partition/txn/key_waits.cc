@@ -1,7 +1,5 @@
 #include "partition/txn/key_waits.h"
 
-#include <utility>
-
 namespace distkv::partition {
 
 Task<Result<void>> KeyWaits::wait(Place place) {
@@ -16,7 +14,7 @@ Task<Result<void>> KeyWaits::wait(Place place) {
     co_return Result<void>();
 }
 
-void KeyWaits::wake(base::GroupId group, ByteView key) {
+void KeyWaits::wake(GroupId group, ByteView key) {
     if (waiters_.empty()) {
         return;
     }

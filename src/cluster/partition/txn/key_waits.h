@@ -1,12 +1,8 @@
 // The requests of this reactor that wait for a locked key. Those of one key wake oldest first.
 #pragma once
 
-#include <map>
 #include <tuple>
 
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "time/hlc.h"
 #include "world/signal.h"
 #include "world/task.h"
@@ -16,13 +12,13 @@ namespace distkv::partition {
 class KeyWaits {
 public:
     // The age is 0 for a request that takes no lock: it is done before the next one wakes.
-    using Place = std::tuple<base::GroupId, Bytes, time::Hlc>;  // With the key and the age.
+    using Place = std::tuple<GroupId, Bytes, Hlc>;  // With the key and the age.
 
     explicit KeyWaits(world::Scheduler& scheduler) : scheduler_(scheduler) {}
 
     // Returns when the key may be free. It never fails, and has no deadline.
     Task<Result<void>> wait(Place place);
-    void wake(base::GroupId group, ByteView key);
+    void wake(GroupId group, ByteView key);
 
     [[nodiscard]] const std::multimap<Place, world::Signal*>& all() const { return waiters_; }
 

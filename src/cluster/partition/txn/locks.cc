@@ -1,11 +1,5 @@
 #include "partition/txn/locks.h"
 
-#include <algorithm>
-#include <set>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::partition {
 
 Locks::Holder* Locks::find(const AttemptId& attempt) {
@@ -33,7 +27,7 @@ std::optional<Bytes> Locks::any_firm_key() const {
     return std::nullopt;
 }
 
-Locks::Holder& Locks::add(const AttemptId& attempt, time::Hlc age) {
+Locks::Holder& Locks::add(const AttemptId& attempt, Hlc age) {
     const auto [place, is_new] = holders_.try_emplace(
         attempt, Holder{.attempt = attempt, .number = ++last_number_, .age = age});
     CHECK(is_new);

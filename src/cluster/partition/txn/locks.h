@@ -8,19 +8,12 @@
 // holder that is not loose waits for no lock, so nothing deadlocks.
 #pragma once
 
-#include <chrono>
-#include <deque>
-#include <map>
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "partition/state/transactions.h"
 
 namespace distkv::partition {
 
 // Loose locks lapse this long after their holder's last fetch.
-inline constexpr time::Duration kLockLapse = std::chrono::seconds(2);
+inline constexpr Duration kLockLapse = std::chrono::seconds(2);
 
 class Locks {
 public:
@@ -28,16 +21,14 @@ public:
     struct Holder {
         AttemptId attempt;
         std::uint64_t number = 0;  // Unique in the tenure, so that a new lock is not the lost one.
-        time::Hlc age;             // The stamp of its oldest request.
-        time::Hlc floor;           // Its commit stamp will be above this.
-        time::MonoTime lapses_at{};
+        Hlc age;                   // The stamp of its oldest request.
+        Hlc floor;                 // Its commit stamp will be above this.
+        MonoTime lapses_at{};
         bool is_shared = false;
         bool is_firm = false;
         std::vector<Bytes> keys;
 
-        [[nodiscard]] bool has_lapsed(time::MonoTime now) const {
-            return !is_firm && now >= lapses_at;
-        }
+        [[nodiscard]] bool has_lapsed(MonoTime now) const { return !is_firm && now >= lapses_at; }
         // A request's new attempt also takes what its last one has left.
         [[nodiscard]] bool yields_to(const Holder& other) const {
             return !is_firm && std::tie(other.age, attempt) < std::tie(age, other.attempt);
@@ -57,7 +48,7 @@ public:
     // Returns a key of a holder that is not loose, if there is one.
     [[nodiscard]] std::optional<Bytes> any_firm_key() const;
 
-    Holder& add(const AttemptId& attempt, time::Hlc age);
+    Holder& add(const AttemptId& attempt, Hlc age);
     // The key must be free, unless all its holders share it.
     void lock(Holder& holder, ByteView key);
 
@@ -78,7 +69,7 @@ public:
     [[nodiscard]] std::size_t logged_bytes() const { return logged_bytes_; }
 
     // No attempt gets its first lock here before this: a Clear or a split is waiting.
-    time::MonoTime barred_until{};
+    MonoTime barred_until{};
 
 private:
     struct Logged {

@@ -1,9 +1,6 @@
 #include "partition/txn/messages.h"
 
-#include <utility>
-
 #include "base/fields.h"
-#include "base/limits.h"
 #include "model/request.h"
 #include "storage/change_set.h"
 
@@ -32,7 +29,7 @@ Bytes encode_cells(const crdt::KeyState& cells) {
 Result<crdt::KeyState> decode_cells(ByteView bytes) {
     storage::ChangeSet set = TRY(storage::decode_change_set(bytes, {1}));
     if (set.keys.size() != 1) {
-        return base::fail(Errc::kCorrupt, "expected the cells of one key");
+        return fail(Errc::kCorrupt, "expected the cells of one key");
     }
     crdt::KeyState cells;
     cells.whole = false;

@@ -2,11 +2,6 @@
 // not a group, because the home may move between two steps. Every call may be repeated.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <variant>
-#include <vector>
-
 #include "crdt/key_state.h"
 #include "model/level.h"
 #include "model/op.h"
@@ -41,7 +36,7 @@ using WantedKeys = std::map<Bytes, Wanted>;
 
 // Step 1: locks the keys, and reads them.
 struct Fetch {
-    time::Hlc age;
+    Hlc age;
     Hold hold;
     WantedKeys keys;
     bool is_shared = false;  // The attempt only reads. All its fetches say the same.
@@ -52,7 +47,7 @@ struct Fetch {
 // Reads keys as of a moment, and locks nothing. The reply's stamp covers the entries that it shows.
 // kLost: the moment is within a span (state/spans.h), and must move to the stamp of the reply.
 struct FetchPast {
-    time::Hlc as_of;
+    Hlc as_of;
     WantedKeys keys;
 
     bool operator==(const FetchPast&) const = default;
@@ -61,8 +56,8 @@ struct FetchPast {
 // Step 3: checks the locks, and logs the intent. Without one, it only *confirms* what was read.
 struct Prepare {
     Hold hold;
-    time::Hlc committed_until;  // The last stamp of the transaction's rows; 0 if it writes none.
-    time::Hlc expired_until;    // It has found keys of this partition expired up to then.
+    Hlc committed_until;  // The last stamp of the transaction's rows; 0 if it writes none.
+    Hlc expired_until;    // It has found keys of this partition expired up to then.
     bool needs_room = false;
     std::optional<Intent> intent;
 
@@ -71,7 +66,7 @@ struct Prepare {
 
 // Step 5: turns the intent into changes.
 struct Finish {
-    time::Hlc decided_at;
+    Hlc decided_at;
 
     bool operator==(const Finish&) const = default;
 };
@@ -87,9 +82,9 @@ struct Inquire {
 };
 
 struct TxnCall {
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     std::uint64_t policy_version = 0;
-    model::SlotId slot;
+    SlotId slot;
     AttemptId attempt;
     bool is_strong = false;  // The step waits for a second region, besides the standbys.
     std::variant<Fetch, Prepare, Finish, Abort, Inquire, FetchPast> step;
@@ -102,15 +97,15 @@ struct FetchedKey {
     std::optional<crdt::KeyState> core;
     std::map<ElementName, crdt::KeyState> elements;
     bool is_whole = false;  // Other elements do not exist. (Other nodes of the index may.)
-    time::Hlc last_gone;    // If it is missing, it was not written after this.
+    Hlc last_gone;          // If it is missing, it was not written after this.
 
     bool operator==(const FetchedKey&) const = default;
 };
 
 struct Fetched {
     Hold hold;
-    time::Hlc floor;  // The commit stamp must be above this.
-    time::Hlc now;    // The time by which keys expire there.
+    Hlc floor;  // The commit stamp must be above this.
+    Hlc now;    // The time by which keys expire there.
     model::VersionVector seen;
     model::Origin origin;  // Of the partition's writes.
     // Only as many as fit in a reply. All keys are locked, and the driver asks again for the rest.
@@ -126,7 +121,7 @@ struct TxnReply {
         kLost = 2,  // The attempt cannot commit: it has lost its locks.
     };
     Status status = Status::kDone;
-    time::Hlc at;  // The next step is stamped above this. No fetched key has changed after it.
+    Hlc at;  // The next step is stamped above this. No fetched key has changed after it.
     Fetched fetched = {};
     std::uint64_t replicated_to = 0;  // Of its entry, as in model::Reply.
 

@@ -1,23 +1,17 @@
 // Steps 3 to 5 of a transaction, and the ways to end one that has failed.
 #include "partition/txn/participant.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/mutant.h"
 #include "partition/route.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
 using Status = TxnReply::Status;
 
 namespace {
 
 // A fetch that has waited this long for locks says so, or its driver would take it for silence.
-constexpr time::Duration kBusyAfter = std::chrono::milliseconds(250);
-constexpr time::Duration kLapsedKeptFor = std::chrono::seconds(6);
+constexpr Duration kBusyAfter = std::chrono::milliseconds(250);
+constexpr Duration kLapsedKeptFor = std::chrono::seconds(6);
 
 constexpr std::size_t kFreedAtOnce = 400;  // Locks.
 
@@ -68,8 +62,7 @@ std::optional<Attempt> Participant::earlier_entry(const Home& home, const Attemp
 
 // A large transaction sends a heavy step to many partitions at once. Together they would hold the
 // reactor, and so would their entries. So each begins when the last has had time to end.
-std::optional<time::MonoTime> Participant::turn_for(GroupId id, const TxnCall& call) {
-    using namespace std::chrono_literals;
+std::optional<MonoTime> Participant::turn_for(GroupId id, const TxnCall& call) {
     Leading* const leading = replicas_.last_led(id);
     const StoreMachine* const machine = replicas_.store().find(id);
     if (leading == nullptr || machine == nullptr || std::holds_alternative<Fetch>(call.step) ||
@@ -78,19 +71,19 @@ std::optional<time::MonoTime> Participant::turn_for(GroupId id, const TxnCall& c
     }
     const Locks::Holder* const holder = leading->locks.find(call.attempt);
     const Intent* const intent = machine->now().transactions.intent_of(call.attempt);
-    const time::Duration takes = 4us * (holder == nullptr ? 0 : std::ssize(holder->keys)) +
-                                 100ns * (intent == nullptr ? 0 : std::ssize(intent->changes));
+    const Duration takes = 4us * (holder == nullptr ? 0 : std::ssize(holder->keys)) +
+                           100ns * (intent == nullptr ? 0 : std::ssize(intent->changes));
     if (takes < 500us) {
         return std::nullopt;
     }
-    const time::MonoTime now = world_.mono_now();
-    const time::MonoTime turn = std::clamp(next_turn_, now, now + kLockLapse / 2);
-    next_turn_ = turn + std::min<time::Duration>(takes, 15ms);
+    const MonoTime now = world_.mono_now();
+    const MonoTime turn = std::clamp(next_turn_, now, now + kLockLapse / 2);
+    next_turn_ = turn + std::min<Duration>(takes, 15ms);
     return turn;
 }
 
 Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
-    const time::MonoTime began = world_.mono_now();
+    const MonoTime began = world_.mono_now();
     const model::Context context{.write_level = call.is_strong ? model::WriteLevel::kStrong
                                                                : model::WriteLevel::kKeyspace};
     const bool is_abort = std::holds_alternative<Abort>(call.step);
@@ -139,7 +132,7 @@ Result<std::optional<Attempt>> Participant::check_room(const Home& home, bool ne
                                                        std::size_t record_bytes) {
     if (home.record().transactions.bytes() + home.leading.locks.logged_bytes() + record_bytes >
         kTransactionsBytesMax) {
-        return base::fail(Errc::kRetry, "the partition has too many unfinished transactions");
+        return fail(Errc::kRetry, "the partition has too many unfinished transactions");
     }
     return writes_.admit_step(home.id, home.leading, home.here, needs_room);
 }
@@ -177,7 +170,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
             TRY(writes_.stamp_step(home.leading, home.here, prepare.committed_until, intent.at))) {
         return *std::move(waits);
     }
-    const time::Hlc at = intent.at;
+    const Hlc at = intent.at;
     PendingWrite pending =
         TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
                                 {outcome_of(call, {{.what = std::move(intent)}})}));
@@ -189,13 +182,13 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
 // same keys expired. The ceiling promises that for later leaders; where it is too low, an entry.
 Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
                                      const Prepare& prepare) {
-    const time::Hlc promised = std::max(prepare.committed_until, prepare.expired_until);
-    const time::Hlc ceiling = home.here.group.core.ceiling();
-    if (promised != time::Hlc{}) {
+    const Hlc promised = std::max(prepare.committed_until, prepare.expired_until);
+    const Hlc ceiling = home.here.group.core.ceiling();
+    if (promised != Hlc{}) {
         home.leading.promises.raise_floor(promised);
         replicas_.renew_ceiling(home.id, home.leading, ceiling, promised);
     }
-    time::Hlc at;
+    Hlc at;
     if (promised <= std::max(ceiling, home.record().seen.newest()) && !call.is_strong) {
         at = promised > ceiling ? home.record().seen.newest()
                                 : StandbyGate::acknowledged(home.leading, home.record());
@@ -283,11 +276,11 @@ Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Deci
     Decision& decision = decide.decision;
     Locks::Holder* const holder = home.holder(decision.attempt, hold);
     if (holder == nullptr) {
-        return base::fail(Errc::kRetry, "the leader of the primary has changed");
+        return fail(Errc::kRetry, "the leader of the primary has changed");
     }
     for (const Decide::Answer& answer : decide.answers) {
         if (has_run(home.id, answer.request->id)) {
-            return base::fail(Errc::kRetry, "a retry of the request has run meanwhile");
+            return fail(Errc::kRetry, "a retry of the request has run meanwhile");
         }
     }
     TRY(check_prefixes(home.record().state, decide.keys));
@@ -322,20 +315,19 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     if (intent == nullptr) {  // It is finished, but perhaps not at the standbys.
         return home.rest_on(home.record().seen.newest());
     }
-    time::Hlc at;
+    Hlc at;
     if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, finish.decided_at, at))) {
         return *std::move(waits);
     }
     std::vector<Outcome> outcomes(1);
     outcomes[0] = TRY(skim_outcome(intent->changes));
     outcomes[0].steps = {{.removes = true, .what = intent->without_changes()}};
-    outcomes[0].decided_at = home.record().state.journal_ms > 0 ? finish.decided_at : time::Hlc{};
+    outcomes[0].decided_at = home.record().state.journal_ms > 0 ? finish.decided_at : Hlc{};
     return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
                                            std::move(outcomes), intent->keys))};
 }
 
-Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts,
-                                 time::Hlc finished_at) {
+Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts, Hlc finished_at) {
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     TRY(standbys_.check_permission(id, here));
@@ -348,10 +340,10 @@ Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts
     }
     // One entry at a time: if a cut took back only the second of two, the decision would return.
     constexpr AttemptId kForgetting{.sequence = 1};
-    time::Hlc at;
+    Hlc at;
     if (leading.proposals.state() || leading.writes.index_of(kForgetting) ||
         TRY(writes_.stamp_step(leading, here, finished_at, at))) {
-        return base::fail(Errc::kRetry, "the partition is busy");
+        return fail(Errc::kRetry, "the partition is busy");
     }
     if (!outcomes[0].steps.empty()) {
         static_cast<void>(
@@ -369,7 +361,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     if (intent == nullptr) {
         return ending(reply, Status::kDone);
     }
-    time::Hlc at;
+    Hlc at;
     if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, {}, at))) {
         return *std::move(waits);
     }

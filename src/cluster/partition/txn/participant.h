@@ -5,9 +5,6 @@
 // that it rests on; only a fetch and an abort do not wait for them.
 #pragma once
 
-#include <span>
-#include <vector>
-
 #include "partition/read/reads.h"
 #include "partition/txn/messages.h"
 #include "partition/write/writes.h"
@@ -22,8 +19,8 @@ struct Decide {
     };
     std::vector<Answer> answers;
     Decision decision;  // Gets the stamp of the entry.
-    time::Hlc above;    // The last stamp of the rows, and those of the intents' entries.
-    time::Hlc expired_until;
+    Hlc above;          // The last stamp of the rows, and those of the intents' entries.
+    Hlc expired_until;
     bool needs_room = false;
     Outcome changes;
     WrittenKeys keys;
@@ -35,37 +32,36 @@ public:
         : replicas_(replicas), standbys_(standbys), reads_(reads), writes_(writes) {}
 
     // The call must stay alive and in place until it is answered.
-    Task<Result<TxnReply>> serve(base::GroupId id, const TxnCall& call);
+    Task<Result<TxnReply>> serve(GroupId id, const TxnCall& call);
 
     // ---- For the driver, which runs on the primary's leader. Its attempt counts as running for as
     // long as it has locks here.
 
     // Reads an element of a key that the attempt has locked in any home that is led here. Returns
     // nullopt if that takes a fetch: the locks are lost, or the disk is needed.
-    std::optional<crdt::KeyState> peek(base::GroupId id, const AttemptId& attempt, const Hold& hold,
+    std::optional<crdt::KeyState> peek(GroupId id, const AttemptId& attempt, const Hold& hold,
                                        model::KeyName name, const ElementName& element);
     // Makes the locks firm, before step 3 begins anywhere. Returns false if they are lost.
-    [[nodiscard]] bool hold_firm(base::GroupId id, const AttemptId& attempt, const Hold& hold);
+    [[nodiscard]] bool hold_firm(GroupId id, const AttemptId& attempt, const Hold& hold);
     // Frees the locks of an attempt that has appended no decision. Now it never will.
-    void release(base::GroupId id, const AttemptId& attempt);
+    void release(GroupId id, const AttemptId& attempt);
 
     // Whether the request has an entry here. It may have run outside of a transaction.
-    [[nodiscard]] bool has_run(base::GroupId id, const model::ProposalId& request);
+    [[nodiscard]] bool has_run(GroupId id, const model::ProposalId& request);
 
     // Appends the decision. An error means that it was not appended. `call` names the attempt.
-    Task<Result<PendingWrite>> decide(base::GroupId id, const TxnCall& call, const Hold& hold,
+    Task<Result<PendingWrite>> decide(GroupId id, const TxnCall& call, const Hold& hold,
                                       Decide& decide);
     // Removes decisions whose owners have all finished, by an entry stamped above `finished_at`.
-    Result<void> forget(base::GroupId id, std::span<const AttemptId> attempts,
-                        time::Hlc finished_at);
+    Result<void> forget(GroupId id, std::span<const AttemptId> attempts, Hlc finished_at);
 
     // Frees the locks that have lapsed long ago. Until then, a slow driver may still use them.
-    void drop_lapsed(base::GroupId id);
+    void drop_lapsed(GroupId id);
 
 private:
     // The home, for as long as the caller does not wait.
     struct Home {
-        base::GroupId id;
+        GroupId id;
         LocalReplica here;
         Leading& leading;
 
@@ -76,12 +72,12 @@ private:
             return {AwaitApplied{{index, leading.tenure.term}}};
         }
         // The step needs no entry. It is answered when the standbys have the writes up to `at`.
-        [[nodiscard]] Attempt rest_on(time::Hlc at) const {
+        [[nodiscard]] Attempt rest_on(Hlc at) const {
             return {PendingWrite{
                 .reply = {.at = at}, .life = leading.tenure.life, .epoch = leading.tenure.epoch}};
         }
     };
-    Result<Home> home_for(base::GroupId id, const TxnCall& call);
+    Result<Home> home_for(GroupId id, const TxnCall& call);
     // Returns the entry that must be applied before the attempt's next step, if there is one.
     static std::optional<Attempt> earlier_entry(const Home& home, const AttemptId& attempt);
 
@@ -91,10 +87,10 @@ private:
                              TxnReply& reply);
     Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch,
                              TxnReply& reply);
-    Task<Result<void>> close_past(base::GroupId id, time::Hlc as_of);
+    Task<Result<void>> close_past(GroupId id, Hlc as_of);
     std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
     // participant.cc
-    std::optional<time::MonoTime> turn_for(base::GroupId id, const TxnCall& call);
+    std::optional<MonoTime> turn_for(GroupId id, const TxnCall& call);
     Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
                              TxnReply& reply);
     Result<Attempt> try_step(const Home& home, const TxnCall& call, const Finish& finish,
@@ -104,7 +100,7 @@ private:
     Result<Attempt> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
                              TxnReply& reply);
     Result<Attempt> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
-    Task<Result<void>> free_read_keys(base::GroupId id, const TxnCall& call, const Hold& hold,
+    Task<Result<void>> free_read_keys(GroupId id, const TxnCall& call, const Hold& hold,
                                       const Decide& decide);
     Result<Attempt> try_decide(const Home& home, const Hold& hold, Decide& decide);
     Result<std::optional<Attempt>> check_room(const Home& home, bool needs_room,
@@ -116,8 +112,8 @@ private:
     StandbyGate& standbys_;
     Reads& reads_;
     Writes& writes_;
-    world::World& world_ = replicas_.world();
-    time::MonoTime next_turn_{};  // See turn_for().
+    World& world_ = replicas_.world();
+    MonoTime next_turn_{};  // See turn_for().
 };
 
 }  // namespace distkv::partition

@@ -68,7 +68,7 @@ TEST(Participant, AnIntentKeepsItsKeyUntilTheFinishAndOutlastsALapse) {
         co_await leader.world.sleep_for(2 * kLockLapse);
         EXPECT_FALSE(co_await read.is_answered());
 
-        const time::Hlc decided = prepared.at.ahead_by(1min);  // Far above a session's cap.
+        const Hlc decided = prepared.at.ahead_by(1min);  // Far above a session's cap.
         const TxnReply finished = co_await attempt.ask(Finish{decided});
         EXPECT_GT(finished.at, decided);
         EXPECT_TRUE(co_await read.is_answered());
@@ -159,7 +159,7 @@ TEST(Participant, AConfirmPromisesToStampAboveTheCommit) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};
         co_await attempt.lock("k");
-        const time::Hlc ahead = attempt.commit_stamp().ahead_by(30s);
+        const Hlc ahead = attempt.commit_stamp().ahead_by(30s);
         co_await attempt.ask(Prepare{.hold = attempt.fetched.hold, .committed_until = ahead});
         // The promise is in the log, so the next leader keeps it too.
         EXPECT_GT(leader.store.find(kGroup)->now().seen.newest(), ahead);
@@ -198,10 +198,10 @@ TEST(Participant, AClearTakesLooseLocksBarsNewOnesAndWaitsForIntents) {
         PlayedAttempt prepared{leader, 1};
         PlayedAttempt loose{leader, 2};
         PlayedAttempt late{leader, 3};
-        const time::Hlc at = (co_await prepared.prepare("a", "v")).at;
+        const Hlc at = (co_await prepared.prepare("a", "v")).at;
         co_await loose.lock("b");
         Request flush = request_of({}, 77);
-        flush.clears = model::SlotId{0};
+        flush.clears = SlotId{0};
         Bystander clear(leader, flush);
         EXPECT_FALSE(co_await clear.is_answered());
         EXPECT_EQ(co_await loose.lock("c"), Status::kLost);
@@ -240,7 +240,7 @@ TEST(Participant, ReapingAndEvictionLeaveALockedKeyAlone) {
 TEST(Participant, ScansAndTheJudgeOfOrphansWaitForAnIntent) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};
-        const time::Hlc at = (co_await attempt.prepare("k", "v")).at;
+        const Hlc at = (co_await attempt.prepare("k", "v")).at;
         const auto fates =
             co_await leader.partitions.writes.judge(kGroup, {{.request = {8, 8, 8}}});
         EXPECT_EQ(fates.error().code, Errc::kRetry);
@@ -265,7 +265,7 @@ TEST(Participant, ThePastWaitsOnlyForLocksThatAreOlderThanItsMoment) {
         co_await leader.world.sleep_for(1s);
         co_await serve_op(leader, {"other", Set{.value = "v"}});
         PlayedAttempt attempt{leader, 1};
-        const time::Hlc at = (co_await attempt.prepare("k", "new")).at;
+        const Hlc at = (co_await attempt.prepare("k", "new")).at;
         Request request = request_of({{"k", Get{}}});
         request.context.as_of = set.at;
         Bystander before(leader, request);

@@ -29,7 +29,7 @@ struct PlayedAttempt {
         fetched = std::move(reply.fetched);
         co_return reply.status;
     }
-    [[nodiscard]] time::Hlc commit_stamp() const { return {fetched.floor.end_of_micro().word + 1}; }
+    [[nodiscard]] Hlc commit_stamp() const { return {fetched.floor.end_of_micro().word + 1}; }
 
     // Returns the prepare of a SET of a locked key.
     [[nodiscard]] Prepare setting(const Bytes& key, const Bytes& value) const {

@@ -1,8 +1,5 @@
 #include "partition/txn/recorder.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "commands/workspace.h"
 
 namespace distkv::partition {
@@ -61,7 +58,7 @@ private:
         }
         is_full_ = is_full_ || (bytes_ > 0 && bytes_ + bytes > kFetchedBytesMax);
         bytes_ += bytes;
-        return is_full_ ? base::fail(Errc::kRetry, "the reply is full") : Result<void>();
+        return is_full_ ? fail(Errc::kRetry, "the reply is full") : Result<void>();
     }
 
     commands::Source& store_;
@@ -90,7 +87,7 @@ Result<void> record_named(const WantedKeys& all, Recorder& recorder) {
 // Adds what the driver is likely to need next. Errors do not matter: it would ask again.
 void record_likely(const WantedKeys& all, Recorder& recorder, Fetched& fetched) {
     // The floor may be that of an earlier fetch, and so below the cells of a key locked later.
-    const time::Hlc above = std::max(fetched.floor, fetched.seen.newest());
+    const Hlc above = std::max(fetched.floor, fetched.seen.newest());
     for (const auto& [name, wanted] : all) {
         if (recorder.is_full()) {
             return;
@@ -99,7 +96,7 @@ void record_likely(const WantedKeys& all, Recorder& recorder, Fetched& fetched) 
             continue;  // It has no elements.
         }
         commands::Workspace keys(recorder);
-        keys.begin(fetched.now, {time::Hlc{above.word + 1}, fetched.origin}, fetched.seen);
+        keys.begin(fetched.now, {Hlc{above.word + 1}, fetched.origin}, fetched.seen);
         const bool is_whole =
             keys.load_whole(name, wanted.whole_up_to, wanted.whole_up_to * kWholeBytesOfElement)
                 .value_or(false);

@@ -10,7 +10,7 @@ constexpr GroupId kPlayedStandby{2};
 
 template <class T>
 Task<bool> keeps_waiting(Leader& leader, Task<Result<T>> task) {
-    const time::MonoTime due = leader.world.mono_now() + 100ms;
+    const MonoTime due = leader.world.mono_now() + 100ms;
     static_cast<void>(
         co_await world::with_deadline(leader.world.scheduler(), due, std::move(task)));
     co_return leader.world.mono_now() >= due;
@@ -23,7 +23,7 @@ Task<bool> step_waits(const PlayedAttempt& attempt, decltype(TxnCall::step) step
 }
 
 // Returns the stamp of the decision, once it is applied.
-Task<time::Hlc> decide_for(PlayedAttempt& attempt, Decide decide) {
+Task<Hlc> decide_for(PlayedAttempt& attempt, Decide decide) {
     co_await attempt.lock("first");
     const TxnCall call = attempt.call_of(Inquire{});
     decide.decision = {.attempt = call.attempt, .owners = {{5}}};
@@ -110,11 +110,11 @@ TEST(TxnSteps, EachIsStampedAboveTheOneBefore) {
     on_a_leader([](Leader& leader) -> Task<void> {
         PlayedAttempt attempt{leader, 1};
         co_await attempt.lock("k");
-        attempt.fetched.floor = time::Hlc::at(leader.world.wall_now() + 10s);
-        const time::Hlc prepared = (co_await attempt.ask(attempt.setting("k", "v"))).at;
+        attempt.fetched.floor = Hlc::at(leader.world.wall_now() + 10s);
+        const Hlc prepared = (co_await attempt.ask(attempt.setting("k", "v"))).at;
         EXPECT_GT(prepared, attempt.commit_stamp());
         PlayedAttempt primary{leader, 2};
-        const time::Hlc decided = co_await decide_for(primary, {.above = prepared.ahead_by(10s)});
+        const Hlc decided = co_await decide_for(primary, {.above = prepared.ahead_by(10s)});
         EXPECT_GT(decided, prepared.ahead_by(10s));
         const std::vector<AttemptId> finished{{9, 9, 2}};
         EXPECT_TRUE(leader.partitions.participant.forget(kGroup, finished, decided.ahead_by(10s)));
@@ -185,7 +185,7 @@ TEST(TxnSteps, ASnapshotWaitsUntilTheStandbysHaveTheEntriesThatItShows) {
         co_await add_standby(leader);
         EXPECT_TRUE(co_await step_waits(attempt, Finish{}));
 
-        const time::Hlc moment = attempt.commit_stamp().end_of_micro();
+        const Hlc moment = attempt.commit_stamp().end_of_micro();
         const PlayedAttempt reader{leader, 2};
         EXPECT_FALSE(co_await step_waits(reader, FetchPast{moment, {{"other", {}}}}));
         EXPECT_TRUE(co_await step_waits(reader, FetchPast{moment, {{"k", {}}}}));

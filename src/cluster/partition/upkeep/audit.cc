@@ -1,24 +1,19 @@
 // Sums of what a partition has, for the comparison of its replicas.
-#include <utility>
 
-#include "base/check.h"
 #include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kSumUpEvery = 1s;
+constexpr Duration kSumUpEvery = 1s;
 
 }  // namespace
 
 Task<Result<std::uint64_t>> Upkeep::begin_audit(GroupId id) {
     static_cast<void>(CO_TRY(replicas_.lead_now(id)));
     if (!store_.find(id)->now().state.is_decided()) {
-        co_return base::fail(Errc::kRetry, "the partition is not configured yet");
+        co_return fail(Errc::kRetry, "the partition is not configured yet");
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, Audit{}));
     CO_TRY(co_await host_.outcome(id, at));
@@ -28,15 +23,15 @@ Task<Result<std::uint64_t>> Upkeep::begin_audit(GroupId id) {
 Result<Sum> Upkeep::sum_at(GroupId id, std::uint64_t index) const {
     StoreMachine* const machine = store_.find(id);
     if (machine == nullptr || machine->audited().index > index) {
-        return base::fail(Errc::kNotFound, "the checksum at that index is no longer kept");
+        return fail(Errc::kNotFound, "the checksum at that index is no longer kept");
     }
     const StoreMachine::Audited& audited = machine->audited();
     if (audited.index < index && machine->now().mark.at.index >= index) {
         // The replica restarted past that index, from its disk or from a snapshot.
-        return base::fail(Errc::kNotFound, "this replica skipped that index");
+        return fail(Errc::kNotFound, "this replica skipped that index");
     }
     if (audited.index < index || !audited.sum) {
-        return base::fail(Errc::kRetry, "the checksum is not ready yet");
+        return fail(Errc::kRetry, "the checksum is not ready yet");
     }
     CHECK(audited.index == index);
     CHECK(!audited.snapshot, "a finished audit holds no snapshot");

@@ -4,7 +4,6 @@
 // a second sum would need a scan too, and a field in every entry. Instead both halves go on with
 // the rows and the counts of the whole. Each scans them, and then logs one entry that removes what
 // belongs to the other. Until then, DBSIZE waits.
-#include <algorithm>
 
 #include "model/hidden.h"
 #include "partition/upkeep/upkeep.h"
@@ -13,13 +12,10 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kCountEvery = 1s;
-constexpr time::Duration kCountAgainAfter = 20ms;
+constexpr Duration kCountEvery = 1s;
+constexpr Duration kCountAgainAfter = 20ms;
 constexpr storage::PageLimit kCountPage{.items = 400, .looked_at = 400};
 constexpr std::size_t kCountLoadBytes = std::size_t{1} << 20;
 
@@ -94,7 +90,7 @@ Task<Result<void>> Upkeep::recount(GroupId id) {
     // A branch that lags may still get writes from before the split, which are for both halves.
     if (leading.is_damaged || !machine.is_exact() ||
         (!state.is_home() && !leading.following.current_at())) {
-        co_return base::fail(Errc::kRetry, "the replica cannot count its keys yet");
+        co_return fail(Errc::kRetry, "the replica cannot count its keys yet");
     }
     const Tenure tenure = leading.tenure;
     const auto [stored, since] = state.uncounted.value();
@@ -107,13 +103,13 @@ Task<Result<void>> Upkeep::recount(GroupId id) {
     others += CO_TRY(co_await count_rows(store_, *snapshot, state.space(), {until, stored.until}));
     Leading& still = *CO_TRY(replicas_.lead_now(id));
     if (still.tenure.life != tenure.life) {
-        co_return base::fail(Errc::kRetry, "the replica was replaced");
+        co_return fail(Errc::kRetry, "the replica was replaced");
     }
     if (others.keys != surplus.keys) {
         world_.log().error("replica_differs_from_its_count", {{"group", id}});
         still.is_damaged = !host_.find(id)->core.decides_alone();  // Else no other could count.
         if (still.is_damaged) {
-            co_return base::fail(Errc::kCorrupt, "the replica is damaged");
+            co_return fail(Errc::kCorrupt, "the replica is damaged");
         }
     }
     // Evictions are no property of keys. The lower half keeps those of the whole.
@@ -125,7 +121,7 @@ Task<Result<void>> Upkeep::recount(GroupId id) {
 Task<Result<std::uint64_t>> Upkeep::weigh_larger_half(GroupId id) {
     const Record& record = CO_TRY(replicas_.here(id)).machine.now();
     if (!record.state.is_counted()) {
-        co_return base::fail(Errc::kRetry, "the partition has just split");
+        co_return fail(Errc::kRetry, "the partition has just split");
     }
     const std::uint64_t whole = record.counts.size();
     const auto [from, until] = record.state.slots;

@@ -1,29 +1,23 @@
 // Removes expired keys and fields, at the leader. They are invisible already, so there is no
 // hurry; but they take space, and are still counted.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "partition/upkeep/upkeep.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kReapEvery = 1s;
+constexpr Duration kReapEvery = 1s;
 constexpr storage::PageLimit kReapPage{.items = 200, .looked_at = 400};
 constexpr std::size_t kReapedAtOnce = 100;  // Keys per entry.
 
 // The pause between two walks through a partition is this many times as long as a walk.
 constexpr std::int64_t kRestFactor = 20;
 // A page that has taken longer has waited, as for a disk that hung. That was no work to rest from.
-constexpr time::Duration kWorkOfAPageMax = 50ms;
+constexpr Duration kWorkOfAPageMax = 50ms;
 
-std::uint64_t millis_of(time::Hlc now) {
+std::uint64_t millis_of(Hlc now) {
     return now.micros() / 1000;
 }
 
@@ -49,7 +43,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     const std::uint64_t term = leading->tenure.term;
     const auto reaped_until = [&] {
         return state.access != model::Access::kReadWrite
-                   ? time::Hlc{}  // The source of an import may still lift an expiry.
+                   ? Hlc{}  // The source of an import may still lift an expiry.
                    : std::min(replicas_.expiry_time(*leading),
                               leading->active.news.closed_by_all(state));
     };
@@ -71,11 +65,11 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     }
     std::uint64_t next_expiry_ms = UINT64_MAX;
     storage::Range rows = storage::slots(state.space(), state.slots);
-    time::Duration worked{};
+    Duration worked{};
     for (bool ended = false; !ended;) {
-        const time::MonoTime began = world_.mono_now();
+        const MonoTime began = world_.mono_now();
         leading = CO_TRY(replicas_.lead_now(id));
-        const time::Hlc until = reaped_until();
+        const Hlc until = reaped_until();
         auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, until, kReapPage, nullptr));
         std::vector<Bytes> gone;
         for (storage::ScannedKey& key : found.items) {

@@ -4,7 +4,6 @@
 //     byte version, 1; varint index; 8 bytes high, 8 bytes low; varint keys; varint keys counted
 #pragma once
 
-#include "base/result.h"
 #include "partition/machine/store.h"
 #include "partition/state/group_state.h"
 #include "storage/checksum.h"

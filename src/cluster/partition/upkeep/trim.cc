@@ -1,31 +1,23 @@
 // How much of its past a partition keeps, and how the rest is removed.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "partition/machine/journal.h"
 #include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kTrimEvery = 250ms;
+constexpr Duration kTrimEvery = 250ms;
 
 // For a keyspace that keeps no history: long enough to read several keys as of one moment.
-constexpr time::Duration kShortHistory = 3s;
+constexpr Duration kShortHistory = 3s;
 
 // Each step leaves a tombstone for a range, and those slow reads down. So they are few.
 constexpr int kStepsOfAJournal = 16;
 
-time::Duration kept_for(std::uint64_t millis) {
-    constexpr auto kMillisMax = static_cast<std::uint64_t>(time::Duration::max() / 1ms);
-    return std::max<time::Duration>(kShortHistory, 1ms * std::min(millis, kMillisMax));
+Duration kept_for(std::uint64_t millis) {
+    constexpr auto kMillisMax = static_cast<std::uint64_t>(Duration::max() / 1ms);
+    return std::max<Duration>(kShortHistory, 1ms * std::min(millis, kMillisMax));
 }
 
 }  // namespace
@@ -43,21 +35,20 @@ Task<Result<void>> StoreMachine::open_past() {
     co_return Result<void>();
 }
 
-Result<void> StoreMachine::check_past(time::Hlc as_of) const {
+Result<void> StoreMachine::check_past(Hlc as_of) const {
     const bool never_written = now_.seen.empty();
-    if (never_written || (past_kept_from_ != time::Hlc{} && as_of >= past_kept_from_)) {
+    if (never_written || (past_kept_from_ != Hlc{} && as_of >= past_kept_from_)) {
         return {};
     }
-    return base::fail(Errc::kInvalid,
-                      past_kept_from_ == time::Hlc{}
-                          ? "no history is kept yet"
-                          : fmt::format("history begins at {}; {} is too old",
-                                        past_kept_from_.physical(), as_of.physical()));
+    return fail(Errc::kInvalid, past_kept_from_ == Hlc{}
+                                    ? "no history is kept yet"
+                                    : fmt::format("history begins at {}; {} is too old",
+                                                  past_kept_from_.physical(), as_of.physical()));
 }
 
 // Chunks in the engine are older than those in memory. The batch that removes versions also writes
 // where the past now begins, so that no read goes where versions are missing.
-Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
+Result<StoreMachine::Trimmed> StoreMachine::trim(Hlc until) {
     CHECK(is_exact(), "what a later entry supersedes is still current during a replay");
     if (!now_.state.is_home() && now_.cuts.firm < now_.seen.newest() &&
         !MUTANT(partition_trims_before_it_is_firm)) {
@@ -65,7 +56,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
     }
     storage::Batch batch;
     batch.set_rows_at_once(store_.engine().rows_at_once());
-    time::Hlc last;
+    Hlc last;
     const storage::Range written{past_written_from_, storage::past_rows(rows_id(now_.state)).until};
     if (!past_written_from_.empty()) {
         const storage::First first = TRY(store_.engine().first(written.from, written.until));
@@ -108,15 +99,15 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
 
 // A fence above the last write would stop feeds that lack nothing, and a cut could remove one that
 // is not firm.
-Result<std::optional<storage::Range>> StoreMachine::trim_journal(time::Hlc until) {
-    const time::Hlc last =
+Result<std::optional<storage::Range>> StoreMachine::trim_journal(Hlc until) {
+    const Hlc last =
         std::min(now_.seen.newest(), now_.state.is_home() ? time::kHlcMax : now_.cuts.firm);
-    const time::Duration step = kept_for(now_.state.journal_ms) / kStepsOfAJournal;
+    const Duration step = kept_for(now_.state.journal_ms) / kStepsOfAJournal;
     if (journal_trimmed_ >= last || journal_trimmed_.ahead_by(step) > until) {
         return std::nullopt;
     }
     until = std::min(until, last);
-    const storage::GroupId id = rows_id(now_.state);
+    const GroupId id = rows_id(now_.state);
     storage::Range old{storage::journal_key(id, {{journal_trimmed_.word + 1}}),
                        storage::journal_key(id, {{until.word + 1}})};
     const storage::Presence found = TRY(store_.engine().first(old.from, old.until)).presence;
@@ -172,10 +163,10 @@ Task<void> Upkeep::trim() {
 Task<Result<void>> Upkeep::trim_journal(GroupId id) {
     static_cast<void>(CO_TRY(replicas_.here(id)));
     StoreMachine& machine = *store_.find(id);
-    const time::Duration kept = kept_for(machine.now().state.journal_ms);
-    const time::WallTime now = clock_.stamping_wall();
+    const Duration kept = kept_for(machine.now().state.journal_ms);
+    const WallTime now = clock_.stamping_wall();
     if (machine.is_exact() && kept < now.time_since_epoch()) {
-        if (auto missing = CO_TRY(machine.trim_journal(time::Hlc::at(now - kept)))) {
+        if (auto missing = CO_TRY(machine.trim_journal(Hlc::at(now - kept)))) {
             CO_TRY(co_await store_.load_rows({*std::move(missing)}));
         }
     }
@@ -190,16 +181,16 @@ Task<Result<void>> Upkeep::trim(GroupId id) {
         if (!machine->is_exact() || !machine->now().is_whole()) {
             co_return Result<void>();
         }
-        const time::Duration kept = kept_for(machine->now().state.history_ms);
-        const time::WallTime now = clock_.stamping_wall();
+        const Duration kept = kept_for(machine->now().state.history_ms);
+        const WallTime now = clock_.stamping_wall();
         if (kept >= now.time_since_epoch()) {
             co_return Result<void>();
         }
         if (machine->past_waiting() > options_.past_names_bytes_max) {
             CO_TRY(machine->write_past_down());
         }
-        const time::Hlc until =
-            std::min(time::Hlc::at(now - kept), held.contains(id) ? held.at(id) : time::kHlcMax);
+        const Hlc until =
+            std::min(Hlc::at(now - kept), held.contains(id) ? held.at(id) : time::kHlcMax);
         StoreMachine::Trimmed step = CO_TRY(machine->trim(until));
         if (step.all) {
             co_return Result<void>();

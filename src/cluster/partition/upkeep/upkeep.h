@@ -1,8 +1,6 @@
 // The background work on partitions: it frees space, and checksums replicas.
 #pragma once
 
-#include <vector>
-
 #include "partition/read/reads.h"
 #include "partition/upkeep/sum.h"
 #include "partition/write/writes.h"
@@ -18,9 +16,9 @@ public:
     // so this only frees space. Also evicts where a partition is above its memory limit.
     Task<void> reap();
     // Reaps these keys now, and sweeps all their debris.
-    Task<Result<void>> remove_keys(base::GroupId id, GroupState state, std::vector<Bytes> keys);
+    Task<Result<void>> remove_keys(GroupId id, GroupState state, std::vector<Bytes> keys);
     // The same for operations that are a model::Reap each. It runs them from the last to the first.
-    Task<Result<void>> reap_each(base::GroupId id, GroupState state, std::vector<model::Op> ops);
+    Task<Result<void>> reap_each(GroupId id, GroupState state, std::vector<model::Op> ops);
 
     // Runs until cancelled. Removes superseded versions that are older than the history that the
     // keyspace keeps.
@@ -31,41 +29,41 @@ public:
     Task<void> count();
     void count_soon() { may_count_.wake_all(); }
     // Returns the bytes of the larger half of a group that is led here. It reads half of its keys.
-    Task<Result<std::uint64_t>> weigh_larger_half(base::GroupId id);
+    Task<Result<std::uint64_t>> weigh_larger_half(GroupId id);
 
     // Comparing replicas: the leader appends an audit entry, and returns its index. Every replica
     // sums up its state at that index while sum_up() runs; sum_at() has the sum some time later.
-    Task<Result<std::uint64_t>> begin_audit(base::GroupId id);
+    Task<Result<std::uint64_t>> begin_audit(GroupId id);
     Task<void> sum_up();
     // Returns kRetry if the sum is not ready yet, kNotFound if it is not available any more.
-    [[nodiscard]] Result<Sum> sum_at(base::GroupId id, std::uint64_t index) const;
+    [[nodiscard]] Result<Sum> sum_at(GroupId id, std::uint64_t index) const;
 
     // These partitions will be read as of that stamp, to compare regions. Trimming stops there, and
     // nothing is collected.
-    std::map<base::GroupId, time::Hlc> held;
+    std::map<GroupId, Hlc> held;
 
 private:
     // reap.cc
-    Task<Result<void>> reap(base::GroupId id);
-    Task<Result<model::Reply>> write_for_upkeep(base::GroupId id, const model::Request& request);
-    Task<void> shrink(base::GroupId id);
+    Task<Result<void>> reap(GroupId id);
+    Task<Result<model::Reply>> write_for_upkeep(GroupId id, const model::Request& request);
+    Task<void> shrink(GroupId id);
 
     // count.cc
-    Task<Result<void>> recount(base::GroupId id);
-    Task<Result<void>> weigh_halves(base::GroupId id);
+    Task<Result<void>> recount(GroupId id);
+    Task<Result<void>> weigh_halves(GroupId id);
 
     // audit.cc
-    Task<void> sum_up(base::GroupId id);
+    Task<void> sum_up(GroupId id);
 
     // trim.cc
-    Task<Result<void>> trim(base::GroupId id);
-    Task<Result<void>> trim_journal(base::GroupId id);
+    Task<Result<void>> trim(GroupId id);
+    Task<Result<void>> trim_journal(GroupId id);
 
     LocalReplicas& replicas_;
     Follower& follower_;
     Reads& reads_;
     Writes& writes_;
-    world::World& world_ = replicas_.world();
+    World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();

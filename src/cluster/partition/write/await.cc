@@ -4,17 +4,14 @@
 
 namespace distkv::partition {
 
-using base::GroupId;
-
 // The entry is applied. The store's step ends now, so it includes the entries applied with it.
 void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending) {
     using enum model::StepKind;
     const WriteTimes& times = *pending.times;
     const multiraft::GroupView* const group = host_.find(id);
-    const time::MonoTime now = world_.mono_now();
-    const time::MonoTime applying =
-        std::max(times.appended, group == nullptr ? now : group->apply_began);
-    const auto add = [&](time::MonoTime from, time::MonoTime until, model::Step step) {
+    const MonoTime now = world_.mono_now();
+    const MonoTime applying = std::max(times.appended, group == nullptr ? now : group->apply_began);
+    const auto add = [&](MonoTime from, MonoTime until, model::Step step) {
         step.node = world_.node();
         step.group = id;
         step.span = model::Span::of(from, until);
@@ -32,12 +29,12 @@ void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWr
 Task<Result<void>> Writes::await_applied(GroupId id, std::uint64_t life, raft::Position at) {
     const multiraft::GroupView* const group = host_.find(id);
     if (group == nullptr || group->life != life || group->reopening) {
-        co_return base::fail(Errc::kUnknown, "the replica was removed or restarted");
+        co_return fail(Errc::kUnknown, "the replica was removed or restarted");
     }
     const bool is_applied = group->applied.at.index >= at.index;
     if (is_applied ? at.index > 0 && !group->core.log().holds(at)
                    : group->core.term() != at.term || !group->is_leader()) {
-        co_return base::fail(Errc::kUnknown, "the leader has changed");
+        co_return fail(Errc::kUnknown, "the leader has changed");
     }
     if (!is_applied) {
         CO_TRY(co_await host_.outcome(id, at));
@@ -49,7 +46,7 @@ Result<const Record*> Writes::home_of(GroupId id, const PendingWrite& pending) c
     const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || replica->group.life != pending.life ||
         replica->machine.now().state.epoch != pending.epoch) {
-        return base::fail(Errc::kUnknown, "the home of the partition has changed");
+        return fail(Errc::kUnknown, "the home of the partition has changed");
     }
     return &replica->machine.now();
 }
@@ -63,7 +60,7 @@ Task<Result<void>> Writes::await_acknowledged(GroupId id, const model::Context& 
     if (pending.awaits_true_time) {
         if (auto passed = co_await replicas_.await_true_time(id, context, pending.reply.at);
             !passed) {
-            co_return base::fail(Errc::kUnknown, passed.error().detail);
+            co_return fail(Errc::kUnknown, passed.error().detail);
         }
     }
     co_return Result<void>();

@@ -1,13 +1,9 @@
 // The way of a request from its queue to its answer. writes.h has the diagram.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
 using model::Reply;
 
 namespace {
@@ -109,7 +105,7 @@ std::uint64_t Writes::run_batch(GroupId id) {
         return 1;
     }
     const bool rests = batch->state.has_twins && batch->leading.twin_lags;
-    const time::MonoTime began = rests ? world_.mono_now() : time::MonoTime{};
+    const MonoTime began = rests ? world_.mono_now() : MonoTime{};
     for (batch_ = &*batch; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
         run_one(*batch, take_first(queue));
     }
@@ -129,11 +125,11 @@ std::uint64_t Writes::run_batch(GroupId id) {
 // grows, so the split would never end. Therefore the next batch waits until the reactor has had as
 // much spare time as the last one took. Where there is time to spare, that has soon happened. Reads
 // and other partitions may leave none, so the rest has a limit.
-Task<void> Writes::rest(GroupId id, time::Duration worked) {
-    constexpr time::Duration kWorkedMax = std::chrono::milliseconds(100);
+Task<void> Writes::rest(GroupId id, Duration worked) {
+    constexpr Duration kWorkedMax = std::chrono::milliseconds(100);
     constexpr int kHalvesMax = 8;
     worked = std::min(worked, kWorkedMax);
-    const time::Duration wanted = world_.spare_time() + worked;
+    const Duration wanted = world_.spare_time() + worked;
     for (int half = 0; half < kHalvesMax && world_.spare_time() < wanted; ++half) {
         co_await world_.sleep_for(worked / 2);
     }

@@ -92,7 +92,7 @@ TEST(Batches, ARequestIsRefusedAlone) {
         leader.partitions.writes.set_room([](GroupId) { return false; });
         std::vector<Request> requests(5, request_of({{"n", model::Remove{}}}));
         requests[0].policy_version = 2;
-        requests[1].context.seen = time::Hlc::at(leader.world.wall_now() + 24h);
+        requests[1].context.seen = Hlc::at(leader.world.wall_now() + 24h);
         requests[2] = incrementing("n");
         requests[3].context.write_level = model::WriteLevel::kStrong;
         const Together batch(leader, requests);
@@ -125,7 +125,7 @@ TEST(Batches, ARetryInTheSameBatchCountsOnce) {
 TEST(Batches, NothingBuildsOnWhatAClearRemoves) {
     on_a_leader([](Leader& leader) -> Task<void> {
         Request clearing = request_of({});
-        clearing.clears = model::SlotId{0};
+        clearing.clears = SlotId{0};
         const Together batch(leader,
                              {incrementing("n"), incrementing("n"), clearing, incrementing("n")});
         co_await leader.world.sleep_for(300ms);

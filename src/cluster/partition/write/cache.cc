@@ -1,9 +1,7 @@
 #include "partition/write/cache.h"
 
-#include <algorithm>
 #include <bit>
 
-#include "base/check.h"
 #include "model/scan.h"
 
 namespace distkv::partition {
@@ -24,7 +22,7 @@ std::uint32_t hash_of(ByteView key) {
     return static_cast<std::uint32_t>(model::scan_hash(key));
 }
 
-Uses::Worth worth_of(const Cache::Candidate& one, const Uses& uses, Eviction by, time::Hlc now) {
+Uses::Worth worth_of(const Cache::Candidate& one, const Uses& uses, Eviction by, Hlc now) {
     if (one.key.expired) {
         return {0, 0};
     }
@@ -42,18 +40,18 @@ Uses::Worth worth_of(const Cache::Candidate& one, const Uses& uses, Eviction by,
 
 // ---- Uses
 
-std::uint32_t Uses::Use::count_at(time::Hlc now) const {
+std::uint32_t Uses::Use::count_at(Hlc now) const {
     constexpr std::uint64_t kMinuteUs = 60'000'000;
     const std::uint64_t minutes =
         (std::max(now, at).micros() / kMinuteUs) - (at.micros() / kMinuteUs);
     return minutes >= 32 ? 0 : count >> minutes;
 }
 
-Uses::Worth Uses::Use::worth(Eviction by, time::Hlc now) const {
+Uses::Worth Uses::Use::worth(Eviction by, Hlc now) const {
     return {model::goes_by_frequency(by) ? count_at(now) : 0, at.word};
 }
 
-Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, time::Hlc now) {
+Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, Hlc now) {
     CHECK(std::has_single_bit(places_.size()), "the ways of a hash lie within the table");
     const auto ways = std::span(places_).subspan(hash * kWays % places_.size(), kWays);
     if (const auto found = std::ranges::find(ways, hash, &Use::hash); found != ways.end()) {
@@ -63,7 +61,7 @@ Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, time::Hlc now) {
     return *std::ranges::min_element(ways, {}, worth) = Use{.hash = hash};
 }
 
-void Uses::note(ByteView key, Eviction by, time::Hlc now, std::int64_t keys) {
+void Uses::note(ByteView key, Eviction by, Hlc now, std::int64_t keys) {
     const auto wanted = static_cast<std::size_t>(std::clamp(4 * keys, kPlacesMin, kPlacesMax));
     if (places_.size() < wanted) {
         const auto before = std::exchange(places_, std::vector<Use>(std::bit_ceil(wanted)));
@@ -78,7 +76,7 @@ void Uses::note(ByteView key, Eviction by, time::Hlc now, std::int64_t keys) {
     use.at = now;
 }
 
-Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, time::Hlc now) const {
+Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, Hlc now) const {
     if (places_.empty()) {
         return {};
     }
@@ -87,7 +85,7 @@ Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, time::Hlc now) const
     return found == ways.end() ? Worth() : found->worth(by, now);
 }
 
-std::uint64_t Uses::count_of(ByteView key, time::Hlc now) const {
+std::uint64_t Uses::count_of(ByteView key, Hlc now) const {
     return worth_of(hash_of(key), Eviction::kAllkeysLfu, now).first;
 }
 
@@ -128,7 +126,7 @@ void Cache::add_sample(storage::ScannedKey key, base::Rng& rng) {
     lap_found_none = false;
 }
 
-std::span<const Cache::Candidate> Cache::choose(std::uint64_t bytes, Eviction by, time::Hlc now) {
+std::span<const Cache::Candidate> Cache::choose(std::uint64_t bytes, Eviction by, Hlc now) {
     for (Candidate& each : candidates_) {
         each.worth = worth_of(each, uses, by, now);
     }

@@ -3,12 +3,6 @@
 // with the leader's term. See docs/decisions/0031-eviction.md.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <span>
-#include <utility>
-#include <vector>
-
 #include "base/rng.h"
 #include "model/memory_limit.h"
 #include "partition/state/key_counts.h"
@@ -22,21 +16,21 @@ public:
     using Worth = std::pair<std::uint64_t, std::uint64_t>;  // The lowest is evicted first.
 
     // `keys` is how many the partition has; the table grows with it.
-    void note(ByteView key, model::Eviction by, time::Hlc now, std::int64_t keys);
+    void note(ByteView key, model::Eviction by, Hlc now, std::int64_t keys);
     // Returns the count of uses, if the policy needs it, and the last use. Zeros if unknown.
-    [[nodiscard]] Worth worth_of(std::uint32_t hash, model::Eviction by, time::Hlc now) const;
-    [[nodiscard]] std::uint64_t count_of(ByteView key, time::Hlc now) const;
+    [[nodiscard]] Worth worth_of(std::uint32_t hash, model::Eviction by, Hlc now) const;
+    [[nodiscard]] std::uint64_t count_of(ByteView key, Hlc now) const;
 
 private:
     struct Use {
         std::uint32_t hash = 0;
         std::uint32_t count = 0;  // As of `at`. It halves every minute.
-        time::Hlc at;
+        Hlc at;
 
-        [[nodiscard]] std::uint32_t count_at(time::Hlc now) const;
-        [[nodiscard]] Worth worth(model::Eviction by, time::Hlc now) const;
+        [[nodiscard]] std::uint32_t count_at(Hlc now) const;
+        [[nodiscard]] Worth worth(model::Eviction by, Hlc now) const;
     };
-    Use& place_for(std::uint32_t hash, model::Eviction by, time::Hlc now);
+    Use& place_for(std::uint32_t hash, model::Eviction by, Hlc now);
 
     std::vector<Use> places_;
 };
@@ -68,7 +62,7 @@ public:
     void forgive_samples() { samples_owed_ = 0; }
 
     // Returns the candidates to evict first: enough to free `bytes`, at most what fits one entry.
-    std::span<const Candidate> choose(std::uint64_t bytes, model::Eviction by, time::Hlc now);
+    std::span<const Candidate> choose(std::uint64_t bytes, model::Eviction by, Hlc now);
     // Forgets the first `count` of the chosen candidates.
     void drop(std::size_t count);
 

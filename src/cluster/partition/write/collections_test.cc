@@ -1,5 +1,4 @@
 // Tests collections at a leader, with elements that are in flight, on the disk or being swept.
-#include "base/mutant.h"
 #include "commands/scripts.h"
 #include "model/hidden.h"
 #include "partition/leader_test.h"
@@ -221,7 +220,7 @@ TEST(Collections, AnOperationThatIsRefusedLeavesTheOthersOfItsRequest) {
         const auto reply = co_await run(
             leader.partitions,
             request_of({op_of("SET s text"), op_of("HSET s f v"), op_of("HSET h f v")}));
-        EXPECT_TRUE(std::holds_alternative<base::Error>(reply->answers.at(1).answer));
+        EXPECT_TRUE(std::holds_alternative<Error>(reply->answers.at(1).answer));
         EXPECT_EQ((co_await say(leader, "GET s")).text, "text");
         EXPECT_EQ((co_await say(leader, "HGETALL h")).items.size(), 2U);
     });

@@ -1,12 +1,5 @@
 #include "partition/write/evaluation.h"
 
-#include <algorithm>
-#include <array>
-#include <utility>
-
-#include "base/check.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/request.h"
 #include "model/slot.h"
 #include "partition/route.h"
@@ -34,16 +27,15 @@ void prefetch_keys(const BufferPool& pool, model::SpaceId space, std::span<const
 
 Result<void> Evaluation::check_room() const {
     if (loaded_bytes_ > kLoadedBytesMax) {
-        return base::fail(Errc::kInvalid, "the request reads more than " +
-                                              std::to_string(kLoadedBytesMax) + " bytes");
+        return fail(Errc::kInvalid,
+                    "the request reads more than " + std::to_string(kLoadedBytesMax) + " bytes");
     }
-    return missing_.size() < kLoadAtOnce ? Result<void>()
-                                         : base::fail(Errc::kRetry, "not in memory");
+    return missing_.size() < kLoadAtOnce ? Result<void>() : fail(Errc::kRetry, "not in memory");
 }
 
 // A request that meets another partition goes to the driver, so more work here would be wasted.
 Result<void> Evaluation::spend(std::uint64_t work) {
-    return meets_others_ ? base::fail(Errc::kRetry, "in another partition") : work_.spend(work);
+    return meets_others_ ? fail(Errc::kRetry, "in another partition") : work_.spend(work);
 }
 
 void Evaluation::count_loaded(const KeyState& cells) {
@@ -56,7 +48,7 @@ void Evaluation::count_loaded(const KeyState& cells) {
 Result<void> Evaluation::take(storage::Load load, KeyState& into) {
     if (!load.state) {
         missing_.push_back(std::move(load.missing));
-        return base::fail(Errc::kRetry, "not in memory");
+        return fail(Errc::kRetry, "not in memory");
     }
     count_loaded(into = *std::move(load.state));
     return {};
@@ -86,7 +78,7 @@ Result<void> Evaluation::core(model::KeyName& name, KeyState& into) {
     name.slot = model::slot_of(name.key);
     if (!state_.holds(name.slot)) {
         meets_others_ = true;
-        return base::fail(Errc::kRetry, "in another partition");
+        return fail(Errc::kRetry, "in another partition");
     }
     if (const PartName part = PartName::of(name); !find(part, into)) {
         TRY(take(TRY(storage::load_core(store_.engine(), name)), into));
@@ -187,8 +179,8 @@ std::optional<std::uint64_t> Evaluation::uses_of(ByteView key) {
     return uses_->count_of(key, keys_.now());
 }
 
-time::Hlc Evaluation::gone_since() {
-    time::Hlc last = listed_gone_;
+Hlc Evaluation::gone_since() {
+    Hlc last = listed_gone_;
     for (const auto& [name, key] : keys_.keys()) {
         last = std::max(last, partition::gone_since(key.header, keys_.now()));
     }

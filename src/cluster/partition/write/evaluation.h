@@ -1,8 +1,6 @@
 // Evaluates a request on the keys of a partition, as they are applied or as they will be.
 #pragma once
 
-#include <vector>
-
 #include "commands/workspace.h"
 #include "model/request.h"
 #include "partition/attempt.h"
@@ -17,7 +15,7 @@ namespace distkv::partition {
 class Evaluation final : commands::Source {
 public:
     // A write names the group that it is for, and then builds on its pending versions.
-    Evaluation(Store& store, const GroupState& state, std::optional<base::GroupId> writes_to = {})
+    Evaluation(Store& store, const GroupState& state, std::optional<GroupId> writes_to = {})
         : store_(store),
           state_(state),
           writes_to_(writes_to),
@@ -70,7 +68,7 @@ public:
     // Whether it has read something that is not applied yet.
     [[nodiscard]] bool rests_on_pending() const { return rests_on_pending_; }
     // Returns when the last of the expired keys that it found expired; zero if it found none.
-    [[nodiscard]] time::Hlc gone_since();
+    [[nodiscard]] Hlc gone_since();
     // What the changes add to the counts of the partition.
     [[nodiscard]] KeyCounts adds();
     [[nodiscard]] const GroupState& state() const { return state_; }
@@ -82,23 +80,21 @@ private:
     [[nodiscard]] std::uint64_t work_max() const {
         return std::min(work_.most, commands::kWorkAtOnce);
     }
-    [[nodiscard]] time::Hlc last_gone(ByteView key) const override {
-        return gone_->last_written(key);
-    }
+    [[nodiscard]] Hlc last_gone(ByteView key) const override { return gone_->last_written(key); }
     Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
     Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,
                          crdt::KeyState& into) override;
     std::optional<Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
                                     ByteView element) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
-    Result<commands::ListedKeys> list_keys(model::SlotId from, std::uint64_t count) override;
+    Result<commands::ListedKeys> list_keys(SlotId from, std::uint64_t count) override;
     Result<commands::CountedKeys> count_keys() override;
     [[nodiscard]] std::optional<model::SlotRange> slots_of_conflicts() const override {
         return state_.may_have_conflicts() ? std::optional(state_.slots) : std::nullopt;
     }
     std::optional<std::uint64_t> uses_of(ByteView key) override;
     Result<void> begin_listing();
-    Result<commands::ListedKeys> list_stored(model::SlotId from, std::uint64_t count);
+    Result<commands::ListedKeys> list_stored(SlotId from, std::uint64_t count);
     Result<void> take(storage::Load load, crdt::KeyState& into);
     bool find(const storage::PartName& name, crdt::KeyState& into);
     void count_loaded(const crdt::KeyState& cells);
@@ -107,7 +103,7 @@ private:
 
     Store& store_;
     const GroupState& state_;
-    std::optional<base::GroupId> writes_to_;
+    std::optional<GroupId> writes_to_;
     const LastWrites* gone_ = nullptr;  // Set during run().
     commands::Workspace keys_;
     std::vector<storage::Range> missing_;
@@ -117,7 +113,7 @@ private:
     std::size_t loaded_bytes_ = 0;
     const KeyCounts* stored_counts_ = nullptr;
     storage::BufferPool::Cores pending_;  // Filled by the first listing.
-    time::Hlc listed_gone_;  // As gone_since(), for the keys that listings have passed.
+    Hlc listed_gone_;  // As gone_since(), for the keys that listings have passed.
     const Uses* uses_ = nullptr;
     bool has_shown_uses_ = false;
     bool has_listed_ = false;

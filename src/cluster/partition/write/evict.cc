@@ -1,10 +1,7 @@
 // Keeps a partition within its memory limit, at the leader. A write that finds the partition full
 // evicts first, in the same step. Removals count as soon as they are appended, so the write need
 // not wait for them.
-#include <utility>
 
-#include "base/check.h"
-#include "base/mutant.h"
 #include "commands/streams/events.h"
 #include "crdt/liveness.h"
 #include "model/hidden.h"
@@ -12,8 +9,6 @@
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
-
-using base::GroupId;
 
 namespace {
 
@@ -23,8 +18,8 @@ constexpr int kPagesAtOnce = 32;
 // Eviction frees the limit divided by this on top of the need, so one entry serves many writes.
 constexpr std::uint64_t kSpareShare = 64;
 
-std::unexpected<base::Error> out_of_memory() {
-    return base::fail(Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
+std::unexpected<Error> out_of_memory() {
+    return fail(Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
 }
 
 // Returns the counts as they will be when all pending entries are applied.
@@ -38,7 +33,7 @@ KeyCounts counts_ahead(Cache& cache, const Record& record) {
     return counts;
 }
 
-bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::MemoryLimit& limit) {
+bool may_go(const commands::OpenKey& key, Hlc sampled, const model::MemoryLimit& limit) {
     return MUTANT(partition_evicts_as_sampled) ||
            (crdt::last_written(key.core) <= sampled &&
             limit.may_evict(key.header.expires_ms.has_value()));

@@ -1,5 +1,4 @@
 // A partition with a memory limit, at its leader.
-#include "base/mutant.h"
 #include "partition/leader_test.h"
 
 namespace distkv::partition {

@@ -1,13 +1,9 @@
 #include "partition/write/gone_keys.h"
 
-#include <algorithm>
-
 #include "model/hidden.h"
 #include "model/scan.h"
 
 namespace distkv::partition {
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -18,22 +14,22 @@ std::uint64_t hash_of_name(ByteView key) {
 
 }  // namespace
 
-void LastWrites::add(ByteView key, time::Hlc written) {
+void LastWrites::add(ByteView key, Hlc written) {
     places_.resize(kPlaces);
-    time::Hlc& place = places_[hash_of_name(key) % kPlaces];
+    Hlc& place = places_[hash_of_name(key) % kPlaces];
     place = std::max(place, written);
 }
 
-time::Hlc LastWrites::last_written(ByteView key) const {
+Hlc LastWrites::last_written(ByteView key) const {
     return places_.empty() ? all_ : std::max(all_, places_[hash_of_name(key) % kPlaces]);
 }
 
-time::Hlc gone_since(const crdt::Header& header, time::Hlc now) {
+Hlc gone_since(const crdt::Header& header, Hlc now) {
     if (!header.expired(now)) {
-        return header.has_expired_fields(now) ? now : time::Hlc{};
+        return header.has_expired_fields(now) ? now : Hlc{};
     }
     const std::uint64_t ms = std::min(header.expires_ms.value_or(UINT64_MAX), header.fields.all_ms);
-    return time::Hlc::at(time::WallTime(ms * 1ms));
+    return Hlc::at(WallTime(ms * 1ms));
 }
 
 }  // namespace distkv::partition

@@ -6,9 +6,6 @@
 // Its client then retries, as it must be prepared to anyway.
 #pragma once
 
-#include <cstddef>
-#include <vector>
-
 #include "crdt/header.h"
 
 namespace distkv::partition {
@@ -17,24 +14,24 @@ namespace distkv::partition {
 class LastWrites {
 public:
     LastWrites() = default;
-    explicit LastWrites(time::Hlc all_before) : all_(all_before) {}
+    explicit LastWrites(Hlc all_before) : all_(all_before) {}
 
-    void add(ByteView key, time::Hlc written);
-    void add_all(time::Hlc written) { all_ = written; }
+    void add(ByteView key, Hlc written);
+    void add_all(Hlc written) { all_ = written; }
 
     // Returns a stamp no earlier than the last write that was added for the key.
-    [[nodiscard]] time::Hlc last_written(ByteView key) const;
+    [[nodiscard]] Hlc last_written(ByteView key) const;
 
 private:
     static constexpr std::size_t kPlaces = 1024;  // 8 KiB, once a key was added.
 
-    time::Hlc all_;
-    std::vector<time::Hlc> places_;
+    Hlc all_;
+    std::vector<Hlc> places_;
 };
 
 // Returns when the key expired, if it has by `now`; zero if it lives or never existed. Reporting an
 // expiry binds all later leaders: none may judge expiry by an earlier time. If only some fields
 // have expired, the header does not say when the last did, so the answer is `now`.
-time::Hlc gone_since(const crdt::Header& header, time::Hlc now);
+Hlc gone_since(const crdt::Header& header, Hlc now);
 
 }  // namespace distkv::partition

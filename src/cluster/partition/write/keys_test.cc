@@ -1,5 +1,4 @@
 // Tests all keys of a partition together: counting, paging, clearing and expiry.
-#include <set>
 
 #include "partition/leader_test.h"
 #include "storage/version_key.h"
@@ -90,8 +89,8 @@ TEST(Keys, HaveAPastUpToTheLastWriteAlsoAheadOfTheClock) {
     on_a_leader([](Leader& leader) -> Task<void> {
         Request write = request_of({{.key = "k", .action = model::Set{.value = "v"}}}, 1);
         write.context.level = model::Level::kSession;
-        write.context.seen = time::Hlc::at(leader.world.wall_now() + 1s);
-        const time::Hlc written = (co_await served(leader, write)).at;
+        write.context.seen = Hlc::at(leader.world.wall_now() + 1s);
+        const Hlc written = (co_await served(leader, write)).at;
         EXPECT_GT(written, write.context.seen);
         const auto past = co_await leader.partitions.reads.versions(
             kGroup,
@@ -209,7 +208,7 @@ TEST(Keys, AreClearedTogetherAndOnce) {
         co_await set(leader, "a");
         co_await set(leader, "b");
         Request clear = request_of({}, 7);
-        clear.clears = model::SlotId{3};
+        clear.clears = SlotId{3};
         world::Scope scope(leader.world.scheduler());
         std::vector<Result<Reply>> replies;
         const auto last = [&] { return leader.core().log().last_index(); };

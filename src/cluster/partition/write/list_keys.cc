@@ -39,7 +39,7 @@ Result<void> Evaluation::begin_listing() {
     }
     if (!has_all) {  // A driver asks all partitions (txn/key_pages.h).
         meets_others_ = true;
-        return base::fail(Errc::kRetry, "in another partition");
+        return fail(Errc::kRetry, "in another partition");
     }
     if (!work_.is_exceeded()) {
         work_.most = UINT64_MAX;  // No driver could run it.
@@ -51,7 +51,7 @@ Result<void> Evaluation::begin_listing() {
     return keys_.count_walked((pending_.size() + keys_.keys().size()) / kOpenKeysOfElement);
 }
 
-Result<commands::ListedKeys> Evaluation::list_keys(model::SlotId from, std::uint64_t count) {
+Result<commands::ListedKeys> Evaluation::list_keys(SlotId from, std::uint64_t count) {
     TRY(begin_listing());
     commands::ListedKeys listed = TRY(list_stored(from, count));
     const auto correct = [&](const model::KeyName& name, const crdt::KeyState& core) {
@@ -75,11 +75,11 @@ Result<commands::ListedKeys> Evaluation::list_keys(model::SlotId from, std::uint
     return listed;
 }
 
-Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::uint64_t count) {
+Result<commands::ListedKeys> Evaluation::list_stored(SlotId from, std::uint64_t count) {
     commands::ListedKeys listed;
     storage::Range rows = storage::slots(state_.space(), {from, listed.until});
     const std::size_t at_once = std::clamp(count, kListedPageMin, kListedPageMax);
-    model::SlotId last = from;
+    SlotId last = from;
     for (std::uint64_t passed = 0;;) {
         TRY(keys_.count_walked(at_once * kElementsOfKey));
         auto page = TRY(
@@ -103,7 +103,7 @@ Result<commands::ListedKeys> Evaluation::list_stored(model::SlotId from, std::ui
         if (!page.missing.from.empty()) {
             missing_.push_back(std::move(page.missing));
             ask_ahead(state_.space(), {from, last}, passed, missing_);
-            return base::fail(Errc::kRetry, "not in memory");
+            return fail(Errc::kRetry, "not in memory");
         }
         if (!page.next) {
             return listed;
@@ -128,7 +128,7 @@ Result<commands::CountedKeys> Evaluation::count_keys() {
         }
     }
     if (!is_complete()) {
-        return base::fail(Errc::kRetry, "not in memory");
+        return fail(Errc::kRetry, "not in memory");
     }
     return commands::CountedKeys{.keys = counts.shown(), .expiring = counts.expiring};
 }

@@ -1,6 +1,4 @@
 // KEYS, SCAN and DBSIZE within a request, at a leader.
-#include <deque>
-#include <set>
 
 #include "model/hidden.h"
 #include "partition/leader_test.h"
@@ -53,7 +51,7 @@ TEST(ListedKeys, IncludePendingAndOwnWrites) {
         EXPECT_EQ(last_value(*replies.at(2).at(0)).integer, 3);  // "late" is not reaped yet.
         EXPECT_EQ(co_await text_of(leader, "KEYS *"), R"(["more", "old"])");
         const Reply refused = co_await served(leader, request_with({"SCAN 7"}));
-        EXPECT_EQ(first_answer<base::Error>(refused).detail, "ERR invalid cursor");
+        EXPECT_EQ(first_answer<Error>(refused).detail, "ERR invalid cursor");
         EXPECT_EQ(co_await text_of(leader, "SCAN 0 TYPE set"), R"(["0", ["more"]])");
         EXPECT_EQ(co_await text_of(leader, "DBSIZE"), "3");
     });
@@ -92,8 +90,8 @@ TEST(ListedKeys, ComeFromTheDisk) {
 
 TEST(LastWrites, KnowAHiddenKeyByItsName) {
     LastWrites writes;
-    writes.add(model::hidden_key(model::Hidden::kStock, "seats"), time::Hlc{7});
-    EXPECT_EQ(writes.last_written("seats"), time::Hlc{7});
+    writes.add(model::hidden_key(model::Hidden::kStock, "seats"), Hlc{7});
+    EXPECT_EQ(writes.last_written("seats"), Hlc{7});
 }
 
 TEST(ListedKeys, CountForTheLimitsOfTheRequest) {

@@ -32,12 +32,12 @@ Result<std::uint64_t> losers_in(ByteView set) {
 // The reaper has no id. It must not undo an EXPIRE that another region has made in time, so it goes
 // by the time that all peers have closed.
 void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
-                          time::Hlc first) {
+                          Hlc first) {
     const GroupState& state = evaluation.state();
-    time::Hlc now = leading.promises.expired_until();
+    Hlc now = leading.promises.expired_until();
     if (request.id.sequence == 0) {
         now = leading.active.proposed.is_busy() || leading.active.proposed.is_outdated
-                  ? time::Hlc{}
+                  ? Hlc{}
                   : std::min(now, leading.active.news.closed_by_all(state));
     }
     // In the middle of a backlog, the rows of a counter do not add up.
@@ -61,20 +61,20 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
 }
 
 // No key expires here: a merge must do the same whenever it happens.
-Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
+Result<Attempt> Writes::try_merged(GroupId id, Hlc above, const MakeMerged& make,
                                    const model::VersionVector& dependencies,
                                    const model::RegionStamps& causes) {
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     const GroupState& state = here.machine.now().state;
     if (!state.rules().merges) {
-        return base::fail(Errc::kRetry, "the partition is not active any more");
+        return fail(Errc::kRetry, "the partition is not active any more");
     }
     // A new epoch ends the tenure, which knows the pending entries.
     if (leading.proposals.state() && leading.proposals.state()->epoch != state.epoch) {
         return Attempt{AwaitApplied{{leading.proposals.state_index(), leading.tenure.term}}};
     }
-    time::Hlc first;
+    Hlc first;
     if (auto waits = TRY(stamp_step(leading, here, above, first))) {
         return *std::move(waits);
     }
@@ -115,7 +115,7 @@ Result<Attempt> Writes::try_merged(base::GroupId id, time::Hlc above, const Make
     return Attempt{PendingWrite{.at = {index, leading.tenure.term}}};
 }
 
-Task<Result<void>> Writes::write_merged(base::GroupId id, MakeMerged make) {
+Task<Result<void>> Writes::write_merged(GroupId id, MakeMerged make) {
     for (Attempts attempts(replicas_, id);;) {
         Attempt attempt = CO_TRY(try_merged(id, {}, make));
         if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {

@@ -1,12 +1,8 @@
 // What a home's leader decides and promises, besides writes.
-#include <algorithm>
 
-#include "base/check.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
-
-using base::GroupId;
 
 // Writes the entry even if the state is unchanged, to be certain that the state is committed.
 Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
@@ -16,7 +12,7 @@ Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
     if (const GroupState& now = replica.machine.now().state;
         now.is_home() && now.versions_behind > 0 && now.versions_behind != state.versions_behind &&
         !leading->backlog.retire(world_.mono_now())) {
-        co_return base::fail(Errc::kRetry, "a region still relies on the former versions_behind");
+        co_return fail(Errc::kRetry, "a region still relies on the former versions_behind");
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
     CHECK(at.term == leading->tenure.term);
@@ -31,11 +27,11 @@ bool Writes::make_way_for_split(GroupId id) {
     return leading && !end_transactions(id, **leading, store_.find(id)->now());
 }
 
-Result<time::Hlc> Writes::promised(GroupId id) {
+Result<Hlc> Writes::promised(GroupId id) {
     const Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (!record.state.sealed) {
-        return base::fail(Errc::kRetry, "the group is not sealed");
+        return fail(Errc::kRetry, "the group is not sealed");
     }
     const raft::Core& core = host_.find(id)->core;
     return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(),

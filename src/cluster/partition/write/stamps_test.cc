@@ -1,5 +1,4 @@
 // Tests how a leader stamps writes and closes time. Sessions in other regions rely on both.
-#include "base/mutant.h"
 #include "partition/leader_test.h"
 
 namespace distkv::partition {
@@ -13,7 +12,7 @@ bool closes_before_what_is_on_its_way() {
     on_a_leader([&](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;
         co_await ask(leader, request_of({{.key = "a", .action = Set{.value = "1"}}}, 1), replies);
-        const time::Hlc first = leader.partitions.recency.close(test::kGroup).closed;
+        const Hlc first = leader.partitions.recency.close(test::kGroup).closed;
         co_await leader.world.sleep_for(100ms);  // There is a ceiling now.
         EXPECT_GT(leader.partitions.recency.close(test::kGroup).closed, first)
             << "time goes on where nobody writes";
@@ -23,7 +22,7 @@ bool closes_before_what_is_on_its_way() {
         scope.spawn("write", ask(leader, request_of({{.key = "b", .action = Set{.value = "1"}}}, 2),
                                  replies));
         co_await leader.world.sleep_for(10ms);
-        const time::Hlc closed = leader.partitions.recency.close(test::kGroup).closed;
+        const Hlc closed = leader.partitions.recency.close(test::kGroup).closed;
         leader.held_up = false;
         co_await scope.join();
         before = closed < replies.at(1)->at;
@@ -36,12 +35,12 @@ TEST(Stamps, NoTimeIsClosedBehindWhatIsOnItsWay) {
 }
 
 // Returns how far ahead of the clock a write is stamped, if its client has seen `seen_ahead`.
-time::Duration stamped_ahead(time::Duration seen_ahead) {
-    time::Duration ahead{};
+Duration stamped_ahead(Duration seen_ahead) {
+    Duration ahead{};
     on_a_leader([&](Leader& leader) -> Task<void> {
-        const time::WallTime now = leader.world.wall_now();
+        const WallTime now = leader.world.wall_now();
         Request request = request_of({{.key = "a", .action = Set{.value = "1"}}}, 1);
-        request.context.seen = time::Hlc::at(now + seen_ahead);
+        request.context.seen = Hlc::at(now + seen_ahead);
         ahead = (co_await served(leader, std::move(request))).at.physical() - now;
     });
     return ahead;
@@ -54,9 +53,9 @@ TEST(Stamps, AWriteComesAfterWhatItsClientHasSeen) {
 
 TEST(Stamps, AWriteWaitsForASessionThatIsFarAheadAndNoSessionDragsTheClock) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        const time::Hlc began = time::Hlc::at(leader.world.wall_now());
+        const Hlc began = Hlc::at(leader.world.wall_now());
         std::vector<Result<Reply>> replies;
-        const auto write = [&](time::Hlc seen) {
+        const auto write = [&](Hlc seen) {
             Request request =
                 request_of({{.key = "a", .action = Set{.value = "1"}}}, replies.size() + 1);
             request.context.seen = seen;
@@ -82,7 +81,7 @@ TEST(Stamps, AWriteWaitsForASessionThatIsFarAheadAndNoSessionDragsTheClock) {
 bool stamps_above_the_former_home() {
     bool above = false;
     on_a_leader([&](Leader& leader) -> Task<void> {
-        const time::Hlc promised = time::Hlc::at(leader.world.wall_now() + 1s);
+        const Hlc promised = Hlc::at(leader.world.wall_now() + 1s);
         GroupState state = state_of(0, model::kSlots);
         state.epoch += 1;
         state.follows = {9};
@@ -109,14 +108,14 @@ TEST(Stamps, ASealedHomeTakesAndPromisesNothingMore) {
         std::vector<Result<Reply>> replies;
         const Set set{.value = "1"};
         co_await ask(leader, request_of({{.key = "a", .action = set}}, 1), replies);
-        const time::Hlc closed = leader.partitions.recency.close(test::kGroup).closed;
+        const Hlc closed = leader.partitions.recency.close(test::kGroup).closed;
         GroupState state = state_of(0, model::kSlots);
         state.sealed = true;
         EXPECT_TRUE((co_await leader.partitions.writes.configure(test::kGroup, state)).has_value());
         EXPECT_GE(*leader.partitions.writes.promised(test::kGroup), closed);
 
         Request past = request_of({{.key = "a", .action = Get{}}});
-        past.context.as_of = time::Hlc::at(leader.world.wall_now());
+        past.context.as_of = Hlc::at(leader.world.wall_now());
         Request eventual = request_of({{.key = "a", .action = Get{}}});
         eventual.context.level = model::Level::kEventual;
         co_await ask(leader, request_of({{.key = "a", .action = set}}, 2), replies);

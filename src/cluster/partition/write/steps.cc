@@ -1,16 +1,11 @@
 // The entries of a transaction's steps. txn/participant.h says when each is written.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
 #include "model/feature_level.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
 
-using base::GroupId;
-
-time::Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& here) {
+Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& here) {
     // A sleeping group is closed up to the clock, and its leader does not note that.
     return std::max(
         {stamped_until(leading, here), leading.promises.expired_until(), clock_.last()});
@@ -18,15 +13,15 @@ time::Hlc Writes::floor_for_locks(const Leading& leading, const LocalReplica& he
 
 Result<void> Writes::check_standby(const GroupState& state) {
     if (state.needs_standby && !state.has_standbys) {
-        return base::fail(Errc::kRetry,
-                          "the keyspace is sync or has tags, and no second region has it yet");
+        return fail(Errc::kRetry,
+                    "the keyspace is sync or has tags, and no second region has it yet");
     }
     return {};
 }
 
 Result<void> Writes::check_disks(GroupId id) const {
     if (!has_room_(id)) {
-        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
+        return fail(Errc::kFull, "too few replicas of this key have free disk space");
     }
     return {};
 }
@@ -45,14 +40,14 @@ Result<std::optional<Attempt>> Writes::admit_step(GroupId id, Leading& leading,
 // A session may move stamps only a little. A step must be above the one before it at any price:
 // else a cut could keep it, and drop the other.
 Result<std::optional<Attempt>> Writes::stamp_step(Leading& leading, const LocalReplica& here,
-                                                  time::Hlc above, time::Hlc& at) {
+                                                  Hlc above, Hlc& at) {
     leading.promises.raise_floor(above);
     return take_stamps(leading, here, 1, at);
 }
 
 // The pool gets no pending versions of its keys: they stay locked until the entry is applied.
 Result<PendingWrite> Writes::append_step(GroupId id, Leading& leading, const AttemptId& attempt,
-                                         time::Hlc at, std::vector<Outcome> outcomes,
+                                         Hlc at, std::vector<Outcome> outcomes,
                                          const WrittenKeys& written) {
     CHECK(!leading.proposals.state(), "a step goes by the applied state of the group");
     const Record& record = store_.find(id)->now();

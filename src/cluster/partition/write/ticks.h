@@ -3,28 +3,26 @@
 // within no span (state/spans.h), and never has to move after the client has seen replies.
 #pragma once
 
-#include "base/result.h"
 #include "time/hlc.h"
 
 namespace distkv::partition {
 
-inline constexpr std::uint64_t kStampsOfTick = std::uint64_t{256} << time::Hlc::kCounterBits;
+inline constexpr std::uint64_t kStampsOfTick = std::uint64_t{256} << Hlc::kCounterBits;
 
-constexpr time::Hlc end_of_tick(time::Hlc at) {
+constexpr Hlc end_of_tick(Hlc at) {
     return {at.word | (kStampsOfTick - 1)};
 }
 
 // Returns the end of the last tick that is over at that stamp; 0 if none is.
-constexpr time::Hlc last_whole_tick(time::Hlc at) {
-    return at.word < kStampsOfTick ? time::Hlc{} : end_of_tick({at.word + 1 - kStampsOfTick});
+constexpr Hlc last_whole_tick(Hlc at) {
+    return at.word < kStampsOfTick ? Hlc{} : end_of_tick({at.word + 1 - kStampsOfTick});
 }
 
 // If this returns false, the request must run again, above the end of the tick of `first`.
-inline Result<bool> stays_in_tick(time::Hlc first, time::Hlc last) {
+inline Result<bool> stays_in_tick(Hlc first, Hlc last) {
     if (last.word - first.word >= kStampsOfTick / 2) {
-        return base::fail(
-            Errc::kInvalid,
-            "the request has more than " + std::to_string(kStampsOfTick / 2) + " writes; split it");
+        return fail(Errc::kInvalid, "the request has more than " +
+                                        std::to_string(kStampsOfTick / 2) + " writes; split it");
     }
     return last <= end_of_tick(first);
 }

@@ -1,10 +1,5 @@
 // Writes, at the leader.
-#include <algorithm>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/coordination/sagas.h"
 #include "commands/coordination/sequences.h"
@@ -16,7 +11,6 @@
 #include "time/skew_guard.h"
 namespace distkv::partition {
 
-using base::GroupId;
 using model::Reply;
 using model::Request;
 
@@ -26,7 +20,7 @@ namespace {
 constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 
 // A session may move a group's stamps this far ahead of the clock. A write that needs more waits.
-constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
+constexpr Duration kStampedAheadMax = std::chrono::seconds(2);
 
 // A short command such as SETRANGE can make a large entry, which limits.in_flight never sees. So
 // the leaders of a reactor together hold only a few of those. The coordinator tries again.
@@ -42,8 +36,8 @@ Result<void> check_large_entries(const Store& store, const multiraft::Host& host
         }
     }
     if (bytes > bytes_max) {
-        return base::fail(Errc::kRetry,
-                          "overloaded: other large writes fill the memory for them (memory.limit)");
+        return fail(Errc::kRetry,
+                    "overloaded: other large writes fill the memory for them (memory.limit)");
     }
     return {};
 }
@@ -56,7 +50,7 @@ bool needs_room(const Request& request) {
 std::size_t stamps_for(const Request& request) {
     std::size_t count = 0;
     for (const model::Op& op : request.ops) {
-        count += model::is_wide(op)                               ? time::Hlc::kCounterMax
+        count += model::is_wide(op)                               ? Hlc::kCounterMax
                  : std::holds_alternative<model::Call>(op.action) ? 4
                                                                   : 1;
     }
@@ -89,7 +83,7 @@ Changes hints_of(const GroupState& state, const Request& request, Span span,
     outcome.span = span;
     outcome.messages = std::move(written.messages);
     outcome.labels = std::move(written.labels);
-    outcome.cause = state.journal_ms > 0 ? request.context.seen : time::Hlc{};
+    outcome.cause = state.journal_ms > 0 ? request.context.seen : Hlc{};
     Hints& hints = outcome.hints;
     if (spans_regions) {
         for (const auto& [place, by, sum] : written.increments) {
@@ -112,7 +106,7 @@ Changes hints_of(const GroupState& state, const Request& request, Span span,
 }  // namespace
 
 // Returns the stamp above which the leader's next write will be.
-time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here) {
+Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here) {
     return std::max(
         {here.group.core.stamp_floor(), leading.writes.newest(), leading.promises.floor()});
 }
@@ -120,36 +114,36 @@ time::Hlc Writes::stamped_until(const Leading& leading, const LocalReplica& here
 // A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
 // own stamps are ahead, the id may be as late as they are.
 Result<void> Writes::check_request_id(const Leading& leading, const Request& request) const {
-    const time::Hlc named{request.id.sequence};
-    const base::NodeId node = request.id.node();
+    const Hlc named{request.id.sequence};
+    const NodeId node = request.id.node();
     if (node != world_.node()) {
         TRY(check_sender_(node));
     }
-    const time::Hlc seen = leading.writes.newest();
+    const Hlc seen = leading.writes.newest();
     if (named <= seen.ahead_by(time::SkewLimits{}.refusal) || named <= options_.latest_from(node)) {
         return {};
     }
-    return base::fail(
+    return fail(
         Errc::kInvalid,
-        fmt::format(
-            "the request has the timestamp {}, which is too far ahead: check the clock of node {}",
-            time::to_string(named), node));
+
+        "the request has the timestamp {}, which is too far ahead: check the clock of node {}",
+        time::to_string(named), node);
 }
 
 // A client's write is stamped above all that the client has seen, in other partitions too. So a
 // session that sees this write also sees those earlier ones, wherever it reads. A token may be
 // forged, so the limit counts from this node's clock, which no session moves.
-Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen) {
+Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, Hlc seen) {
     if (seen <= stamped_until(leading, here) || MUTANT(partition_ignores_what_writers_saw)) {
         return {};
     }
-    const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
+    const Hlc now = std::max(Hlc::at(clock_.stamping_wall()), clock_.last());
     if (seen <= now.ahead_by(kStampedAheadMax)) {
         leading.promises.raise_floor(seen);
         return {};
     }
     const bool is_soon = seen <= now.ahead_by(time::SkewLimits{}.refusal);
-    return base::fail(
+    return fail(
         is_soon ? Errc::kRetry : Errc::kInvalid,
         fmt::format("the write needs a timestamp after {}, which its session has seen, but the "
                     "clock of node {} shows {}; wait until then, or begin a new session",
@@ -173,9 +167,9 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
     TRY(std::as_const(batch.permitted));
     if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches &&
         !state.is_global && (request.ops.size() != 1 || !commands::is_lease(request.ops.front()))) {
-        return base::fail(Errc::kInvalid,
-                          "a strong write waits for a second region, and this keyspace has none; "
-                          "add one, or write at the level quorum");
+        return fail(Errc::kInvalid,
+                    "a strong write waits for a second region, and this keyspace has none; "
+                    "add one, or write at the level quorum");
     }
     if (const auto index = leading->writes.index_of(request.id)) {
         return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
@@ -185,8 +179,8 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
             store_.long_replies().find(id, leading->tenure, request.id, *logged);
         if (!answer) {
             // A sender that is in doubt stops at a refusal, and reports an unknown outcome.
-            return base::fail(request.is_repeated ? Errc::kInvalid : Errc::kUnknown,
-                              "the write was applied, but its reply was too large to keep");
+            return fail(request.is_repeated ? Errc::kInvalid : Errc::kUnknown,
+                        "the write was applied, but its reply was too large to keep");
         }
         return pending(*leading, state, request, 0, TRY(decode_answer(*answer)));
     }
@@ -195,7 +189,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
                          world_.mono_now()));
     } else if (state.rules().has_peers && !leading->active.proposed.is_whole(state)) {
         // Upkeep is a write too. Peers take one that lacks what they have collected for outdated.
-        return base::fail(Errc::kRetry, "this region has no copy yet");
+        return fail(Errc::kRetry, "this region has no copy yet");
     }
     TRY(check_access(state, request));
     TRY(check_request_id(*leading, request));
@@ -224,7 +218,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
 // bars new ones, and waits for the others.
 std::optional<Attempt> Writes::end_transactions(GroupId id, Leading& leading,
                                                 const Record& record) {
-    constexpr time::Duration kBarredFor = std::chrono::milliseconds(250);
+    constexpr Duration kBarredFor = std::chrono::milliseconds(250);
     std::optional<Attempt> waits;
     const auto& holders = leading.locks.holders();
     for (auto next = holders.begin(); next != holders.end();) {
@@ -238,7 +232,7 @@ std::optional<Attempt> Writes::end_transactions(GroupId id, Leading& leading,
     if (const auto& intents = record.transactions.intents(); !intents.empty()) {
         waits = Attempt{AwaitLock{intents.begin()->second.first_key()}};
     }
-    leading.locks.barred_until = waits ? world_.mono_now() + kBarredFor : time::MonoTime{};
+    leading.locks.barred_until = waits ? world_.mono_now() + kBarredFor : MonoTime{};
     return waits;
 }
 
@@ -271,7 +265,7 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
 model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& state,
-                                     time::Hlc at) const {
+                                     Hlc at) const {
     const bool spans_regions =
         state.has_branches || (state.is_global && !MUTANT(partition_lets_join_a_lone_log));
     const bool begins_tenure = spans_regions && !leading.writes.has_begun_tenure_ &&
@@ -331,12 +325,11 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, Entry& entry,
 // seen. If the group is ahead of the clock, the clock does not follow, because it would pull all
 // other groups along.
 Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
-                                                   std::size_t count, time::Hlc& first) {
+                                                   std::size_t count, Hlc& first) {
     if (times_) {
         times_->stamping = world_.mono_now();
     }
-    const time::Hlc above =
-        MUTANT(partition_stamps_go_back) ? time::Hlc{} : stamped_until(leading, here);
+    const Hlc above = MUTANT(partition_stamps_go_back) ? Hlc{} : stamped_until(leading, here);
     const time::ClockReading now = now_ ? *now_ : clock_.read_clocks();
     now_ = batch_ != nullptr ? std::optional(now) : std::nullopt;
     const auto stamp = clock_.stamp_at(clock_.time_at(now));
@@ -346,13 +339,13 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
     if (batch_ == nullptr || !std::exchange(batch_->has_expiry_time, true)) {
         leading.promises.raise_expired_until(replicas_.expiry_time(leading, now));
     }
-    first = std::max(TRY(stamp), time::Hlc{above.word + 1});
+    first = std::max(TRY(stamp), Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
         first = std::max(first, leading.promises.expired_until());
     }
     // The past is read as of the end of a microsecond. Stay in one, so no read sees half a request.
-    if (first.counter() + count > time::Hlc::kCounterMax + 1) {
-        first = time::Hlc{first.end_of_micro().word + 1};
+    if (first.counter() + count > Hlc::kCounterMax + 1) {
+        first = Hlc{first.end_of_micro().word + 1};
     }
     if (times_) {
         times_->evaluating = world_.mono_now();
@@ -429,7 +422,7 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const Loc
 Result<Attempt> Writes::finish(GroupId id, Leading& leading, const Request& request,
                                Evaluation& evaluation, Reply&& reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
-    const time::Hlc first = reply.at;
+    const Hlc first = reply.at;
     reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
     // An earlier attempt may still arrive, and must find this answer remembered. Or it changed

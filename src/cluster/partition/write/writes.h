@@ -11,12 +11,7 @@
 // waits for another.
 #pragma once
 
-#include <deque>
-#include <functional>
 #include <list>
-#include <optional>
-#include <set>
-#include <vector>
 
 #include <boost/intrusive/list.hpp>
 
@@ -34,7 +29,7 @@ public:
     // It is called once, never within enqueue(). It may destroy the write, and must not wait.
     using ReplyTo = std::function<void(Result<model::Reply>&&)>;
 
-    QueuedWrite(LocalReplicas& replicas, base::GroupId group, const model::Request& request,
+    QueuedWrite(LocalReplicas& replicas, GroupId group, const model::Request& request,
                 ReplyTo reply_to)
         : group_(group),
           request_(request),
@@ -45,14 +40,14 @@ public:
 private:
     friend class Writes;
 
-    base::GroupId group_;
+    GroupId group_;
     const model::Request& request_;
     const model::Context* awaited_ = &request_.context;  // Says what the answer waits for.
     ReplyTo reply_to_;
     Attempts attempts_;
     LockWaits lock_waits_;
     PendingWrite pending_;
-    std::optional<base::Error> failure_;
+    std::optional<Error> failure_;
     std::optional<CommitWait::Interval> interval_;
     world::Scope task_;  // Most writes need none. It is last, so it ends before what it uses.
 };
@@ -65,15 +60,15 @@ public:
     void enqueue(QueuedWrite& write);
     // Enqueues the request, and waits for its answer. If `awaited` is given, the answer waits as
     // that context says, and not as the request's does.
-    Task<Result<model::Reply>> submit(base::GroupId id, const model::Request& request,
+    Task<Result<model::Reply>> submit(GroupId id, const model::Request& request,
                                       const model::Context* awaited = nullptr);
 
     // While a group has no room, requests that need more get kFull. Reads and removals continue, so
     // that users can make room, and so does the work that keeps the store itself small.
-    void set_room(std::function<bool(base::GroupId)> has_room) { has_room_ = std::move(has_room); }
+    void set_room(std::function<bool(GroupId)> has_room) { has_room_ = std::move(has_room); }
 
     // Sets a check for the writes that another node passes on.
-    using CheckSender = std::function<Result<void>(base::NodeId)>;
+    using CheckSender = std::function<Result<void>(NodeId)>;
     void set_sender_check(CheckSender check) { check_sender_ = std::move(check); }
 
     // Counts the values that merges here have put into the conflict log of each keyspace.
@@ -82,44 +77,43 @@ public:
     [[nodiscard]] std::uint64_t expired() const { return expired_; }
 
     // Commits a new state of the group. Returns kInvalid if it has decided on another one.
-    Task<Result<void>> configure(base::GroupId id, GroupState state);
+    Task<Result<void>> configure(GroupId id, GroupState state);
 
     // Takes the loose locks of a group that is led here, and bars new ones for a moment. Returns
     // whether no transaction is left, so that the caller may seal the group without an intent.
-    [[nodiscard]] bool make_way_for_split(base::GroupId id);
+    [[nodiscard]] bool make_way_for_split(GroupId id);
 
     // For a sealed group that is led here: returns the stamp above which its successor must write.
-    [[nodiscard]] Result<time::Hlc> promised(base::GroupId id);
+    [[nodiscard]] Result<Hlc> promised(GroupId id);
 
     // Says which writes a home that is led here has. Retries of the others get kOrphaned.
-    Task<Result<std::vector<Fate>>> judge(base::GroupId id, std::vector<LostWrite> writes);
+    Task<Result<std::vector<Fate>>> judge(GroupId id, std::vector<LostWrite> writes);
 
     // ---- For the steps of transactions (steps.cc). Those with an Attempt return what to wait for.
 
     // Returns a stamp above all that was stamped or promised here.
-    [[nodiscard]] time::Hlc floor_for_locks(const Leading& leading, const LocalReplica& here);
+    [[nodiscard]] Hlc floor_for_locks(const Leading& leading, const LocalReplica& here);
     // Makes the checks of a client's write: for a standby, and for room.
-    Result<std::optional<Attempt>> admit_step(base::GroupId id, Leading& leading,
+    Result<std::optional<Attempt>> admit_step(GroupId id, Leading& leading,
                                               const LocalReplica& here, bool needs_room);
-    Result<std::optional<Attempt>> stamp_step(Leading& leading, const LocalReplica& here,
-                                              time::Hlc above, time::Hlc& at);
+    Result<std::optional<Attempt>> stamp_step(Leading& leading, const LocalReplica& here, Hlc above,
+                                              Hlc& at);
     // `written` are the keys that the outcomes change.
-    Result<PendingWrite> append_step(base::GroupId id, Leading& leading, const AttemptId& attempt,
-                                     time::Hlc at, std::vector<Outcome> outcomes,
+    Result<PendingWrite> append_step(GroupId id, Leading& leading, const AttemptId& attempt, Hlc at,
+                                     std::vector<Outcome> outcomes,
                                      const WrittenKeys& written = {});
     // Waits for the entry of a step, as a client's write does for its own.
-    Task<Result<void>> await_step(base::GroupId id, const model::Context& context,
-                                  PendingWrite& pending);
+    Task<Result<void>> await_step(GroupId id, const model::Context& context, PendingWrite& pending);
     // Appends a Merged entry above that stamp, with what `make` does. It never waits.
     using MakeMerged = std::function<Result<void>(commands::Workspace&, Merged&)>;
-    Result<Attempt> try_merged(base::GroupId id, time::Hlc above, const MakeMerged& make,
+    Result<Attempt> try_merged(GroupId id, Hlc above, const MakeMerged& make,
                                const model::VersionVector& dependencies = {},
                                const model::RegionStamps& causes = {});
     // Tries that until it has all rows, and waits until the entry is committed.
-    Task<Result<void>> write_merged(base::GroupId id, MakeMerged make);
+    Task<Result<void>> write_merged(GroupId id, MakeMerged make);
 
     // Returns the answer for the log: the encoded reply, or nothing (machine/long_replies.h).
-    Bytes answer_to_log(base::GroupId id, const Leading& leading, const model::ProposalId& request,
+    Bytes answer_to_log(GroupId id, const Leading& leading, const model::ProposalId& request,
                         const model::Reply& reply, bool has_changes = true);
 
 private:
@@ -128,7 +122,7 @@ private:
     // The writes that share an entry, while they wait for its fate. With many partitions an entry
     // has only a few, so a task for each entry would cost about as much as one for each write.
     struct Appended {
-        explicit Appended(world::World& world) : fate(world) {}
+        explicit Appended(World& world) : fate(world) {}
 
         multiraft::Reply fate;
         Queue writes;  // One whose caller has left is no longer in it.
@@ -136,7 +130,7 @@ private:
 
     // What holds for all requests of a batch, because nothing else runs in between.
     struct Batch {
-        base::GroupId id;
+        GroupId id;
         LocalReplica here;
         Leading& leading;
         const GroupState& state;  // The proposed one, if there is one.
@@ -149,11 +143,11 @@ private:
 
     // batch.cc
     Task<void> serve();
-    Result<Batch> begin_batch(base::GroupId id);
-    std::uint64_t run_batch(base::GroupId id);
-    Task<void> rest(base::GroupId id, time::Duration worked);
+    Result<Batch> begin_batch(GroupId id);
+    std::uint64_t run_batch(GroupId id);
+    Task<void> rest(GroupId id, Duration worked);
     void run_one(Batch& batch, QueuedWrite& write);
-    [[nodiscard]] bool has_come(base::GroupId id, const Attempt& attempt);
+    [[nodiscard]] bool has_come(GroupId id, const Attempt& attempt);
     Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
     void watch_entry(Batch& batch, QueuedWrite& write);
     void after_entry(QueuedWrite& write);
@@ -161,67 +155,63 @@ private:
     void answer(QueuedWrite& write, const Result<void>& outcome);
 
     // await.cc
-    Task<Result<void>> await_applied(base::GroupId id, std::uint64_t life, raft::Position at);
-    [[nodiscard]] Result<const Record*> home_of(base::GroupId id,
-                                                const PendingWrite& pending) const;
-    Task<Result<void>> await_acknowledged(base::GroupId id, const model::Context& context,
+    Task<Result<void>> await_applied(GroupId id, std::uint64_t life, raft::Position at);
+    [[nodiscard]] Result<const Record*> home_of(GroupId id, const PendingWrite& pending) const;
+    Task<Result<void>> await_acknowledged(GroupId id, const model::Context& context,
                                           PendingWrite& pending);
-    void explain_entry(base::GroupId id, model::Explanation& into, const PendingWrite& pending);
+    void explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending);
 
     // write.cc
     Result<Attempt> check_and_append(Batch& batch, const model::Request& request,
                                      const LockWaits& waits);
-    [[nodiscard]] static time::Hlc stamped_until(const Leading& leading, const LocalReplica& here);
-    std::optional<Attempt> end_transactions(base::GroupId id, Leading& leading,
-                                            const Record& record);
+    [[nodiscard]] static Hlc stamped_until(const Leading& leading, const LocalReplica& here);
+    std::optional<Attempt> end_transactions(GroupId id, Leading& leading, const Record& record);
     [[nodiscard]] Result<void> check_request_id(const Leading& leading,
                                                 const model::Request& request) const;
-    Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
-    Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
+    Result<void> stamp_above(Leading& leading, const LocalReplica& here, Hlc seen);
+    Result<Attempt> clear(GroupId id, Leading& leading, const LocalReplica& here,
                           const model::Request& request);
     Result<Attempt> evaluate(Batch& batch, const model::Request& request, const LockWaits& waits);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
-                                               time::Hlc at) const;
-    Result<std::uint64_t> append(base::GroupId id, Leading& leading, Entry& entry,
+                                               Hlc at) const;
+    Result<std::uint64_t> append(GroupId id, Leading& leading, Entry& entry,
                                  const model::ProposalId& request,
                                  std::span<OutcomeView> views = {});
     Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
-                                               std::size_t count, time::Hlc& first);
-    void note_pending(base::GroupId id, Leading& leading, const storage::LogPlace& at,
+                                               std::size_t count, Hlc& first);
+    void note_pending(GroupId id, Leading& leading, const storage::LogPlace& at,
                       Evaluation& evaluation);
-    Result<Attempt> finish(base::GroupId id, Leading& leading, const model::Request& request,
+    Result<Attempt> finish(GroupId id, Leading& leading, const model::Request& request,
                            Evaluation& evaluation, model::Reply&& reply);
 
     // steps.cc
-    Result<void> leave_out_long_replies(base::GroupId id, const Leading& leading, Entry& entry,
+    Result<void> leave_out_long_replies(GroupId id, const Leading& leading, Entry& entry,
                                         std::span<OutcomeView> views);
     [[nodiscard]] static Result<void> check_standby(const GroupState& state);
-    [[nodiscard]] Result<void> check_disks(base::GroupId id) const;
+    [[nodiscard]] Result<void> check_disks(GroupId id) const;
 
     // merged.cc
     void begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
-                      time::Hlc first);
+                      Hlc first);
 
     // evict.cc
-    Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,
-                                             const LocalReplica& here, const GroupState& state,
-                                             bool shrinks);
-    Result<std::optional<Attempt>> sample(base::GroupId id, Leading& leading,
-                                          const GroupState& state);
-    Result<Attempt> evict(base::GroupId id, Leading& leading, const LocalReplica& here,
+    Result<std::optional<Attempt>> make_room(GroupId id, Leading& leading, const LocalReplica& here,
+                                             const GroupState& state, bool shrinks);
+    Result<std::optional<Attempt>> sample(GroupId id, Leading& leading, const GroupState& state);
+    Result<Attempt> evict(GroupId id, Leading& leading, const LocalReplica& here,
                           const GroupState& state, std::uint64_t bytes);
     void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
-    world::World& world_ = replicas_.world();
+    World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();
-    base::IdMap<base::GroupId, Queue> queues_;  // The requests of the next batches.
-    std::deque<base::GroupId> due_;  // Has each group whose queue is not empty, unless it rests.
-    std::set<base::GroupId> resting_;
+    base::IdMap<GroupId, Queue> queues_;  // The requests of the next batches.
+    std::deque<GroupId> due_;  // Has each group whose queue is not empty, unless it rests.
+    std::set<GroupId> resting_;
     std::list<Appended> appended_;
     std::list<Appended> settled_;  // Their fate is known.
     Queue answered_;               // Their callers have not been told yet.
@@ -230,9 +220,9 @@ private:
     Batch* batch_ = nullptr;           // Set only during run_batch().
     base::Encoder encoded_;            // The buffer of append().
     std::optional<WriteTimes> times_;  // Set only while an explained request is evaluated.
-    std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
-    CheckSender check_sender_ = [](base::NodeId) { return Result<void>(); };
-    std::map<model::KeyspaceId, std::uint64_t> conflicts_;
+    std::function<bool(GroupId)> has_room_ = [](GroupId) { return true; };
+    CheckSender check_sender_ = [](NodeId) { return Result<void>(); };
+    std::map<KeyspaceId, std::uint64_t> conflicts_;
     std::uint64_t expired_ = 0;
     world::Signal has_work_{world_.scheduler()};
     world::Scope tasks_{world_.scheduler()};

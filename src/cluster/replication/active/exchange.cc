@@ -1,30 +1,24 @@
 #include "replication/active/exchange.h"
 
-#include <algorithm>
-
-#include "base/check.h"
 #include "directory/branch.h"
 #include "world/deadline.h"
 
 namespace distkv::replication {
 
-using base::GroupId;
-using base::NodeId;
 using model::VersionVector;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kGatherOffersFor = 5ms;
-constexpr time::Duration kStatusEvery = 100ms;
-constexpr time::Duration kOfferTimeout = 5s;
-constexpr time::Duration kDifferencePieceTimeout = 10s;
-constexpr time::Duration kSilentPeerAfter = 3s;
-constexpr time::Duration kStuckAfter = 6s;
+constexpr Duration kGatherOffersFor = 5ms;
+constexpr Duration kStatusEvery = 100ms;
+constexpr Duration kOfferTimeout = 5s;
+constexpr Duration kDifferencePieceTimeout = 10s;
+constexpr Duration kSilentPeerAfter = 3s;
+constexpr Duration kStuckAfter = 6s;
 static_assert(kOfferTimeout < kStuckAfter, "a lost offer is sent again before a difference is");
 // A healthy peer confirms a write within a round trip and one status.
-constexpr time::Duration kRelayOffersAfter = 500ms;
-constexpr time::Duration kRelayOffersFor = 10s;
+constexpr Duration kRelayOffersAfter = 500ms;
+constexpr Duration kRelayOffersFor = 10s;
 constexpr std::size_t kOfferBytes = std::size_t{128} << 10;  // Unless one entry is larger.
 constexpr std::size_t kOffersBytes = std::size_t{1} << 20;
 constexpr std::size_t kWindowBytes = std::size_t{8} << 20;
@@ -44,7 +38,7 @@ void Exchange::Stream::resume_at(std::uint64_t index) {
     ++round;
 }
 
-void Exchange::Stream::confirm(const partition::Record& source, time::MonoTime now) {
+void Exchange::Stream::confirm(const partition::Record& source, MonoTime now) {
     const VersionVector& theirs = status.value().seen;
     const VersionVector ours = partition::shared_part(source.seen);
     for (; !unconfirmed.empty() && theirs.covers(unconfirmed.front().second);
@@ -70,7 +64,7 @@ void Exchange::Stream::confirm(const partition::Record& source, time::MonoTime n
 // A silent peer is stuck too. It then catches up from one log, and no write waits for another
 // region's stream to bring its dependencies.
 void Exchange::Stream::relay_if_stuck(const partition::Record& source, const model::Origin& peer,
-                                      time::MonoTime now) {
+                                      MonoTime now) {
     const auto is_to_relay = [&](const VersionVector::Entry& each) {
         return each.origin.is_active() && each.origin.region != source.state.origin.region &&
                each.origin != peer && each.stamp > paid.of(each.origin);
@@ -99,8 +93,7 @@ void Exchange::tick() {
     }
     // A node that starts while it is cut off cannot learn what its log of the directory has
     // committed. It must still find its active keyspaces.
-    if (const time::MonoTime now = parts_.world.mono_now();
-        is_running_ && now >= saves_directory_at_) {
+    if (const MonoTime now = parts_.world.mono_now(); is_running_ && now >= saves_directory_at_) {
         saves_directory_at_ = now + 1s;
         parts_.host.flush_soon(directory::kDirectoryGroup);
     }
@@ -171,8 +164,8 @@ Task<bool> Exchange::round() {
     bool has_more = false;
     std::map<world::Address, Batch> batches;
     // A full window must not always stop the same streams.
-    std::vector<std::pair<time::MonoTime, Way>> due;
-    const time::MonoTime now = parts_.world.mono_now();
+    std::vector<std::pair<MonoTime, Way>> due;
+    const MonoTime now = parts_.world.mono_now();
     for (auto& [way, stream] : streams_) {
         const partition::Record& source = parts_.store.find(way.source)->now();
         stream.relay_if_stuck(source, way.peer, now);
@@ -231,7 +224,7 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
     std::vector<Bytes> entries;
     Stream* const stream = find(way);
     if (stream == nullptr) {
-        co_return base::fail(Errc::kRedirect, "the leader has changed");
+        co_return fail(Errc::kRedirect, "the leader has changed");
     }
     if (!stream->status || !stream->status->is_whole || stream->sends_difference) {
         co_return entries;
@@ -280,7 +273,7 @@ void Exchange::send(world::Address at, Batch batch) {
 }
 
 Task<void> Exchange::deliver(world::Address at, Batch batch) {
-    const time::MonoTime asked_at = parts_.world.mono_now();
+    const MonoTime asked_at = parts_.world.mono_now();
     std::vector<GroupId> about(batch.offers.size());
     std::ranges::transform(batch.offers, about.begin(), &Offer::to);
     Bytes packed = packer_.pack(encode(std::exchange(batch.offers, {})));
@@ -297,8 +290,7 @@ Task<void> Exchange::deliver(world::Address at, Batch batch) {
     }
 }
 
-void Exchange::take(const Way& way, std::uint64_t round, OfferReply reply,
-                    time::MonoTime asked_at) {
+void Exchange::take(const Way& way, std::uint64_t round, OfferReply reply, MonoTime asked_at) {
     Stream* const stream = find(way);
     if (stream == nullptr) {
         return;
@@ -307,7 +299,7 @@ void Exchange::take(const Way& way, std::uint64_t round, OfferReply reply,
         merger_.declare_outdated(way.source);
         stream->paid_at = parts_.world.mono_now();  // A difference would bring the same writes.
     }
-    const time::MonoTime now = parts_.world.mono_now();
+    const MonoTime now = parts_.world.mono_now();
     const partition::Record& record = parts_.store.find(way.source)->now();
     if (reply.status && merger_.hear(way.source, way.peer, *reply.status, asked_at)) {
         if (now > std::exchange(stream->heard_at, now) + kSilentPeerAfter) {
@@ -335,7 +327,7 @@ Task<void> Exchange::send_difference(Way way, VersionVector since) {
     const auto send_piece = [&](partition::BacklogPiece piece) -> Task<Result<void>> {
         const NodeId node = parts_.leader_of(to);
         if (node == NodeId{} || find(way) == nullptr) {
-            co_return base::fail(Errc::kRetry, "a leader has changed");
+            co_return fail(Errc::kRetry, "a leader has changed");
         }
         const DifferencePiece sent{parts_.store.find(way.source)->now().state.origin, to,
                                    std::move(piece)};

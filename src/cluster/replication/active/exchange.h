@@ -8,10 +8,6 @@
 // Nothing is durable here. A new leader asks each peer, and reads its own log from the beginning.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <set>
-
 #include "replication/active/offer.h"
 #include "replication/packer.h"
 #include "replication/parts.h"
@@ -27,12 +23,11 @@ public:
     void tick();
 
     // Returns how many entries of a branch that is led here a peer lacks at most.
-    [[nodiscard]] std::optional<std::uint64_t> behind(base::GroupId source,
-                                                      base::GroupId peer) const;
+    [[nodiscard]] std::optional<std::uint64_t> behind(GroupId source, GroupId peer) const;
 
 private:
     struct Way {
-        base::GroupId source;
+        GroupId source;
         model::Origin peer;
         std::uint64_t life = 0;  // These two are the leader's tenure.
         std::uint64_t term = 0;
@@ -47,18 +42,18 @@ private:
         // `taken` reaches each position when the peer has those writes.
         std::deque<std::pair<std::uint64_t, model::VersionVector>> unconfirmed;
         std::uint64_t round = 0;  // Grows when `sent` is reset, which voids the offers in flight.
-        time::MonoTime said_at{};
-        time::MonoTime heard_at{};
+        MonoTime said_at{};
+        MonoTime heard_at{};
         model::VersionVector owed;  // What the source had some time ago,
         model::VersionVector paid;  // how much of it the peer has,
-        time::MonoTime paid_at{};   // and when that last grew.
-        time::MonoTime relays_until{};
+        MonoTime paid_at{};         // and when that last grew.
+        MonoTime relays_until{};
         bool sends_difference = false;
 
         void resume_at(std::uint64_t index);
-        void confirm(const partition::Record& source, time::MonoTime now);
+        void confirm(const partition::Record& source, MonoTime now);
         void relay_if_stuck(const partition::Record& source, const model::Origin& peer,
-                            time::MonoTime now);
+                            MonoTime now);
     };
     struct Batch {
         std::vector<Offer> offers;
@@ -77,19 +72,19 @@ private:
     Task<Result<std::vector<Bytes>>> next_entries(Way way);
     void send(world::Address at, Batch batch);
     Task<void> deliver(world::Address at, Batch batch);
-    void take(const Way& way, std::uint64_t round, OfferReply reply, time::MonoTime asked_at);
+    void take(const Way& way, std::uint64_t round, OfferReply reply, MonoTime asked_at);
     Task<void> send_difference(Way way, model::VersionVector since);
-    Task<void> drain(base::GroupId group);
+    Task<void> drain(GroupId group);
     Task<Result<Bytes>> serve(Bytes bytes);
     Task<Result<Bytes>> serve_piece(Bytes bytes);
 
     const Parts& parts_;
     partition::Merger& merger_ = parts_.partitions.merger;
     bool is_running_ = false;
-    time::MonoTime saves_directory_at_{};
+    MonoTime saves_directory_at_{};
     std::map<Way, Stream> streams_;
     std::map<world::Address, Window> windows_;
-    std::set<base::GroupId> draining_;
+    std::set<GroupId> draining_;
     int differences_ = 0;
     Packer packer_;
     world::Scope tasks_;  // Declared last, so its tasks end before the members they use.

@@ -8,7 +8,7 @@ namespace distkv::replication {
 
 struct Offer {
     model::Origin from;
-    base::GroupId to;
+    GroupId to;
     partition::PeerStatus status;
     std::vector<Bytes> entries = {};  // Writes of any origin, in the order of the sender's log.
 
@@ -25,7 +25,7 @@ struct OfferReply {
 
 struct DifferencePiece {
     model::Origin from;
-    base::GroupId to;
+    GroupId to;
     partition::BacklogPiece piece;
 
     bool operator==(const DifferencePiece&) const = default;

@@ -1,10 +1,6 @@
 // What commands know about the branch of an active keyspace in which they run.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <span>
-
 #include "model/key_name.h"
 #include "model/version_vector.h"
 
@@ -14,11 +10,11 @@ namespace distkv::commands {
 struct Treasury {
     struct Demand {
         std::int64_t rights = 0;  // A client waits to sell so many,
-        time::Hlc until = {};     // and will have asked again by then.
+        Hlc until = {};           // and will have asked again by then.
     };
-    std::map<Bytes, Demand, std::less<>> open;     // The counters that may need a step.
-    std::map<model::Origin, time::Hlc> delivered;  // What each peer has of this branch's writes.
-    bool is_fenced = false;                        // No more writes of dropped regions can arrive.
+    std::map<Bytes, Demand, std::less<>> open;  // The counters that may need a step.
+    std::map<model::Origin, Hlc> delivered;     // What each peer has of this branch's writes.
+    bool is_fenced = false;                     // No more writes of dropped regions can arrive.
     bool leaves = false;
 };
 
@@ -30,7 +26,7 @@ struct ActiveBranch {
     ByteView merge = {};           // As in directory::Policy.
     bool has_idempotency = false;  // As in partition::GroupState.
     // Readers may have found keys missing whose deadline is not after this. It is set for writes.
-    time::Hlc expired_until = {};
+    Hlc expired_until = {};
     Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
     // Whether that origin may have been dropped while it was active, and so may still be selling.
     std::function<bool(const model::Origin&)> may_be_dropped = [](const model::Origin&) {

@@ -1,9 +1,6 @@
 #include "commands/active/cells.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/format.h"
 #include "commands/replies.h"
 #include "commands/workspace.h"
 #include "crdt/elements.h"

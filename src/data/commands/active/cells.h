@@ -1,9 +1,6 @@
 // The writes that the cells of a key still show, for a trace of an active keyspace.
 #pragma once
 
-#include <span>
-#include <vector>
-
 #include "commands/table.h"
 #include "model/version_vector.h"
 

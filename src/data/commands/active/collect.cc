@@ -1,5 +1,4 @@
 // Drops the dead cells of active keys.
-#include <algorithm>
 
 #include "commands/active/merge.h"
 #include "commands/evaluate.h"
@@ -39,7 +38,7 @@ bool has_litter(const KeyState& cells) {
 }  // namespace
 
 bool may_have_litter(const OpenKey& key) {
-    return key.core.summary.merged != time::Hlc{} || has_litter(key.core) ||
+    return key.core.summary.merged != Hlc{} || has_litter(key.core) ||
            std::ranges::any_of(key.parts, [](const auto& each) {
                return each.second.changed && each.first.tag != Tag::kIndex &&
                       has_litter(each.second.cells);

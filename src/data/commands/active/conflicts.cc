@@ -3,8 +3,6 @@
 #include <charconv>
 
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/active/merge.h"
 #include "commands/collections/collection.h"
 #include "commands/families.h"
@@ -45,7 +43,7 @@ void fields(auto& f, base::Like<ConflictPage> auto& page) {
 
 namespace {
 
-constexpr time::Duration kConflictsKeptFor = std::chrono::days(7);
+constexpr Duration kConflictsKeptFor = std::chrono::days(7);
 constexpr std::uint64_t kConflictLogBytesMax = std::uint64_t{64} << 20;
 constexpr std::uint64_t kLateMergesBytesMax = std::uint64_t{1} << 20;
 // The row must fit into one entry beside the largest value.
@@ -74,12 +72,12 @@ void cut_short(Conflict::Side& side, std::size_t bytes_max) {
     side.value.resize(std::min(side.value.size(), bytes_max));
 }
 
-Result<time::Hlc> last_dropped(Collection& log) {
+Result<Hlc> last_dropped(Collection& log) {
     const model::MaybeBytes stamp = TRY(log.get(kLastDropped));
-    return stamp ? time::parse_hlc(*stamp) : time::Hlc{};
+    return stamp ? time::parse_hlc(*stamp) : Hlc{};
 }
 
-Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, time::Hlc now) {
+Result<void> drop_old_conflicts(Collection& log, const OpenKey& key, Hlc now) {
     for (int n = 0; n < kDroppedForOneMax && log.size() > 1; ++n) {
         const Item first = TRY(log.items(0, 1)).front();
         const auto oldest = TRY(base::from_bytes<Conflict>(first.value));
@@ -253,13 +251,12 @@ std::string Conflict::Side::vector() const {
     return all.text();
 }
 
-std::string first_conflict_id(time::Hlc since) {
+std::string first_conflict_id(Hlc since) {
     return fmt::format("{:016x}", since.word);
 }
 
 std::string Conflict::id() const {
-    constexpr std::uint64_t kAboutAMinute =
-        (std::uint64_t{1} << (26 + time::Hlc::kCounterBits)) - 1;
+    constexpr std::uint64_t kAboutAMinute = (std::uint64_t{1} << (26 + Hlc::kCounterBits)) - 1;
     // The last of three runs may meet both others, which then never meet. So it needs two rows.
     const Bytes place =
         fmt::format("{} {} {}{}{}{}", to_string(loser.dot.origin), key.size(), key,
@@ -282,7 +279,7 @@ Result<void> log_difference(Workspace& keys, ByteView name) {
     const KeyView view = look_at(TRY(keys.open(name))->core, {});
     const Conflict::Side side{
         .type = view.type,
-        .dot = {std::max(crdt::last_written(view.state), time::Hlc{1}), keys.branch().origin},
+        .dot = {std::max(crdt::last_written(view.state), Hlc{1}), keys.branch().origin},
         .value = view.type == Type::kString ? view.text().value_or("") : ""};
     return log_conflict(
         keys,

@@ -5,10 +5,6 @@
 // hour of increments evicts no loser. It has one row for each key, region and minute.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "crdt/cell.h"
 #include "model/key_name.h"
 #include "model/op.h"
@@ -48,7 +44,7 @@ struct Conflict {
     Side loser;
     Side winner;
     Rule rule = Rule::kLastWriter;
-    time::Hlc logged = {};
+    Hlc logged = {};
 
     // The same in all regions. Ids sort by the loser's stamp.
     [[nodiscard]] std::string id() const;
@@ -77,15 +73,15 @@ Result<void> receive_conflict(Workspace& keys, const crdt::Effect& sent);
 
 struct ConflictPage {
     std::vector<Conflict> rows;
-    std::string next;         // Where the next page begins; empty at the end.
-    time::Hlc dropped_until;  // Rows of losers up to this stamp may have been dropped; 0: none.
+    std::string next;   // Where the next page begins; empty at the end.
+    Hlc dropped_until;  // Rows of losers up to this stamp may have been dropped; 0: none.
 };
 // Returns the operation that reads a partition's log from that id on. Its values are cut short
 // unless `count` is 1.
 model::Op read_conflicts(model::SlotRange slots, ByteView from, std::uint64_t count,
                          bool of_late_merges);
 Result<ConflictPage> conflicts_in(const model::OpReply& reply);
-std::string first_conflict_id(time::Hlc since);
+std::string first_conflict_id(Hlc since);
 
 model::Op restore_conflict(ByteView key, ByteView id, bool is_forced);
 

@@ -1,7 +1,6 @@
 #include "commands/active/counters.h"
 
 #include "base/fields.h"
-#include "base/format.h"
 #include "commands/copies/pieces.h"
 #include "commands/families.h"
 #include "commands/replies.h"
@@ -16,7 +15,7 @@ using namespace flag;
 
 namespace {
 
-constexpr time::Duration kDemandLasts = std::chrono::seconds(2);  // Coordinators retry sooner.
+constexpr Duration kDemandLasts = std::chrono::seconds(2);  // Coordinators retry sooner.
 
 Result<OpenKey*> open_counter(Invocation& call) {
     return call.keys.open(model::hidden_key(model::Hidden::kCounter, call.words[2]));
@@ -36,7 +35,7 @@ Result<Books> books_of(Workspace& keys, const OpenKey& key) {
 Result<void> write_books(Workspace& keys, OpenKey& key, const Books& books) {
     const model::Dot dot = keys.writer().dot;
     if (dot.origin != books.self) {
-        return base::fail(
+        return fail(
             Errc::kRetry,
             "this region changes no counter until it has heard all others since its restart");
     }
@@ -85,10 +84,9 @@ Result<void> bcounter_decrby(Invocation& call) {
         if (earlier + units >= demand.rights) {
             demand = {earlier + units, call.keys.writer().dot.hlc.ahead_by(kDemandLasts)};
         }
-        return base::fail(
-            Errc::kRetry,
-            fmt::format("{} are left, but this region may sell only {} until it hears from another",
-                        books.value(), own.slice - own.used()));
+        return fail(Errc::kRetry,
+                    "{} are left, but this region may sell only {} until it hears from another",
+                    books.value(), own.slice - own.used());
     }
     call.out.integer(books.value());
     return write_books(call.keys, key, books);
@@ -123,11 +121,11 @@ Result<void> bcounter_rights(Invocation& call) {
 Result<void> release_frozen_units(Invocation& call) {
     const Treasury* const treasury = call.keys.branch().treasury;
     if (treasury == nullptr || !treasury->is_fenced) {
-        return base::fail(Errc::kRetry, "not all remaining regions have confirmed the drop");
+        return fail(Errc::kRetry, "not all remaining regions have confirmed the drop");
     }
     const model::RegionId region{static_cast<std::uint64_t>(TRY(integer_in(call.words[1])))};
     const std::int64_t agreed = TRY(integer_in(call.words[3]));
-    const time::Hlc stamp = call.keys.writer().dot.hlc;
+    const Hlc stamp = call.keys.writer().dot.hlc;
     OpenKey& key = *TRY(open_counter(call));
     Books books = TRY(books_of(call.keys, key));
     const std::int64_t units = TRY(books.release(stamp, region, agreed));
@@ -167,7 +165,7 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
         return {};
     }
     Treasury& treasury = *keys.branch().treasury;
-    const time::Hlc stamp = keys.next_writer().dot.hlc;
+    const Hlc stamp = keys.next_writer().dot.hlc;
     Treasury::Demand& demand = treasury.open[key.name.key];
     demand.rights = stamp < demand.until ? demand.rights : 0;
     Books books = TRY(books_of(keys, key));
@@ -184,8 +182,7 @@ Result<void> tend_counter(Workspace& keys, OpenKey& key) {
     if (own != before && !key.is_gone()) {
         return write_books(keys, key, books);
     }
-    if (key.is_gone() ||
-        (treasury.is_fenced && demand.rights == 0 && own.raised_at == time::Hlc{})) {
+    if (key.is_gone() || (treasury.is_fenced && demand.rights == 0 && own.raised_at == Hlc{})) {
         treasury.open.erase(key.name.key);
     }
     return {};

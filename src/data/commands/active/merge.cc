@@ -1,6 +1,5 @@
 #include "commands/active/merge.h"
 
-#include "base/format.h"
 #include "commands/active/conflicts.h"
 #include "commands/active/renewals.h"
 #include "commands/collections/collection.h"
@@ -21,7 +20,7 @@ using crdt::Type;
 
 namespace {
 
-constexpr time::Duration kMergeIsLateAfter = std::chrono::seconds(2);
+constexpr Duration kMergeIsLateAfter = std::chrono::seconds(2);
 // These types have no elements, and the summary counts each as one.
 constexpr Tag kCountedCoreTags[] = {Tag::kSiblings, Tag::kFlag, Tag::kEscrow, Tag::kSketch};
 
@@ -144,7 +143,7 @@ Result<bool> merge_core(Workspace& keys, OpenKey& key, const Effect& effect,
 
 Bytes tag_in(model::SlotRange slots) {
     for (std::uint64_t number = 0;; ++number) {
-        const model::SlotId slot = model::slot_of(std::to_string(number));
+        const SlotId slot = model::slot_of(std::to_string(number));
         if (slots.from <= slot && slot < slots.until) {
             return fmt::format("{{{}}}", number);
         }

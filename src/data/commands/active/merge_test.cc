@@ -154,7 +154,7 @@ TEST(Merges, AStrayThatIsReapedWithoutAnEntryIsStillInTheStore) {
     WholeKeys source(
         [&store](ByteView key) { return Result<const crdt::KeyState*>(&store[Bytes(key)]); });
     const model::Origin home{{1}, 1};
-    time::Hlc now{10};
+    Hlc now{10};
     for (const model::Call& call : {model::Call{.words = {"HSET", "k", "stays", "v", "goes", "v"}},
                                     model::Call{.words = {"HDEL", "k", "goes"}}}) {
         Workspace writer(source);

@@ -22,13 +22,13 @@ struct TravellingWrite {
 struct MergingRegion {
     model::Origin origin;
     ByteView merge = {};
-    time::Hlc clock = {1};
+    Hlc clock = {1};
     VersionVector seen = {};
     std::map<Bytes, crdt::KeyState> keys = {};
     std::vector<TravellingWrite> log = {};
     std::vector<std::pair<Bytes, storage::RowName>> superseded = {};
     bool expects_litter = false;
-    time::Hlc now = {1};  // Keys and fields expire by it. Nothing does in a merge.
+    Hlc now = {1};  // Keys and fields expire by it. Nothing does in a merge.
     bool marks_lives = true;
     std::int64_t renewals = 0;
 
@@ -40,7 +40,7 @@ struct MergingRegion {
         workspace.set_active({.slots = {{0}, {model::kSlots}},
                               .merge = merge,
                               .marks_lives = marks_lives && as == origin});
-        workspace.begin(as == origin ? now : time::Hlc{1}, {{clock.word + 2}, as}, seen);
+        workspace.begin(as == origin ? now : Hlc{1}, {{clock.word + 2}, as}, seen);
         act(workspace);
         const Written written = workspace.finish().value();
         clock = workspace.writer().dot.hlc;

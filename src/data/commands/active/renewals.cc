@@ -1,9 +1,6 @@
 #include "commands/active/renewals.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/mutant.h"
 #include "commands/active/conflicts.h"
 #include "commands/collections/collection.h"
 #include "commands/key_view.h"
@@ -68,7 +65,7 @@ Result<void> write_note(Workspace& keys, OpenKey& key, const RenewalNote& note) 
 // Returns the longest setting that the deletion has not seen, although it has seen the same life
 // begin. Without that condition, each window of a rate limiter would count as renewed after a cut.
 std::optional<crdt::OwnedSetting> missed_renewal(const OpenKey& key, const VersionVector& clears,
-                                                 time::Hlc now) {
+                                                 Hlc now) {
     const auto was_seen = [&clears](const VersionVector::Entry& one) {
         return clears.covers({one.stamp, one.origin});
     };
@@ -269,7 +266,7 @@ Result<void> restore_renewed(Workspace& keys, OpenKey& key, const model::Reap& w
     // A key that readers have found expired must not return by a write, whose label lacks its rest.
     if (keys.now() < key.core.find(Tag::kRenewal, {}, {})->dot.hlc ||
         (key.header.expired(keys.branch().expired_until) && !key.header.expired(keys.now()))) {
-        return base::fail(Errc::kRetry, "another region may have changed the key");
+        return fail(Errc::kRetry, "another region may have changed the key");
     }
     if (static_cast<Tag>(what.stray_tag) == crdt::tag_of(note->type)) {
         TRY(restore_element(keys, key, *note, what.stray));

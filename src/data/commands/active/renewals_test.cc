@@ -7,8 +7,6 @@
 namespace distkv::commands {
 namespace {
 
-using namespace std::chrono_literals;
-
 class Lives : public testing::Test {
 protected:
     static void run(MergingRegion& region, std::string_view lines) {
@@ -41,7 +39,7 @@ protected:
         exchange();
         collect_everywhere();
     }
-    void wait(time::Duration time) {
+    void wait(Duration time) {
         for (MergingRegion* const region : all) {
             region->now = region->now.ahead_by(time);
             region->clock = std::max(region->clock, region->now);

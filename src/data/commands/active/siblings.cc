@@ -1,7 +1,5 @@
 #include "commands/active/siblings.h"
 
-#include "base/format.h"
-#include "base/limits.h"
 #include "commands/evaluate.h"
 #include "commands/families.h"
 #include "commands/say_values.h"
@@ -135,9 +133,9 @@ Result<void> siblings_set(Invocation& call) {
                                     keys.next_writer());
     if (!done) {
         const auto& [code, detail] = done.error();
-        return base::fail(code, code == Errc::kInvalid && !detail.starts_with("WRONGTYPE")
-                                    ? "ERR " + detail
-                                    : detail);
+        return fail(code, code == Errc::kInvalid && !detail.starts_with("WRONGTYPE")
+                              ? "ERR " + detail
+                              : detail);
     }
     TRY(keys.merge(key, std::move(done->effects)));
     keys.notify('$', "set", key.name.key);

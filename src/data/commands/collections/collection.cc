@@ -3,10 +3,6 @@
 #include <bit>
 #include <cstring>
 
-#include "base/check.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/collections/field_order.h"
 #include "commands/collections/index.h"
 #include "commands/collections/lifetimes.h"
@@ -60,7 +56,7 @@ auto removal_of(crdt::Tag tag, ByteView element) {
     };
 }
 
-std::unexpected<base::Error> missing_element(Workspace& keys) {
+std::unexpected<Error> missing_element(Workspace& keys) {
     return keys.spoil({Errc::kCorrupt, "an element of an index is missing"});
 }
 

@@ -15,10 +15,6 @@
 // that name it. But until it is reaped it has a rank, and counts in size().
 #pragma once
 
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "commands/workspace.h"
 
 namespace distkv::commands {

@@ -1,9 +1,6 @@
 // Tests hashes and sets where a comparison with Redis cannot: cursors, randomness and limits.
 #include "commands/collections/collection.h"
 
-#include <map>
-#include <set>
-
 #include <gtest/gtest.h>
 
 #include "commands/dialogue_test.h"

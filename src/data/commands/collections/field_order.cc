@@ -62,7 +62,7 @@ Result<void> FieldOrder::erase_numbered(ByteView field, Size size) {
             return index_.erase(sort_key);
         }
     }
-    return base::fail(Errc::kCorrupt, "a field of a hash is not in its index");
+    return fail(Errc::kCorrupt, "a field of a hash is not in its index");
 }
 
 Result<void> FieldOrder::sort_by_hash(Size size) {

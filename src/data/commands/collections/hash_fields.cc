@@ -1,7 +1,5 @@
 // The commands on hashes that take "FIELDS count field ...": those about lifetimes, and HGETDEL.
-#include <algorithm>
 
-#include "base/format.h"
 #include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/replies.h"

@@ -1,7 +1,5 @@
 #include "commands/collections/index.h"
 
-#include <algorithm>
-
 #include "commands/collections/sweep.h"
 
 namespace distkv::commands {
@@ -50,8 +48,8 @@ std::size_t place_to_split(const Index::Node& node) {
     return best;
 }
 
-std::unexpected<base::Error> broken_index() {
-    return base::fail(Errc::kCorrupt, "the index of a collection does not match its elements");
+std::unexpected<Error> broken_index() {
+    return fail(Errc::kCorrupt, "the index of a collection does not match its elements");
 }
 
 }  // namespace

@@ -6,10 +6,6 @@
 // number as a varint, then the byte of its type. The root is number 0.
 #pragma once
 
-#include <array>
-#include <span>
-#include <vector>
-
 #include "commands/workspace.h"
 
 namespace distkv::commands {

@@ -1,10 +1,6 @@
 #include "commands/collections/index.h"
 
-#include <set>
-
 #include <gtest/gtest.h>
-
-#include "base/limits.h"
 
 namespace distkv::commands {
 namespace {

@@ -1,7 +1,5 @@
 #include "commands/collections/lifetimes.h"
 
-#include <algorithm>
-
 #include "commands/collections/collection.h"
 
 namespace distkv::commands {

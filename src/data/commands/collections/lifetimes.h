@@ -3,8 +3,6 @@
 // the expiry in 8 bytes, and the field. See docs/decisions/0055-lifetimes-of-fields.md.
 #pragma once
 
-#include <vector>
-
 #include "commands/collections/index.h"
 
 namespace distkv::commands {

@@ -1,5 +1,4 @@
 // No reaper runs here, so expired fields are still stored.
-#include <set>
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,5 @@
 // The commands on lists. An element is named by its position. Each command that inserts begins a
 // run of positions with its own stamp, so no position is made twice.
-#include "base/limits.h"
 #include "commands/collections/ordered.h"
 #include "commands/families.h"
 #include "commands/words.h"

@@ -1,5 +1,4 @@
 // Tests lists where a comparison with Redis cannot: time and limits.
-#include <deque>
 
 #include <gtest/gtest.h>
 

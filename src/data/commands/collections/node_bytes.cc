@@ -1,11 +1,5 @@
 #include "commands/collections/node_bytes.h"
 
-#include <algorithm>
-#include <span>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::commands {
 
 namespace {
@@ -35,8 +29,8 @@ std::uint64_t take_number(const char*& at, bool& is_padded) {
     return number;
 }
 
-std::unexpected<base::Error> malformed_node() {
-    return base::fail(Errc::kCorrupt, "a node of an index has a malformed entry");
+std::unexpected<Error> malformed_node() {
+    return fail(Errc::kCorrupt, "a node of an index has a malformed entry");
 }
 
 }  // namespace

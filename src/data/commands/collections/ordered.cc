@@ -1,7 +1,5 @@
 #include "commands/collections/ordered.h"
 
-#include <utility>
-
 #include "commands/words.h"
 
 namespace distkv::commands {

@@ -2,8 +2,6 @@
 // ends.
 #pragma once
 
-#include <array>
-
 #include "commands/collections/collection.h"
 
 namespace distkv::commands {

@@ -1,9 +1,5 @@
 #include "commands/collections/picks.h"
 
-#include <set>
-
-#include "base/format.h"
-#include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
 #include "commands/replies.h"

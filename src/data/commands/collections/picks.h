@@ -2,9 +2,6 @@
 // are equally likely, and each pick takes logarithmic time.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
 #include "commands/table.h"
 #include "crdt/field.h"
 

@@ -1,7 +1,5 @@
 #include "commands/collections/set_algebra.h"
 
-#include <set>
-
 #include "commands/collections/collection.h"
 #include "crdt/counted.h"
 

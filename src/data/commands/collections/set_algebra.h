@@ -2,8 +2,6 @@
 // key of another type is kInvalid (WRONGTYPE).
 #pragma once
 
-#include <vector>
-
 #include "commands/table.h"
 
 namespace distkv::commands {

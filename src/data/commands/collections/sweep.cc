@@ -1,7 +1,6 @@
 #include "commands/collections/sweep.h"
 
 #include "base/fields.h"
-#include "base/mutant.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/lifetimes.h"
 #include "crdt/elements.h"

@@ -7,13 +7,7 @@
 // model::Reply) or the text of the error.
 #include "commands/coordination/guard.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/active/conflicts.h"
 #include "commands/coordination/locks.h"
 #include "commands/coordination/records.h"
@@ -45,7 +39,7 @@ struct FirstUse {
     Bytes digest;
     Bytes rights;  // A digest of the rules that its scripts had. Empty: they could do all.
     Bytes command;
-    time::Hlc at;
+    Hlc at;
     std::int64_t repeats = 0;
     std::int64_t refused = 0;
     Bytes answers;
@@ -363,7 +357,7 @@ Verdict verdict_of(const OpReply& reply) {
 Result<std::vector<OpReply>> answers_within(const OpReply& reply) {
     const Verdict verdict = verdict_of(reply);
     if (verdict == Verdict::kFailed) {
-        const auto* const error = std::get_if<base::Error>(&reply.answer);
+        const auto* const error = std::get_if<Error>(&reply.answer);
         return refuse(error != nullptr ? ByteView(error->detail) : "ERR the reply is unreadable");
     }
     const ByteView rest = ByteView(*std::get<model::MaybeBytes>(reply.answer)).substr(1);

@@ -6,11 +6,6 @@
 // or a watched key has changed, because FENCED or a null would say that nothing has happened.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "commands/plan.h"
 
 namespace distkv::commands {

@@ -1,10 +1,6 @@
 // The value of a lock is its token, 16 hexadecimal digits, followed by its holder.
 #include "commands/coordination/locks.h"
 
-#include <optional>
-
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/families.h"
 #include "commands/say_values.h"
 #include "commands/words.h"

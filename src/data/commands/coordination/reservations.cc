@@ -1,7 +1,5 @@
 // RESERVE and RESERVATION. A refusal may have written: it frees expired units, or notes the failed
 // attempt. So it is written as the reply, and only a mistake in the words is returned.
-#include "base/format.h"
-#include "base/mutant.h"
 #include "commands/collections/ordered.h"
 #include "commands/coordination/stock.h"
 #include "commands/families.h"

@@ -1,14 +1,11 @@
 // RESERVE and RESERVATION, on one partition in memory.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "commands/coordination/stock.h"
 #include "commands/dialogue_test.h"
 
 namespace distkv::commands {
 namespace {
-
-using namespace std::chrono_literals;
 
 // Returns the first word of an error, or else the whole reply.
 std::string outcome(Client& client, std::string line) {

@@ -8,12 +8,7 @@
 // Its answer is no RESP, but a flag "has moved" and the Saga; or nothing if there is no such saga.
 #include "commands/coordination/sagas.h"
 
-#include <utility>
-
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/families.h"
 #include "commands/permit.h"
 #include "commands/replies.h"
@@ -120,7 +115,7 @@ public:
             TRY(limit_to(rights, std::get<model::Call>(op.action)));
         }
         model::OpReply reply = TRY(keys_->run(op));
-        if (const auto* const error = std::get_if<base::Error>(&reply.answer)) {
+        if (const auto* const error = std::get_if<Error>(&reply.answer)) {
             return spoil(error->detail);
         }
         Bytes said = std::get<model::MaybeBytes>(std::move(reply.answer)).value_or("");
@@ -179,7 +174,7 @@ private:
         return ops_.at((2 * saga_.position) - (saga_.state == SagaState::kRunning ? 0 : 1));
     }
 
-    std::unexpected<base::Error> spoil(ByteView error) {
+    std::unexpected<Error> spoil(ByteView error) {
         return keys_->spoil(
             {Errc::kInvalid, Bytes(kFailedStep).append(error.substr(0, kSagaTextBytesMax))});
     }
@@ -397,7 +392,7 @@ Result<SagaAnswer> saga_answer_in(const model::OpReply& reply) {
     return base::from_bytes<SagaAnswer>(bytes, "a saga");
 }
 
-bool is_failed_step(const base::Error& error) {
+bool is_failed_step(const Error& error) {
     return error.code == Errc::kInvalid && error.detail.starts_with(kFailedStep);
 }
 

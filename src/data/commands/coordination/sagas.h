@@ -11,10 +11,6 @@
 // nothing if the saga has changed since. So a step takes effect once, even if two nodes send it.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "commands/table.h"
 
 namespace distkv::commands {
@@ -29,7 +25,7 @@ struct Saga {
     State state = State::kRunning;
     std::uint64_t steps = 0;
     std::uint64_t position = 0;  // The steps before it have run, and are not compensated.
-    time::Hlc changed;
+    Hlc changed;
     bool needs_room = false;  // Whether its next command does.
     Bytes digest;             // Of the steps, as the client has sent them.
     Bytes user;               // The user that has begun it. Only this user sees the replies.
@@ -79,7 +75,7 @@ Result<SagaAnswer> saga_answer_in(const model::OpReply& reply);
 
 // Whether a request has failed because a step of a saga has answered with an error. The saga is
 // compensated for that, so the error must come from a state that has existed.
-bool is_failed_step(const base::Error& error);
+bool is_failed_step(const Error& error);
 
 struct SagaReader {
     ByteView user;

@@ -1,11 +1,6 @@
 // Any bytes are refused, or are a saga that reads back the same, and can be shown.
 #include "commands/coordination/sagas.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const auto saga = commands::decode_saga({reinterpret_cast<const char*>(data), size});

@@ -15,7 +15,7 @@ namespace {
 using model::Hidden;
 
 struct ForgedKeys {
-    ForgedKeys() { keys.begin(time::Hlc{1}, {time::Hlc{1}, {model::RegionId{1}, 1}}); }
+    ForgedKeys() { keys.begin(Hlc{1}, {Hlc{1}, {model::RegionId{1}, 1}}); }
 
     void put(Hidden kind, const Bytes& value) {
         EXPECT_TRUE(keys.act(model::hidden_key(kind, "s"), model::Set{.value = value}));
@@ -108,7 +108,7 @@ TEST(ForgedRecords, GiveAFinalError) {
         forged.put(Hidden::kStock, "junk");
         forged.put(Hidden::kIdempotency, "junk");
         const Result<model::OpReply> reply = forged.keys.run(op);
-        const base::Error error = reply ? std::get<base::Error>(reply->answer) : reply.error();
+        const Error error = reply ? std::get<Error>(reply->answer) : reply.error();
         EXPECT_EQ(error.code, Errc::kInvalid);
         EXPECT_TRUE(error.detail.contains("damaged")) << error.detail;
     }

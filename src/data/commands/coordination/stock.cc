@@ -1,6 +1,5 @@
 #include "commands/coordination/stock.h"
 
-#include "base/limits.h"
 #include "commands/coordination/records.h"
 #include "commands/streams/fields.h"
 #include "model/hidden.h"

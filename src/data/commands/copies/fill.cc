@@ -6,9 +6,6 @@
 #include "commands/copies/fill.h"
 
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/copies/pieces.h"
 #include "commands/copies/view_part.h"
 #include "commands/families.h"
@@ -88,8 +85,8 @@ Result<void> run_fill(Invocation& call) {
                         cursor.position, fill.from));
     }
     const std::uint64_t done = MUTANT(fill_ignores_the_cursor) ? 0 : cursor.position;
-    const time::Hlc now = keys.now();
-    keys.set_now(time::Hlc{1});
+    const Hlc now = keys.now();
+    keys.set_now(Hlc{1});
     for (const Fill::Step& step : fill.steps) {
         // It goes on after a step that misses rows, so that all rows are brought in together.
         const Result<void> ran = step.position > done ? run_fill_step(keys, step) : Result<void>();

@@ -6,9 +6,6 @@
 // again, and one that arrives late does nothing. No key is expired for a step.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
 #include "base/codec.h"
 #include "model/op.h"
 

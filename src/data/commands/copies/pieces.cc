@@ -1,13 +1,8 @@
 #include "commands/copies/pieces.h"
 
-#include <algorithm>
 #include <cmath>
-#include <utility>
 
-#include "base/check.h"
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "commands/active/counters.h"
 #include "commands/collections/index.h"
 #include "commands/coordination/sagas.h"
@@ -351,7 +346,7 @@ Result<void> rehearse(const Change& change, model::Mode mode) {
     const crdt::KeyState missing;
     WholeKeys source([&missing](ByteView) { return &missing; });
     Workspace keys(source);
-    const model::Dot first{time::Hlc{1}, {model::RegionId{1}, 1}};
+    const model::Dot first{Hlc{1}, {model::RegionId{1}, 1}};
     Treasury treasury;
     if (rules_of(mode).merges) {
         keys.set_active({.slots = {}, .origin = first.origin, .treasury = &treasury});

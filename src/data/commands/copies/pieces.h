@@ -11,9 +11,6 @@
 //                           were dropped, so it gives an element for each encoded origin.
 #pragma once
 
-#include <optional>
-#include <vector>
-
 #include "model/journal.h"
 #include "model/mode.h"
 #include "model/op.h"

@@ -1,7 +1,6 @@
 #include "commands/copies/shown.h"
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/streams/stream.h"
 #include "crdt/elements.h"
 #include "crdt/types/sketch.h"

@@ -1,8 +1,6 @@
 // A change has its elements as they are stored. This is how feeds and exports say them.
 #pragma once
 
-#include <vector>
-
 #include "model/journal.h"
 #include "model/op.h"
 

@@ -2,10 +2,6 @@
 // consumers, groups, the head, pending entries, entries.
 #pragma once
 
-#include <optional>
-#include <variant>
-#include <vector>
-
 #include "model/journal.h"
 
 namespace distkv::commands::stream_parts {

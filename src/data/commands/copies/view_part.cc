@@ -2,13 +2,9 @@
 
 #include <bit>
 #include <cmath>
-#include <map>
 
 #include "base/digits.h"
 #include "base/fields.h"
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"

@@ -7,8 +7,6 @@
 //     hidden: {name}all      a hash: each stream's version     a sorted set: term, then key
 #pragma once
 
-#include <vector>
-
 #include "model/op.h"
 
 namespace distkv::commands {

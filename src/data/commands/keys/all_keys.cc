@@ -1,7 +1,6 @@
 // KEYS, SCAN, RANDOMKEY, DBSIZE and INFO in scripts and in MULTI. Only a source that can reach all
 // keys of the keyspace can answer them. A node answers them itself when they come alone.
 #include "access/rights.h"
-#include "base/format.h"
 #include "commands/families.h"
 #include "commands/permit.h"
 #include "commands/plan.h"
@@ -50,7 +49,7 @@ Result<void> keys_in_request(Invocation& call) {
 Result<void> scan_in_request(Invocation& call) {
     const std::uint64_t cursor = TRY(cursor_in(call.words[1]));
     const ScanOptions options = TRY(scan_options_in(call.words.subspan(2), crdt::Type::kNone));
-    const model::SlotId from = TRY(model::place_of_cursor(cursor)).slot();
+    const SlotId from = TRY(model::place_of_cursor(cursor)).slot();
     const ListedKeys page = TRY(call.keys.source().list_keys(from, options.count.value_or(10)));
     const auto next = model::ScanPlace::at({page.until.value % model::kSlots});
     call.out.array(2);
@@ -63,7 +62,7 @@ Result<void> randomkey_in_request(Invocation& call) {
     constexpr std::uint64_t kCandidates = 16;
     const std::uint64_t first = call.keys.rng().below(model::kSlots);
     for (std::uint64_t passed = 0; passed < model::kSlots;) {
-        const model::SlotId from{(first + passed) % model::kSlots};
+        const SlotId from{(first + passed) % model::kSlots};
         const ListedKeys page = TRY(call.keys.source().list_keys(from, kCandidates));
         if (const std::vector<Bytes> names = TRY(names_to_show(call, page, {})); !names.empty()) {
             call.out.bulk(names[call.keys.rng().below(names.size())]);

@@ -6,8 +6,6 @@
 namespace distkv::commands {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(AnyType, ARestoredKeyReadsAsTheDumpedOne) {
     const std::array<std::string, 3> kTable[] = {
         // A write, then a read as its words before and after the key.

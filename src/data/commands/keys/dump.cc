@@ -2,11 +2,9 @@
 
 #include <bit>
 #include <cmath>
-#include <set>
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "base/limits.h"
 #include "commands/words.h"
 #include "crdt/types/sketch.h"
 

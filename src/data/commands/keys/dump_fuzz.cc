@@ -2,10 +2,6 @@
 // and reads back with the same type and size.
 #include "commands/keys/dump.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
 

@@ -4,7 +4,6 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "base/limits.h"
 
 namespace distkv::commands {
 namespace {

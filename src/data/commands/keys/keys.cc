@@ -1,5 +1,4 @@
 // Actions on a key of any type: TYPE with PEXPIRETIME, and DEL. Also GETDEL.
-#include <algorithm>
 
 #include "commands/step.h"
 #include "crdt/types/string.h"
@@ -34,7 +33,7 @@ StepResult write(const model::Remove&, const KeyView& key_view, const crdt::Writ
 }
 
 StepResult write(const model::Reap&, const KeyView& key_view, const crdt::Writer& writer) {
-    constexpr time::Hlc kBeforeItsTime{};
+    constexpr Hlc kBeforeItsTime{};
     // Two regions have emptied a collection between them, and left its expiry behind. The keyspace
     // may have become primary since.
     if (writer.now != kBeforeItsTime && key_view.header.newest_setting != model::Dot{} &&

@@ -1,8 +1,6 @@
 #include "commands/keys/lifetime.h"
 
-#include <algorithm>
 #include <limits>
-#include <string>
 
 #include "commands/words.h"
 #include "time/hlc.h"
@@ -13,7 +11,7 @@ using model::Lifetime;
 
 namespace {
 
-std::unexpected<base::Error> invalid_in(ByteView command) {
+std::unexpected<Error> invalid_in(ByteView command) {
     return refuse("ERR invalid expire time in '" + std::string(command) + "' command");
 }
 
@@ -26,7 +24,7 @@ Result<Lifetime> lifetime(Lifetime::Kind kind, Unit unit, ByteView amount, ByteV
     }
     // The leader adds the current time, but could not name the command in an error, so check here.
     // What this refuses and Redis accepts lies 292 million years ahead.
-    constexpr auto kNowMsMax = static_cast<std::int64_t>(time::Hlc::kMicrosMax / 1000);
+    constexpr auto kNowMsMax = static_cast<std::int64_t>(Hlc::kMicrosMax / 1000);
     if (kind == Lifetime::Kind::kFor && ms > std::numeric_limits<std::int64_t>::max() - kNowMsMax) {
         return invalid_in(command);
     }

@@ -1,13 +1,6 @@
 // When a key expires, in the words of SET, GETEX, EXPIRE and their relatives.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <span>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "model/op.h"
 
 namespace distkv::commands {

@@ -1,5 +1,4 @@
 // OBJECT and MEMORY USAGE: how a key is stored, as far as Redis's words can say it.
-#include "base/limits.h"
 #include "commands/evaluate.h"
 #include "commands/keys/any_type.h"
 #include "commands/keys/whole_value.h"
@@ -102,8 +101,8 @@ Result<void> object_freq(Invocation& call) {
 
 Result<void> object_idletime(Invocation& call) {
     if (TRY(type_or_say_null(call)) != Type::kNone) {
-        const time::Hlc now = call.keys.now();
-        const time::Hlc written = version_of(TRY(call.keys.open(call.words[2]))->core, now).hlc;
+        const Hlc now = call.keys.now();
+        const Hlc written = version_of(TRY(call.keys.open(call.words[2]))->core, now).hlc;
         const std::uint64_t idle_us = now.micros() - std::min(now, written).micros();
         call.out.integer(static_cast<std::int64_t>(idle_us / 1'000'000));
     }

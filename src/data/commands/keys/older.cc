@@ -1,7 +1,6 @@
 // The two steps that DELMATCH takes at partitions: "NAME key start". Only there can a key's last
 // write be compared with the start of the deletion, and the key be deleted before the next one.
 // Both need feature level 2, and answer 0 or 1.
-#include "base/mutant.h"
 #include "commands/evaluate.h"
 #include "commands/families.h"
 #include "commands/workspace.h"
@@ -12,14 +11,14 @@ namespace {
 
 // A write to any element raises the version of its collection.
 Result<void> run_remove_unless_newer(Invocation& call) {
-    const time::Hlc start = TRY(time::parse_hlc(call.words[2]));
+    const Hlc start = TRY(time::parse_hlc(call.words[2]));
     if (version_of(TRY(call.keys.open(call.words[1]))->core, call.keys.now()).hlc > start &&
         !MUTANT(commands_delmatch_takes_newer)) {
         call.out.integer(0);
         return {};
     }
     model::OpReply done = TRY(call.keys.run({Bytes(call.words[1]), model::Remove{}}));
-    if (auto* const refusal = std::get_if<base::Error>(&done.answer)) {
+    if (auto* const refusal = std::get_if<Error>(&done.answer)) {
         return std::unexpected(std::move(*refusal));
     }
     call.out.integer(std::get<std::int64_t>(done.answer));

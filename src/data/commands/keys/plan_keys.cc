@@ -25,8 +25,8 @@ Result<Expire::When> when_of(Words options) {
         } else if (says(option, "LT")) {
             less = true;
         } else {
-            return base::fail(Errc::kInvalid,
-                              "ERR Unsupported option " + std::string(option.substr(0, 128)));
+            return fail(Errc::kInvalid,
+                        "ERR Unsupported option " + std::string(option.substr(0, 128)));
         }
     }
     if (has_none && (has_one || greater || less)) {

@@ -1,8 +1,6 @@
 // SORT and SORT_RO.
-#include <algorithm>
 #include <cmath>
 
-#include "base/limits.h"
 #include "commands/keys/any_type.h"
 #include "commands/keys/whole_value.h"
 #include "commands/replies.h"

@@ -2,9 +2,6 @@
 // element by element, as by a client that deletes the key and fills it anew.
 #pragma once
 
-#include <vector>
-
-#include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "crdt/types/sketch.h"
 

@@ -1,7 +1,6 @@
 // Unions, intersections and differences of sorted sets. A plain set counts as one whose scores are
 // all 1.
 #include <cmath>
-#include <map>
 #include <tuple>
 
 #include "commands/families.h"

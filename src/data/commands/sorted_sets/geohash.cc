@@ -1,10 +1,7 @@
 #include "commands/sorted_sets/geohash.h"
 
-#include <algorithm>
 #include <cmath>
-#include <cstdint>
 #include <numbers>
-#include <set>
 
 namespace distkv::commands {
 

@@ -3,9 +3,7 @@
 // 2^n by 2^n cells is one range of scores.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
+#include "base/prelude.h"
 
 namespace distkv::commands {
 

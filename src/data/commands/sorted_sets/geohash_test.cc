@@ -1,6 +1,5 @@
 #include "commands/sorted_sets/geohash.h"
 
-#include <algorithm>
 #include <cmath>
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
 // Tests sorted sets where a comparison with Redis cannot: cursors, randomness and our differences.
-#include <set>
 
 #include <gtest/gtest.h>
 

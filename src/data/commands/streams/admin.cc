@@ -13,7 +13,7 @@ using namespace flag;
 
 namespace {
 
-std::unexpected<base::Error> wrong_words(RespArguments words, const std::string& command) {
+std::unexpected<Error> wrong_words(RespArguments words, const std::string& command) {
     return refuse("ERR unknown subcommand or wrong number of arguments for " + in_quotes(words[1]) +
                   ". Try " + command + " HELP.");
 }

@@ -1,7 +1,6 @@
 #include "commands/streams/archive.h"
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/families.h"
 #include "commands/say_values.h"
 #include "commands/streams/event_stream.h"

@@ -3,9 +3,6 @@
 // it gives up only the events that a pack has, and takes back only those that it gave.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "model/journal.h"
 
 namespace distkv::commands {

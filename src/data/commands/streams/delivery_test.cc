@@ -7,8 +7,6 @@
 namespace distkv::commands {
 namespace {
 
-using namespace std::chrono_literals;
-
 // Group g of stream s has delivered 1-0, 2-0 and so on to ann.
 Client with_pending(int entries) {
     Client client;

@@ -226,7 +226,7 @@ Result<EntryId> id_after(EntryId last, const WantedId& wanted, std::uint64_t now
 
 // No two regions choose the same: the milliseconds; the rest of the stamp, then the region.
 Result<EntryId> id_of_dot(const model::Dot& dot, const WantedId& wanted) {
-    constexpr std::uint64_t kStampsOfMilli = std::uint64_t{1000} << time::Hlc::kCounterBits;
+    constexpr std::uint64_t kStampsOfMilli = std::uint64_t{1000} << Hlc::kCounterBits;
     if (wanted.ms) {
         return consistency::needs_primary("XADD with an id other than *");
     }

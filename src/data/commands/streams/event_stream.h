@@ -39,7 +39,7 @@ inline Bytes print_of_event(ByteView type, ByteView data) {
 
 // Points into an entry.
 struct StoredEvent : lua::Event {
-    time::Hlc at;
+    Hlc at;
 
     [[nodiscard]] ByteView id() const { return fields[1]; }
     [[nodiscard]] ByteView type() const { return fields[3]; }
@@ -48,7 +48,7 @@ struct StoredEvent : lua::Event {
 
 inline Result<StoredEvent> event_in(const StreamEntry& entry) {
     StoredEvent event{{entry.id.ms, TRY(fields_and_values_in(entry.stored.value()))}, {}};
-    const Result<time::Hlc> at = time::parse_hlc(event.fields.size() == 8 ? event.fields[7] : "");
+    const Result<Hlc> at = time::parse_hlc(event.fields.size() == 8 ? event.fields[7] : "");
     if (!at) {
         return damaged_stream();
     }

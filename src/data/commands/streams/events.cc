@@ -1,10 +1,5 @@
 #include "commands/streams/events.h"
 
-#include <set>
-
-#include "base/format.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/families.h"
 #include "commands/replies.h"
 #include "commands/streams/event_stream.h"
@@ -205,7 +200,7 @@ Result<void> fold_events(Invocation& call, EventStream& events, Fold& fold) {
         fold.version + 1, std::min(fold.version_max - fold.version,
                                    kEventsBetweenStates - (fold.version % kEventsBetweenStates))));
     std::vector<lua::Event> slice;
-    std::vector<time::Hlc> stamps;
+    std::vector<Hlc> stamps;
     for (const StreamEntry& entry : entries) {
         StoredEvent event = TRY(event_in(entry));
         if (event.version != fold.version + slice.size() + 1) {
@@ -304,7 +299,7 @@ Result<bool> is_event_stream(Workspace& keys, ByteView key) {
     return TRY(XStream::open(keys, key)).has_events();
 }
 
-base::Error keeps_its_events() {
+Error keeps_its_events() {
     return {Errc::kInvalid,
             "WRONGTYPE an event stream keeps its events and its version; only EAPPEND adds to it, "
             "and only DEL empties it"};

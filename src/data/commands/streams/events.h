@@ -24,7 +24,7 @@ inline constexpr std::uint64_t kEventsBetweenStates = 1000;
 // It loads one element of a stream, and nothing of any other key.
 Result<bool> is_event_stream(Workspace& keys, ByteView key);
 // The error for any write that would change events, or take the version away.
-base::Error keeps_its_events();
+Error keeps_its_events();
 // DEL: removes all but the version. Returns whether there was more.
 Result<bool> delete_events(Workspace& keys, ByteView key);
 
@@ -40,10 +40,10 @@ std::uint64_t archived_version_in(const model::Change& change);
 // ---- ESTATE. A node sends a fold to the stream until it is done, and each time gets it back.
 
 struct Fold {
-    time::Hlc until{UINT64_MAX};             // Events with a later stamp stay out.
+    Hlc until{UINT64_MAX};                   // Events with a later stamp stay out.
     std::uint64_t version_max = UINT64_MAX;  // The first slice fixes it, so every fold ends.
     std::uint64_t version = 0;               // These three are of the last event that is folded.
-    time::Hlc at = {};
+    Hlc at = {};
     Bytes state = {};          // Empty if there is no such event.
     std::uint64_t events = 0;  // How many the last slice has folded.
 

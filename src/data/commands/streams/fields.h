@@ -4,7 +4,6 @@
 #include <bit>
 
 #include "base/fields.h"
-#include "base/limits.h"
 #include "commands/streams/group.h"
 
 namespace distkv::commands {

@@ -1,7 +1,6 @@
 #include "commands/streams/group.h"
 
 #include "base/codec.h"
-#include "base/limits.h"
 #include "commands/streams/fields.h"
 #include "commands/words.h"
 

@@ -1,6 +1,5 @@
 #include "commands/streams/stream.h"
 
-#include "base/format.h"
 #include "commands/streams/events.h"
 #include "commands/streams/fields.h"
 #include "commands/words.h"
@@ -30,11 +29,11 @@ Bytes EntryId::bytes() const {
     return base::to_bytes(*this);
 }
 
-std::unexpected<base::Error> damaged_stream() {
+std::unexpected<Error> damaged_stream() {
     return refuse("ERR the stream is corrupt, or was written by a newer version");
 }
 
-std::unexpected<base::Error> events_are_archived(const Archived& archived) {
+std::unexpected<Error> events_are_archived(const Archived& archived) {
     return refuse(fmt::format(
         "ARCHIVED this needs archived events; `distkv stream recall` brings back those up to "
         "version {}",

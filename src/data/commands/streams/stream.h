@@ -51,7 +51,7 @@ struct StreamEntry {
 // An event stream (events.h) has the events after this version. Both are 0 until a DEL.
 struct StreamStart {
     std::uint64_t version = 0;
-    time::Hlc at;
+    Hlc at;
     Archived archived = {};
 };
 
@@ -63,8 +63,8 @@ struct StreamFacts {
 };
 bool are_facts_of_events(ByteView element, ByteView stored);
 
-std::unexpected<base::Error> damaged_stream();
-std::unexpected<base::Error> events_are_archived(const Archived& archived);
+std::unexpected<Error> damaged_stream();
+std::unexpected<Error> events_are_archived(const Archived& archived);
 // Returns the id with which an element ends.
 Result<EntryId> id_at_end_of(ByteView element);
 Result<std::vector<ByteView>> fields_and_values_in(ByteView stored);

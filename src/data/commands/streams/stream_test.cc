@@ -15,7 +15,7 @@ protected:
     XStreamTest() { set_time_ms(1000); }
 
     void set_time_ms(std::uint64_t ms) {
-        keys_.begin({(ms * 1000) << time::Hlc::kCounterBits}, {.hlc = {1}}, keys_.writer().seen);
+        keys_.begin({(ms * 1000) << Hlc::kCounterBits}, {.hlc = {1}}, keys_.writer().seen);
     }
 
     std::string ask(const std::vector<std::string>& line) {

@@ -3,7 +3,6 @@
 
 #include <bit>
 
-#include "base/limits.h"
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"
 #include "commands/step.h"

@@ -1,7 +1,6 @@
 // Commands that delete a string by its value, and that set several strings under one condition.
 #include <xxhash.h>
 
-#include "base/format.h"
 #include "commands/families.h"
 #include "commands/keys/lifetime.h"
 #include "commands/keys/whole_value.h"
@@ -18,7 +17,7 @@ namespace {
 // Runs the action as its own command would, with its notifications.
 Result<model::OpReply> act_and_notify(Workspace& keys, ByteView key, model::Action action) {
     model::OpReply reply = TRY(keys.run({Bytes(key), std::move(action)}));
-    if (auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
+    if (auto* const refusal = std::get_if<Error>(&reply.answer)) {
         return std::unexpected(std::move(*refusal));
     }
     return reply;

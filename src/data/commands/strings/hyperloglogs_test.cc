@@ -10,8 +10,6 @@
 namespace distkv::commands {
 namespace {
 
-using namespace std::chrono_literals;
-
 TEST(HyperLogLogs, OverlappingCountsMergeWithinTheirError) {
     Client client;
     for (int thousand = 0; thousand < 60; ++thousand) {

@@ -1,7 +1,6 @@
 // Commands on strings, other than SET and GETEX.
 #include <limits>
 
-#include "base/limits.h"
 #include "commands/plans.h"
 #include "commands/words.h"
 

@@ -1,12 +1,9 @@
 #include "commands/strings/real.h"
 
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <limits>
 #include <system_error>
-
-#include "base/check.h"
 
 namespace distkv::commands {
 

@@ -5,9 +5,7 @@
 // leader adds, and it replicates the text of the sum. Nothing depends on a locale.
 #pragma once
 
-#include <optional>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::commands {
 

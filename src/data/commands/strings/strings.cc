@@ -1,8 +1,5 @@
 // Actions on the text of a string: SET, GET, APPEND, SETRANGE, GETRANGE, STRLEN.
-#include <algorithm>
 
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/step.h"
 #include "crdt/types/string.h"
 

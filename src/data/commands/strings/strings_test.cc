@@ -1,4 +1,3 @@
-#include "base/limits.h"
 #include "commands/key_test.h"
 
 namespace distkv::commands {

@@ -1,9 +1,6 @@
 // The audit log of one node (service/audit_log.h).
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/operation.h"
 #include "service/audit_log.h"
 

@@ -18,7 +18,7 @@ struct DiskInfo {
 };
 
 struct NodeInfo {
-    base::NodeId node;
+    NodeId node;
     std::string state;
     bool up = false;
     std::string peer;
@@ -38,7 +38,7 @@ struct NodeInfo {
     bool disk_hangs = false;
     bool clock_is_off = false;
     std::optional<std::vector<std::int64_t>> clock_ahead_us = {};
-    std::vector<base::NodeId> heard_by;
+    std::vector<NodeId> heard_by;
     std::optional<std::uint64_t> heard_ms_ago = {};
     std::optional<DiskInfo> disk;
     std::optional<std::string> stays_because = {};
@@ -78,7 +78,7 @@ inline Choices choices_of(BackupState /*tag*/) {
 }
 
 struct KeyspaceHealth {
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     std::string name;
     std::string state;
     std::uint64_t partitions = 0;
@@ -119,8 +119,8 @@ struct HotPartition {
 };
 
 struct ReplicaChange {
-    base::GroupId group;
-    model::KeyspaceId keyspace;
+    GroupId group;
+    KeyspaceId keyspace;
     std::uint64_t slots_from = 0;
     std::uint64_t coming = 0;
     std::uint64_t leaving = 0;
@@ -135,7 +135,7 @@ struct ClusterSummary {
     std::string id;
     std::string name;
     std::uint64_t feature_level = 0;
-    std::vector<base::NodeId> held_back_by;
+    std::vector<NodeId> held_back_by;
     std::uint64_t revision = 0;
     std::uint64_t leaderless = 0;
     std::uint64_t users = 0;
@@ -205,10 +205,10 @@ inline constexpr Operation<NoFields, ClusterInfo> kClusterStatus{
      "Shows the health of the cluster, its nodes and keyspaces, and changes in progress."}};
 
 struct PlannedMove {
-    model::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     std::uint64_t partition = 0;
-    std::optional<base::NodeId> from;
-    std::optional<base::NodeId> to;
+    std::optional<NodeId> from;
+    std::optional<NodeId> to;
     std::optional<std::string> why = {};
     Fields fields() {
         return {{"keyspace", keyspace},
@@ -260,7 +260,7 @@ inline constexpr Operation<InviteNode, Invitation> kInviteNode{
      "Makes a token with which a new node can join.", R"({"seconds":3600})"}};
 
 struct NodeRequest {
-    base::NodeId node;
+    NodeId node;
     Fields fields() { return {{"node", node, "The id of a node."}}; }
 };
 inline constexpr Operation<NodeRequest, Changed> kDrainNode{
@@ -271,7 +271,7 @@ inline constexpr Operation<NodeRequest, Changed> kUndrainNode{
      "Stops draining a node."}};
 
 struct RemoveNode {
-    base::NodeId node;
+    NodeId node;
     bool forced = false;
     Fields fields() {
         return {{"node", node, "The id of a node."},
@@ -298,8 +298,8 @@ inline constexpr Operation<SetHealing, Changed> kSetHealing{
 struct MoveReplica {
     std::string keyspace;
     std::uint64_t partition = 0;
-    base::NodeId from;
-    base::NodeId to;
+    NodeId from;
+    NodeId to;
     Fields fields() {
         return {{"keyspace", keyspace}, {"partition", partition}, {"from", from}, {"to", to}};
     }
@@ -314,7 +314,7 @@ struct TrafficRequest {
 };
 
 struct NodeTraffic {
-    base::NodeId node;
+    NodeId node;
     std::optional<std::string> region;
     std::optional<std::uint64_t> reads;
     std::optional<std::uint64_t> writes;

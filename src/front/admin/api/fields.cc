@@ -1,13 +1,9 @@
 #include "admin/api/fields.h"
 
-#include <algorithm>
 #include <charconv>
-
-#include "base/format.h"
 
 namespace distkv::admin {
 
-using base::fail;
 using wire::Json;
 
 namespace {
@@ -75,10 +71,10 @@ Result<void> read_object(const Json& json, const Fields& fields) {
             }
         } else if (member != nullptr) {
             if (const auto read = field.shape->read(*member, field.value); !read) {
-                return fail(Errc::kInvalid, fmt::format("{}: {}", field.name, read.error().detail));
+                return fail(Errc::kInvalid, "{}: {}", field.name, read.error().detail);
             }
         } else if (field.kind == Field::Kind::kRequired) {
-            return fail(Errc::kInvalid, fmt::format("{}: is required", field.name));
+            return fail(Errc::kInvalid, "{}: is required", field.name);
         }
     }
     return {};
@@ -120,10 +116,9 @@ Json object_schema(const Fields& fields) {
 Result<std::size_t> read_choice(const Json& json, Choices choices) {
     const auto found = std::ranges::find(choices, plain_text(json));
     if (found == choices.end()) {
-        return fail(Errc::kInvalid,
-                    fmt::format("must be {}, not '{}'",
-                                http::alternatives({choices.begin(), choices.end()}),
-                                plain_text(json).substr(0, 64)));
+        return fail(Errc::kInvalid, "must be {}, not '{}'",
+                    http::alternatives({choices.begin(), choices.end()}),
+                    plain_text(json).substr(0, 64));
     }
     return static_cast<std::size_t>(found - choices.begin());
 }

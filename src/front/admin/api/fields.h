@@ -11,16 +11,7 @@
 // error that names it. Unknown members are ignored, so that a newer node can say more.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
-
 #include "base/fields.h"
-#include "base/result.h"
 #include "http/names.h"
 #include "wire/json.h"
 
@@ -126,7 +117,7 @@ Result<void> read_json(const wire::Json& json, T& value) {
         return is_empty ? Result<void>() : read_json(json, value.emplace());
     } else if constexpr (Vector<T>) {
         if (json.items() == nullptr) {
-            return base::fail(Errc::kInvalid, "must be a list");
+            return fail(Errc::kInvalid, "must be a list");
         }
         value.clear();
         for (const wire::Json& item : *json.items()) {

@@ -18,12 +18,12 @@ struct HotSpot {
     std::string keyspace;
     std::uint64_t first_slot = 0;
     std::uint64_t last_slot = 0;
-    base::NodeId leader = {};
+    NodeId leader = {};
     std::optional<std::string> key = {};
     std::optional<std::string> key_base64 = {};
     std::uint64_t reads_per_s = 0;
     std::uint64_t writes_per_s = 0;
-    std::vector<base::NodeId> via = {};
+    std::vector<NodeId> via = {};
     Fields fields() {
         return {{"keyspace", keyspace},
                 {"first_slot", first_slot},
@@ -40,7 +40,7 @@ struct HotSpot {
 struct HotList {
     std::vector<HotSpot> partitions = {};
     std::vector<HotSpot> keys = {};
-    std::vector<base::NodeId> unanswered = {};
+    std::vector<NodeId> unanswered = {};
     Fields fields() {
         return {{"partitions", partitions},
                 {"keys", keys},

@@ -56,7 +56,7 @@ struct KeyspaceInfo {
     std::optional<Quorums> quorums;
     std::optional<SafetyInfo> safety;
     std::optional<std::uint64_t> backup_age_s = {};
-    std::vector<base::NodeId> pinning = {};
+    std::vector<NodeId> pinning = {};
     bool sun_paused = false;
     std::optional<std::string> growth = {};
     std::optional<std::string> splitting = {};

@@ -43,7 +43,7 @@ struct NodeVitals {
 };
 
 struct NodeFacts {
-    base::NodeId node = {};
+    NodeId node = {};
     std::string region = {};
     std::string state = {};
     bool up = false;
@@ -69,7 +69,7 @@ struct NodeFacts {
 };
 
 struct NodeList {
-    base::NodeId answered_by = {};
+    NodeId answered_by = {};
     std::vector<NodeFacts> nodes = {};
     Fields fields() { return {{"answered_by", answered_by}, {"nodes", nodes}}; }
 };
@@ -78,7 +78,7 @@ inline constexpr Operation<NoFields, NodeList> kListNodes{
      "Shows each node's version, CPU, memory, disk, files, replicas, clock and certificate."}};
 
 struct ListSamples {
-    base::NodeId node = {};
+    NodeId node = {};
     std::uint64_t after_s = 0;
     Fields fields() {
         return {{"node", node, "The id of a node."},
@@ -146,7 +146,7 @@ inline constexpr Operation<NodeRequest, ClientList> kListClients{
      "Lists the Redis clients of any node."}};
 
 struct CloseClient {
-    base::NodeId node = {};
+    NodeId node = {};
     std::uint64_t id = 0;
     Fields fields() { return {{"node", node, "The id of a node."}, {"id", id, "The client's."}}; }
 };

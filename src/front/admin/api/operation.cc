@@ -1,8 +1,5 @@
 #include "admin/api/operation.h"
 
-#include <algorithm>
-
-#include "base/format.h"
 #include "http/caller.h"
 
 namespace distkv::admin {
@@ -80,7 +77,7 @@ Result<void> Call::authorize(const Fields& request, std::optional<access::KeyUse
     return allowed ? allowed : fail(http::Problem::kForbidden, allowed.error().detail);
 }
 
-HttpReply Call::refusal(const base::Error& error) const {
+HttpReply Call::refusal(const Error& error) const {
     return problem ? http::http_problem(*problem, error.detail) : http::http_problem(error, false);
 }
 
@@ -156,14 +153,13 @@ HttpQuestion write_request(const Endpoint& endpoint, const Fields& request, std:
 Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said, const Shape& shape,
                          void* answer) {
     if (said.status != 200) {
-        return base::fail(said.status / 100 == 4 ? Errc::kInvalid : Errc::kRetry, said.problem());
+        return fail(said.status / 100 == 4 ? Errc::kInvalid : Errc::kRetry, said.problem());
     }
     const Result<Json> json = wire::parse_json(said.body);
     const Result<void> read = json ? shape.read(*json, answer) : std::unexpected(json.error());
     return read ? read
-                : base::fail(Errc::kInvalid,
-                             fmt::format("unexpected answer to {} {}: {}", endpoint.method,
-                                         endpoint.path, read.error().detail));
+                : fail(Errc::kInvalid, "unexpected answer to {} {}: {}", endpoint.method,
+                       endpoint.path, read.error().detail);
 }
 
 }  // namespace distkv::admin

@@ -8,12 +8,6 @@
 // it is in_query(), and otherwise in the JSON body.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <utility>
-
 #include "access/rights.h"
 #include "admin/api/fields.h"
 #include "admin/http_call.h"
@@ -54,14 +48,14 @@ struct Call {
     std::optional<http::Problem> problem = {};
 
     // Fails with a kind of problem that the error's code does not imply.
-    std::unexpected<base::Error> fail(http::Problem kind, std::string detail) {
+    std::unexpected<Error> fail(http::Problem kind, std::string detail) {
         problem = kind;
         return base::fail(Errc::kInvalid, std::move(detail));
     }
     // Fails unless the caller may manage the keyspace in the request's field `name` or `keyspace`;
     // without one, all keyspaces. See http::HttpCaller::check_keyspace().
     Result<void> authorize(const Fields& request, std::optional<access::KeyUse> all_keys = {});
-    [[nodiscard]] http::HttpReply refusal(const base::Error& error) const;
+    [[nodiscard]] http::HttpReply refusal(const Error& error) const;
 };
 
 // Every admin route is made here. Only those with binary bodies call it directly, and they name the

@@ -16,7 +16,7 @@ struct WaterfallStep {
     std::string layer;
     std::string decision;
     std::string reason = {};
-    base::NodeId node = {};
+    NodeId node = {};
     std::string region = {};
     std::uint64_t depth = 0;
     std::uint64_t start_us = 0;
@@ -44,7 +44,7 @@ struct Waterfall {
     std::string command;
     std::string keyspace;
     std::string region;
-    base::NodeId node = {};
+    NodeId node = {};
     std::string began = {};
     Kept kept = Kept::kAsked;
     std::optional<std::string> error = {};
@@ -80,7 +80,7 @@ struct ListRequests {
 };
 struct RequestList {
     std::vector<Waterfall> requests = {};
-    std::vector<base::NodeId> unanswered = {};
+    std::vector<NodeId> unanswered = {};
     Fields fields() {
         return {{"requests", requests, "The newest first."},
                 {"unanswered", unanswered, "The requests of these nodes' clients are missing."}};

@@ -37,7 +37,7 @@ struct LedgerLine {
 };
 
 struct NodeLedger {
-    base::NodeId node;
+    NodeId node;
     std::string region;
     bool inside = false;
     std::uint64_t replicas = 0;
@@ -53,12 +53,12 @@ struct NodeLedger {
 struct Residency {
     std::string name;
     std::string state;
-    std::vector<base::NodeId> waits_for = {};
+    std::vector<NodeId> waits_for = {};
     std::vector<PinInfo> pins = {};
     std::vector<std::string> same_pin = {};
     std::vector<std::string> children = {};
     std::vector<NodeLedger> nodes = {};
-    std::vector<base::NodeId> unanswered = {};
+    std::vector<NodeId> unanswered = {};
     Fields fields() {
         return {{"name", name},
                 {"state", state, "pinned, pinning or not pinned."},

@@ -25,7 +25,7 @@ inline Choices choices_of(SecretsStep /*any*/) {
 }
 
 struct NodeSecrets {
-    base::NodeId node;
+    NodeId node;
     bool up = false;
     bool current = false;
     bool signs = false;
@@ -60,7 +60,7 @@ struct SecretsStatus {
     std::string clients_need;
     std::string authority;
     bool vouched_for = false;
-    std::vector<base::NodeId> signers;
+    std::vector<NodeId> signers;
     std::vector<NodeSecrets> nodes;
     std::vector<RevokedCertificate> revoked;
     std::vector<std::string> warnings;
@@ -81,7 +81,7 @@ inline constexpr Operation<NoFields, SecretsStatus> kSecretsStatus{
      "Shows who signs certificates, which are revoked, and how far a replacement has come."}};
 
 struct ReplaceSecrets {
-    std::vector<base::NodeId> signers = {};
+    std::vector<NodeId> signers = {};
     bool clients_ready = false;
     Fields fields() {
         return {maybe({"signers", signers, "For the new authority. Default: the present ones."}),
@@ -94,7 +94,7 @@ inline constexpr Operation<ReplaceSecrets, SecretsStatus> kReplaceSecrets{
      R"({"clients_ready":false})"}};
 
 struct SetSigners {
-    std::vector<base::NodeId> signers;
+    std::vector<NodeId> signers;
     Fields fields() { return {{"signers", signers}}; }
 };
 inline constexpr Operation<SetSigners, SecretsStatus> kSetSigners{

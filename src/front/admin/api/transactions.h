@@ -34,8 +34,8 @@ struct HeldKey {
 };
 
 struct TransactionPart {
-    base::GroupId partition;
-    base::NodeId leader;
+    GroupId partition;
+    NodeId leader;
     TransactionState state = {};
     std::uint64_t key_count = 0;
     std::vector<HeldKey> keys = {};
@@ -52,7 +52,7 @@ struct TransactionPart {
 
 struct TransactionInfo {
     std::string attempt;
-    base::NodeId driver;
+    NodeId driver;
     std::string keyspace;
     std::uint64_t age_ms = 0;
     TransactionState state = {};
@@ -72,7 +72,7 @@ struct TransactionInfo {
 struct TransactionList {
     std::vector<TransactionInfo> transactions = {};
     bool truncated = false;
-    std::vector<base::NodeId> unanswered = {};
+    std::vector<NodeId> unanswered = {};
     Fields fields() {
         return {{"transactions", transactions},
                 {"truncated", truncated, "Attempts, or partitions of them, are left out."},
@@ -97,7 +97,7 @@ struct ParkedSaga {
 };
 struct ParkedSagas {
     std::vector<ParkedSaga> sagas = {};
-    std::vector<base::NodeId> unanswered = {};
+    std::vector<NodeId> unanswered = {};
     Fields fields() {
         return {{"sagas", sagas, "At most 100 of each reactor."},
                 {"unanswered", unanswered, "The partitions that these nodes lead are missing."}};

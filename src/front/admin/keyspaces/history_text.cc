@@ -1,7 +1,5 @@
 #include "admin/keyspaces/history_text.h"
 
-#include <algorithm>
-#include <array>
 #include <charconv>
 
 #include "directory/contents.h"
@@ -29,9 +27,8 @@ Result<std::uint64_t> parse_history(std::string_view text) {
     const auto [end, error] = std::from_chars(text.data(), behind, number);
     const auto* unit = std::ranges::find(kUnits, std::string_view(end, behind), &Unit::name);
     if (error != std::errc() || unit == kUnits.end() || number > directory::kForEver / unit->ms) {
-        return base::fail(Errc::kInvalid,
-                          base::quoted(text.substr(0, 40)) +
-                              " is not a duration; use 90s, 15m, 24h or 30d, or forever");
+        return fail(Errc::kInvalid, base::quoted(text.substr(0, 40)) +
+                                        " is not a duration; use 90s, 15m, 24h or 30d, or forever");
     }
     return number * unit->ms;
 }

@@ -1,11 +1,7 @@
 // Parses and prints how long a keyspace keeps its history: "90s", "15m", "24h", "30d", "forever".
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::admin {
 

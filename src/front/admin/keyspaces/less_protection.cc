@@ -1,10 +1,5 @@
 #include "admin/keyspaces/less_protection.h"
 
-#include <algorithm>
-#include <variant>
-
-#include "base/format.h"
-
 namespace distkv::admin {
 
 namespace {

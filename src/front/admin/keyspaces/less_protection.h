@@ -1,9 +1,6 @@
 // Which changes of a keyspace lower its protection, and so need the operator's consent. Pure.
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include "directory/state.h"
 
 namespace distkv::admin {

@@ -1,8 +1,5 @@
 #include "admin/keyspaces/new_keyspace.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/status/safety.h"
 #include "control/failover/succession.h"
 #include "control/reconcile/cluster_view.h"
@@ -16,21 +13,21 @@ namespace distkv::admin {
 
 namespace {
 
-constexpr time::Duration kStandbysWithin = std::chrono::seconds(5);
-constexpr time::Duration kLookForStandbysEvery = std::chrono::milliseconds(20);
-constexpr time::Duration kAskHomeAgainAfter = std::chrono::milliseconds(100);
+constexpr Duration kStandbysWithin = std::chrono::seconds(5);
+constexpr Duration kLookForStandbysEvery = std::chrono::milliseconds(20);
+constexpr Duration kAskHomeAgainAfter = std::chrono::milliseconds(100);
 
 // A node that has just started has the others' answers up to two seconds before their probes.
-bool is_reachable(const control::Probes& probes, base::NodeId node) {
+bool is_reachable(const control::Probes& probes, NodeId node) {
     const bool has_only_answered = !probes.heard_ago(node) && probes.clocks().offset_of(node);
     return (probes.is_up(node) || has_only_answered) &&
            probes.silence_of(node) < control::kFailoverSilence;
 }
 
 // Returns a node of the region that seems able to take a replica. It prefers this one.
-std::optional<base::NodeId> taker_in(const directory::State& directory,
-                                     const control::Probes& probes, directory::RegionId region) {
-    std::optional<base::NodeId> found;
+std::optional<NodeId> taker_in(const directory::State& directory, const control::Probes& probes,
+                               directory::RegionId region) {
+    std::optional<NodeId> found;
     for (const auto& [node, member] : directory.contents().members) {
         if ((!found || node == probes.here()) && member.region == region &&
             directory::takes_replicas(member) && is_reachable(probes, node) &&
@@ -64,9 +61,9 @@ std::vector<directory::RegionId> every_region(const directory::State& directory,
 }
 
 bool may_get_standbys(const directory::State& directory, const control::Probes& probes,
-                      directory::KeyspaceId id) {
+                      KeyspaceId id) {
     const directory::Keyspace& keyspace = *directory.find(id);
-    const auto lacks_one = [&](base::GroupId home) {
+    const auto lacks_one = [&](GroupId home) {
         return directory.find(home)->standbys.confirmed.empty();
     };
     const auto is_up = [&](directory::RegionId region) {
@@ -95,7 +92,7 @@ Result<void> check_keyspace_name(std::string_view name) {
     return {};
 }
 
-Task<Result<void>> await_living_home(world::World& world, control::DirectoryClient& directory,
+Task<Result<void>> await_living_home(World& world, control::DirectoryClient& directory,
                                      const control::Probes& probes, time::Budget budget) {
     for (; !budget.spent(world.mono_now()); co_await world.sleep_for(kAskHomeAgainAfter)) {
         const auto regions = every_region(directory.state(), probes, {});
@@ -123,8 +120,8 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
     }
     const directory::RegionId home =
         wanted.regions.empty() ? directory::RegionId{} : wanted.regions.front();
-    const time::Hlc now = clock.is_ahead() && !clock.asks() ? time::Hlc::at(clock.stamping_wall())
-                                                            : TRY(clock.stamp_now());
+    const Hlc now =
+        clock.is_ahead() && !clock.asks() ? Hlc::at(clock.stamping_wall()) : TRY(clock.stamp_now());
     directory::CreateKeyspace create{
         .name = std::move(wanted.name),
         .policy = {.replication_factor = wanted.replication,
@@ -174,9 +171,9 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
 }
 
 // Half of the budget is left for what the caller has to do.
-Task<void> await_standbys(world::World& world, const directory::State& directory,
+Task<void> await_standbys(World& world, const directory::State& directory,
                           const control::Probes& probes, std::string name, time::Budget budget) {
-    const time::MonoTime due =
+    const MonoTime due =
         world.mono_now() + std::min(kStandbysWithin, budget.left(world.mono_now()) / 2);
     for (; world.mono_now() < due; co_await world.sleep_for(kLookForStandbysEvery)) {
         // This node's copy of the directory may not have the keyspace yet.

@@ -1,10 +1,6 @@
 // Plans a new keyspace, and where the first replicas of its partitions go.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "clock/durable_clock.h"
 #include "control/probes/probes.h"
 #include "directory/state.h"
@@ -28,7 +24,7 @@ Result<void> check_keyspace_name(std::string_view name);
 
 // A keyspace whose first home is dead has no copy that could take over. So call this before
 // planned() chooses a home. It waits until that region answers, or the probes show that it is dead.
-Task<Result<void>> await_living_home(world::World& world, control::DirectoryClient& directory,
+Task<Result<void>> await_living_home(World& world, control::DirectoryClient& directory,
                                      const control::Probes& probes, time::Budget budget);
 
 Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
@@ -37,7 +33,7 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
 
 // Waits until a new keyspace would survive the loss of its home, so that its first writes do. Gives
 // up after a few seconds, as semi-sync does, and at once if no other region is up.
-Task<void> await_standbys(world::World& world, const directory::State& directory,
+Task<void> await_standbys(World& world, const directory::State& directory,
                           const control::Probes& probes, std::string name, time::Budget budget);
 
 }  // namespace distkv::admin

@@ -1,18 +1,15 @@
 #include "admin/keyspaces/places_text.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "admin/keyspaces/history_text.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
-#include "base/format.h"
 #include "directory/places/pins.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {
 
-using base::fail;
 using directory::Policy;
 using directory::RegionId;
 using directory::State;
@@ -30,8 +27,7 @@ Result<HomesByWord> homes_in(const std::string& text, const State& state, std::s
         const std::string item(part.begin(), part.end());
         const std::size_t slash = item.rfind('/');
         if (slash == std::string::npos || homes.size() == count_max) {
-            return fail(Errc::kInvalid,
-                        fmt::format("give up to {} pairs like {}", count_max, example));
+            return fail(Errc::kInvalid, "give up to {} pairs like {}", count_max, example);
         }
         homes.emplace_back(item.substr(0, slash),
                            TRY(directory::find_region(state, item.substr(slash + 1))));
@@ -47,8 +43,7 @@ Result<std::uint64_t> minute_of_day(const std::string& text) {
         text.size() == 5 && text[2] == ':' &&
         std::ranges::count_if(text, [](char c) { return c >= '0' && c <= '9'; }) == 4;
     if (!has_form || digit(3) > 5 || (digit(0) * 10) + digit(1) > 23) {
-        return fail(Errc::kInvalid,
-                    fmt::format("'{:.16}' is no time of day; use 00:00 to 23:59, in UTC", text));
+        return fail(Errc::kInvalid, "'{:.16}' is no time of day; use 00:00 to 23:59, in UTC", text);
     }
     return (digit(0) * 600) + (digit(1) * 60) + (digit(3) * 10) + digit(4);
 }

@@ -1,12 +1,8 @@
 #include "admin/keyspaces/plan.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/cluster_status.h"
-#include "base/format.h"
 #include "commands/active/siblings.h"
 #include "directory/splits/splits.h"
 #include "directory/spread.h"
@@ -16,8 +12,6 @@
 
 namespace distkv::admin {
 
-using base::fail;
-using directory::KeyspaceId;
 using directory::Mode;
 using directory::RegionId;
 using directory::State;
@@ -63,11 +57,11 @@ Result<void> check_scripts(const Parts& parts, const directory::Policy& policy) 
 Result<void> stamp_pin(const Parts& parts, const std::string& name, directory::Pin& pin) {
     if (service::database_named(name) && pin.is_set()) {
         return fail(Errc::kInvalid,
-                    fmt::format("allow: every node serves '{}'; pin a keyspace of another name, or "
-                                "a child with a prefix of this one",
-                                name));
+                    "allow: every node serves '{}'; pin a keyspace of another name, or "
+                    "a child with a prefix of this one",
+                    name);
     }
-    pin.since = time::Hlc::at(parts.clock.stamping_wall());
+    pin.since = Hlc::at(parts.clock.stamping_wall());
     return {};
 }
 
@@ -75,8 +69,7 @@ Result<void> check_second_number(const std::string& name, const directory::Polic
     static_assert(directory::kDatabaseNumberMin == service::kDatabases);
     const auto number = service::database_named(name);
     return number && policy.database != 0
-               ? fail(Errc::kInvalid,
-                      fmt::format("database: '{}' is database {} already", name, *number))
+               ? fail(Errc::kInvalid, "database: '{}' is database {} already", name, *number)
                : Result<void>();
 }
 
@@ -121,8 +114,7 @@ Result<void> check_partitions_of_database(const std::string& name, const Keyspac
     return service::database_named(name).value_or(0) != 0 &&
                    (draft.partitions.value_or(1) != 1 ||
                     draft.policy.growth != directory::Growth::kFixed)
-               ? fail(Errc::kInvalid,
-                      fmt::format("partitions: '{}' is a Redis database, which has one", name))
+               ? fail(Errc::kInvalid, "partitions: '{}' is a Redis database, which has one", name)
                : Result<void>();
 }
 
@@ -157,9 +149,8 @@ Result<directory::Command> unchecked_command_for(const Parts& parts, const Chang
     const KeyspaceId id = TRY(find_keyspace(state, request.name));
     const directory::Keyspace& keyspace = *state.find(id);
     if (orphans::listed_by(keyspace)) {
-        return fail(Errc::kInvalid,
-                    fmt::format("'{}' is a list of orphans, which has no settings of its own",
-                                keyspace.name));
+        return fail(Errc::kInvalid, "'{}' is a list of orphans, which has no settings of its own",
+                    keyspace.name);
     }
     KeyspaceDraft draft{state, keyspace.policy()};
     TRY(request.values.apply_to(draft));
@@ -222,9 +213,9 @@ Result<void> check_number_can_go(const Parts& parts, std::uint64_t number) {
         return {};
     }
     return fail(Errc::kInvalid,
-                fmt::format("node {} does not answer, and would go on taking database {} for this "
-                            "keyspace; start or remove that node first",
-                            *silent, number));
+                "node {} does not answer, and would go on taking database {} for this "
+                "keyspace; start or remove that node first",
+                *silent, number);
 }
 
 Result<directory::CreateKeyspace> command_for(const Parts& parts, const CreateKeyspace& request) {

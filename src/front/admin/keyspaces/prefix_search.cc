@@ -1,11 +1,9 @@
 #include "admin/keyspaces/prefix_search.h"
 
-#include <algorithm>
-
 namespace distkv::admin {
 
-Task<Result<bool>> has_key_with(world::World& world, coordinator::Coordinator& coordinator,
-                                model::KeyspaceId keyspace, Bytes prefix) {
+Task<Result<bool>> has_key_with(World& world, coordinator::Coordinator& coordinator,
+                                KeyspaceId keyspace, Bytes prefix) {
     const auto context = [&] {
         return model::Context{
             .keyspace = keyspace,

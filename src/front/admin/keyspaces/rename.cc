@@ -1,16 +1,11 @@
 #include "admin/keyspaces/rename.h"
 
-#include <algorithm>
-
 #include "access/users.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/routes/handlers.h"
-#include "base/format.h"
 #include "service/database.h"
 
 namespace distkv::admin {
-
-using base::fail;
 
 namespace {
 
@@ -35,9 +30,9 @@ Result<void> rename_in(access::Grant& grant, const RenameKeyspace& request) {
 Result<access::User> after_rename(access::User user, const RenameKeyspace& request) {
     if (user.keyspace == request.to) {
         return fail(Errc::kInvalid,
-                    fmt::format("user {0} has keyspace={1}, so its writes would go to this "
-                                "keyspace; first: ACL SETUSER {0} resetkeyspace",
-                                user.name, request.to));
+                    "user {0} has keyspace={1}, so its writes would go to this "
+                    "keyspace; first: ACL SETUSER {0} resetkeyspace",
+                    user.name, request.to);
     }
     user.keyspace = user.keyspace == request.name ? request.to : user.keyspace;
     for (access::Grant& grant : user.rights) {
@@ -46,9 +41,9 @@ Result<access::User> after_rename(access::User user, const RenameKeyspace& reque
         TRY(rename_in(grant, request));
         if (grant.covers(request.to) != had_access) {
             return fail(Errc::kInvalid,
-                        fmt::format("user {} would {} access by its rule {}; first let that rule "
-                                    "cover both names, or neither",
-                                    user.name, had_access ? "lose" : "gain", rule));
+                        "user {} would {} access by its rule {}; first let that rule "
+                        "cover both names, or neither",
+                        user.name, had_access ? "lose" : "gain", rule);
         }
     }
     return user;
@@ -59,9 +54,9 @@ Result<directory::RenameKeyspace> rename_command(const directory::State& state,
     for (const std::string& name : {request.name, request.to}) {
         if (const auto number = service::database_named(name)) {
             return fail(Errc::kInvalid,
-                        fmt::format("the name '{}' belongs to database {}; no keyspace gives it "
-                                    "up, or takes it",
-                                    name, *number));
+                        "the name '{}' belongs to database {}; no keyspace gives it "
+                        "up, or takes it",
+                        name, *number);
         }
         TRY(check_keyspace_name(name));
     }
@@ -82,7 +77,7 @@ Result<directory::RenameKeyspace> rename_command(const directory::State& state,
 }
 
 // Probes would take seconds to notice a death, so the nodes are asked now.
-Task<std::optional<base::NodeId>> find_lagging_node(const Parts& parts, time::Budget budget) {
+Task<std::optional<NodeId>> find_lagging_node(const Parts& parts, time::Budget budget) {
     const auto answers = co_await parts.watch.ask_for_readiness(std::nullopt, budget);
     for (const auto& [node, member] : parts.state().contents().members) {
         if (!member.is_removed() && !answers.contains(node)) {
@@ -103,9 +98,9 @@ Task<Result<Changed>> rename_keyspace(const Parts& parts, RenameKeyspace request
     const directory::RenameKeyspace command = CO_TRY(rename_command(parts.state(), request));
     if (const auto node = co_await find_lagging_node(parts, budget)) {
         co_return fail(Errc::kInvalid,
-                       fmt::format("node {} does not answer, and would go on serving the keyspace "
-                                   "under its old name; start or remove that node first",
-                                   *node));
+                       "node {} does not answer, and would go on serving the keyspace "
+                       "under its old name; start or remove that node first",
+                       *node);
     }
     const Changed done = CO_TRY(
         co_await submit(parts, call, [&]() -> Result<Commands> { return Commands{command}; }));
@@ -128,10 +123,10 @@ Task<Result<void>> check_name_is_given_up(const Parts& parts, std::string name, 
     }
     const auto node = co_await find_lagging_node(parts, budget);
     co_return node ? fail(Errc::kInvalid,
-                          fmt::format("node {} does not answer, and may still take '{}' for the "
-                                      "keyspace that had this name; start or remove that node "
-                                      "first, or choose another name",
-                                      *node, name))
+                          "node {} does not answer, and may still take '{}' for the "
+                          "keyspace that had this name; start or remove that node "
+                          "first, or choose another name",
+                          *node, name)
                    : Result<void>();
 }
 

@@ -1,14 +1,10 @@
 #include "admin/keyspaces/settings.h"
 
-#include <algorithm>
 #include <bit>
 #include <ranges>
-#include <utility>
 
 #include "admin/keyspaces/history_text.h"
 #include "admin/keyspaces/places_text.h"
-#include "base/check.h"
-#include "base/format.h"
 #include "commands/active/siblings.h"
 #include "consistency/need.h"
 #include "directory/region_names.h"
@@ -16,7 +12,6 @@
 
 namespace distkv::admin {
 
-using base::fail;
 using directory::Policy;
 using directory::State;
 using wire::Json;
@@ -54,7 +49,7 @@ Result<void> require(bool holds, std::string otherwise) {
 Result<void> parse_mode(const Json& value, KeyspaceDraft& draft) {
     const std::string mode = value.text()->substr(0, 64);
     if (std::ranges::count(kAcknowledge, mode) > 0) {
-        return fail(Errc::kInvalid, fmt::format("'{}' is a value of 'acknowledge'", mode));
+        return fail(Errc::kInvalid, "'{}' is a value of 'acknowledge'", mode);
     }
     if (mode == "pinned") {
         return fail(Errc::kInvalid, "any mode can be pinned: name its regions in 'allow'");

@@ -2,13 +2,6 @@
 // routes, the program's NAME=VALUE words and help, and docs/reference/keyspace-settings.md.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "admin/api/fields.h"
 #include "directory/state.h"
 

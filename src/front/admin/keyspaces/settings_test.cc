@@ -2,7 +2,6 @@
 
 #include "admin/small_planet_test.h"
 #include "base/files_test.h"
-#include "base/format.h"
 
 namespace distkv::admin {
 namespace {

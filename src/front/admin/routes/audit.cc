@@ -1,8 +1,6 @@
 // Answers the operation of api/audit.h.
 #include "admin/api/audit.h"
 
-#include <algorithm>
-
 #include "admin/routes/handlers.h"
 #include "base/log.h"
 #include "wire/json_string.h"

@@ -1,13 +1,9 @@
 // Answers the operations of api/backups.h.
 #include "admin/api/backups.h"
 
-#include <algorithm>
-#include <set>
-
 #include "access/users.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/backups_due.h"
-#include "base/format.h"
 #include "base/log.h"
 #include "directory/places/freed_prefixes.h"
 #include "directory/places/pins.h"
@@ -76,9 +72,9 @@ std::vector<std::string> words_for(const directory::State& state,
 Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceRequest& request,
                                              Call& call) {
     static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
-    const directory::KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
+    const KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
     if (parts.state().find(id)->state != directory::KeyspaceState::kActive) {
-        co_return base::fail(Errc::kNotFound, "'" + request.name + "' is being dropped");
+        co_return fail(Errc::kNotFound, "'" + request.name + "' is being dropped");
     }
     const directory::State& state = parts.state();
     std::vector<ChildWords> children;
@@ -95,7 +91,7 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
 
 // It also forgets the keyspaces that are gone.
 Result<Commands> note_backup(const Parts& parts, const NoteBackup& request) {
-    const directory::KeyspaceId id = TRY(find_keyspace(parts.state(), request.name));
+    const KeyspaceId id = TRY(find_keyspace(parts.state(), request.name));
     service::Cluster& cluster = parts.service.cluster();
     std::set<std::string> living;
     for (const auto& [other, keyspace] : parts.state().contents().keyspaces) {
@@ -179,7 +175,7 @@ Task<Result<SharedAdded>> add_shared(const Parts& parts, NoFields /*request*/, C
 
 }  // namespace
 
-std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace) {
+std::optional<std::uint64_t> backup_age_s(const Parts& parts, KeyspaceId keyspace) {
     const std::int64_t last = service::last_backup(parts.service.cluster().settings(), keyspace);
     const std::int64_t now = parts.world.wall_now().time_since_epoch() / std::chrono::seconds(1);
     return last > 0 ? std::optional<std::uint64_t>(std::max(now, last) - last) : std::nullopt;

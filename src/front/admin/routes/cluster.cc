@@ -1,14 +1,9 @@
 // Answers the operations of api/cluster.h.
-#include <algorithm>
-#include <map>
-#include <set>
-#include <utility>
 
 #include "admin/routes/handlers.h"
 #include "admin/secrets/trust.h"
 #include "admin/status/backups_due.h"
 #include "admin/status/cluster_info.h"
-#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/global.h"
 #include "directory/weight.h"
@@ -17,8 +12,6 @@
 #include "world/scope.h"
 
 namespace distkv::admin {
-
-using base::fail;
 
 namespace {
 
@@ -100,25 +93,23 @@ Result<Commands> undrain_node(const Parts& /*parts*/, const NodeRequest& request
 Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
     const auto [node, forced] = request;
     if (forced && parts.probes.is_up(node)) {
-        return fail(Errc::kInvalid,
-                    fmt::format("node {} is alive; drain it, or stop it first", node));
+        return fail(Errc::kInvalid, "node {} is alive; drain it, or stop it first", node);
     }
     const directory::Member* const member = parts.state().find(node);
     const std::size_t holds = parts.state().branches_on(node).size();
     if (!forced && holds > 0 && member != nullptr &&
         member->state == directory::MemberState::kActive) {
-        return fail(
-            Errc::kInvalid,
-            fmt::format("node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
-                        "them away first; if it is lost for good, distkv cluster remove {0} --dead",
-                        node, holds));
+        return fail(Errc::kInvalid,
+                    "node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
+                    "them away first; if it is lost for good, distkv cluster remove {0} --dead",
+                    node, holds);
     }
     if (!forced && SecretsState(parts.state().contents().settings).holders(parts.state()) ==
                        std::vector{node}) {
         return fail(Errc::kInvalid,
-                    fmt::format("only node {} holds the key of the authority, and no node could "
-                                "join without it; name another with `distkv secrets signers N`",
-                                node));
+                    "only node {} holds the key of the authority, and no node could "
+                    "join without it; name another with `distkv secrets signers N`",
+                    node);
     }
     return Commands{directory::Remove{.node = node, .forced = forced}};
 }
@@ -137,7 +128,7 @@ Task<Result<Changed>> set_healing(const Parts& parts, SetHealing request, Call& 
 Result<void> check_racks(const directory::State& state, const directory::Branch& branch,
                          const MoveReplica& move) {
     const directory::Member* const target = state.find(move.to);
-    const std::vector<base::NodeId> nodes = directory::wanted_nodes(branch);
+    const std::vector<NodeId> nodes = directory::wanted_nodes(branch);
     if (target == nullptr || std::ranges::contains(nodes, move.to) ||
         directory::must_span(state, branch)) {
         return {};  // The directory has its own rules for these.
@@ -149,7 +140,7 @@ Result<void> check_racks(const directory::State& state, const directory::Branch&
         }
     }
     std::map<std::string_view, std::size_t> replicas_in;
-    for (const base::NodeId node : nodes) {
+    for (const NodeId node : nodes) {
         ++replicas_in[state.find(node)->info.rack];
     }
     const std::string& from = state.find(move.from)->info.rack;
@@ -160,20 +151,20 @@ Result<void> check_racks(const directory::State& state, const directory::Branch&
         return {};
     }
     return fail(Errc::kInvalid,
-                fmt::format("rack '{}' would have {} of the partition's {} replicas, and its loss "
-                            "would stop the partition; choose a node in a rack that has fewer",
-                            to, afterwards, nodes.size()));
+                "rack '{}' would have {} of the partition's {} replicas, and its loss "
+                "would stop the partition; choose a node in a rack that has fewer",
+                to, afterwards, nodes.size());
 }
 
 Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
     const auto groups =
         parts.state().branches_in(TRY(find_keyspace(parts.state(), request.keyspace)));
     if (request.partition >= groups.size()) {
-        return fail(Errc::kInvalid, fmt::format("'{}' has partitions 0 to {}", request.keyspace,
-                                                groups.size() - 1));
+        return fail(Errc::kInvalid, "'{}' has partitions 0 to {}", request.keyspace,
+                    groups.size() - 1);
     }
-    base::GroupId group = groups[request.partition];
-    for (const base::GroupId other : parts.state().others_of(group)) {
+    GroupId group = groups[request.partition];
+    for (const GroupId other : parts.state().others_of(group)) {
         if (directory::wanted_on(*parts.state().find(other), request.from) != raft::kNobody) {
             group = other;
         }
@@ -181,8 +172,8 @@ Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
     const directory::Branch& branch = *parts.state().find(group);
     const raft::ReplicaId leaves = directory::wanted_on(branch, request.from);
     if (leaves == raft::kNobody) {
-        return fail(Errc::kInvalid, fmt::format("node {} has no replica of partition {}",
-                                                request.from, request.partition));
+        return fail(Errc::kInvalid, "node {} has no replica of partition {}", request.from,
+                    request.partition);
     }
     TRY(check_racks(parts.state(), branch, request));
     return Commands{directory::Place{
@@ -198,8 +189,8 @@ std::uint64_t requests_in(const metrics::Histogram& times) {
 }
 
 // Leaves `traffic` as it is unless the node answers in time.
-Task<void> ask_for_traffic(world::World& world, HttpQuestion question, NodeTraffic& traffic) {
-    constexpr time::Duration kTimeout = std::chrono::milliseconds(500);
+Task<void> ask_for_traffic(World& world, HttpQuestion question, NodeTraffic& traffic) {
+    constexpr Duration kTimeout = std::chrono::milliseconds(500);
     const auto said = co_await http_call(world, std::move(question),
                                          time::Budget::starting(world.mono_now(), kTimeout));
     if (const auto its = answer_in(kTraffic, said.value_or(HttpCallResult()));
@@ -215,7 +206,7 @@ Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, C
         all.reads.add(one.reads);
         all.writes.add(one.writes);
     }
-    std::map<base::NodeId, NodeTraffic> nodes;
+    std::map<NodeId, NodeTraffic> nodes;
     nodes[parts.world.node()] = {.reads = requests_in(all.reads),
                                  .writes = requests_in(all.writes)};
     const std::string token = parts.service.logins().token_for(call.turn.caller->login());

@@ -20,7 +20,7 @@ using commands::Conflict;
 
 namespace {
 
-constexpr time::Duration kConflictLogTimeout = std::chrono::seconds(2);
+constexpr Duration kConflictLogTimeout = std::chrono::seconds(2);
 constexpr std::uint64_t kCountersOfPage = 128;
 
 TextOrBase64 text_or_base64(const Bytes& bytes) {
@@ -45,13 +45,13 @@ ConflictInfo conflict_info(const directory::State& state, const Conflict& row) {
 }
 
 // Returns the named keyspace, or else the only active one; nullopt if it never was active.
-Result<std::optional<model::KeyspaceId>> active_keyspace(const directory::State& state,
-                                                         const std::optional<std::string>& name) {
+Result<std::optional<KeyspaceId>> active_keyspace(const directory::State& state,
+                                                  const std::optional<std::string>& name) {
     if (name) {
-        const model::KeyspaceId id = TRY(find_keyspace(state, *name));
+        const KeyspaceId id = TRY(find_keyspace(state, *name));
         return state.find(id)->may_have_conflicts() ? std::optional(id) : std::nullopt;
     }
-    std::optional<model::KeyspaceId> only;
+    std::optional<KeyspaceId> only;
     std::string names;
     bool are_several = false;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
@@ -61,21 +61,19 @@ Result<std::optional<model::KeyspaceId>> active_keyspace(const directory::State&
         }
     }
     if (are_several) {
-        return base::fail(Errc::kInvalid,
-                          "several keyspaces are active (" + names +
-                              "); name one with --keyspace, or `keyspace` over HTTP");
+        return fail(Errc::kInvalid, "several keyspaces are active (" + names +
+                                        "); name one with --keyspace, or `keyspace` over HTTP");
     }
     return only;
 }
 
 // Returns the context for a region's own log. The coordinator would go around a silent region.
-Result<model::Context> context_in(const Parts& parts, model::KeyspaceId id,
-                                  model::RegionId region) {
-    const auto has_leader = [&](base::GroupId group) {
-        return parts.probes.leader_of(group) != base::NodeId{};
+Result<model::Context> context_in(const Parts& parts, KeyspaceId id, model::RegionId region) {
+    const auto has_leader = [&](GroupId group) {
+        return parts.probes.leader_of(group) != NodeId{};
     };
     if (!std::ranges::all_of(parts.state().branches_in(id, region), has_leader)) {
-        return base::fail(Errc::kRetry, "the region is silent");
+        return fail(Errc::kRetry, "the region is silent");
     }
     return model::Context{
         .keyspace = id,
@@ -99,7 +97,7 @@ Task<Result<ConflictGaps>> search_regions(const Parts& parts, const ListConflict
     search.from = request.id.value_or(request.from.value_or("")).substr(0, 64);
     search.is_of_one = request.id.has_value();
     if (request.since && !request.id) {
-        const time::Hlc since = CO_TRY(time::parse_past(*request.since, parts.world.wall_now()));
+        const Hlc since = CO_TRY(time::parse_past(*request.since, parts.world.wall_now()));
         search.from = std::max(search.from, commands::first_conflict_id(since));
     }
     for (const model::RegionId region : keyspace.regions) {
@@ -109,7 +107,7 @@ Task<Result<ConflictGaps>> search_regions(const Parts& parts, const ListConflict
         }
     }
     gaps.next = search.next.empty() ? std::nullopt : std::optional(search.next);
-    if (search.dropped_until != time::Hlc{}) {
+    if (search.dropped_until != Hlc{}) {
         gaps.dropped_until = to_string(search.dropped_until);
     }
     co_return gaps;
@@ -158,7 +156,7 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
     std::optional<Conflict> row;
     model::Context there;
     for (const model::RegionId region : keyspace.regions) {
-        const auto context = context_in(parts, id.value_or(model::KeyspaceId()), region);
+        const auto context = context_in(parts, id.value_or(KeyspaceId()), region);
         if (!context || !co_await search.add_region(parts.service.cluster(), *context)) {
             continue;
         }
@@ -169,9 +167,8 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
         }
     }
     if (!row) {
-        co_return base::fail(
-            Errc::kInvalid,
-            "no region that answers has such a conflict; see `distkv conflicts list`");
+        co_return fail(Errc::kInvalid,
+                       "no region that answers has such a conflict; see `distkv conflicts list`");
     }
     const ByteView words[] = {"set", row->key, ""};
     if (call.turn.caller->check_command(keyspace.name, words)) {
@@ -181,8 +178,8 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
     std::vector ops{commands::restore_conflict(row->key, request.id, request.force)};
     const model::Reply reply =
         CO_TRY(co_await parts.service.cluster().run(there, std::move(ops), {}));
-    if (const auto* const refusal = std::get_if<base::Error>(&reply.answers.at(0).answer)) {
-        co_return base::fail(Errc::kInvalid, refusal->detail.substr(refusal->detail.find(' ') + 1));
+    if (const auto* const refusal = std::get_if<Error>(&reply.answers.at(0).answer)) {
+        co_return fail(Errc::kInvalid, refusal->detail.substr(refusal->detail.find(' ') + 1));
     }
     co_return conflict_info(parts.state(), *row);
 }
@@ -191,18 +188,18 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
 Result<model::Context> context_to_release(const directory::State& state, std::string_view name,
                                           model::RegionId lost) {
     if (state.cluster().feature_level < model::kFeatureLevel2) {
-        return base::fail(Errc::kInvalid, "release 1.0 cannot release units; upgrade all nodes");
+        return fail(Errc::kInvalid, "release 1.0 cannot release units; upgrade all nodes");
     }
-    const model::KeyspaceId id = TRY(find_keyspace(state, name));
+    const KeyspaceId id = TRY(find_keyspace(state, name));
     const directory::Keyspace& keyspace = *state.find(id);
     if (!keyspace.rules().merges || keyspace.regions.empty()) {
-        return base::fail(Errc::kInvalid, "escrow counters need a keyspace with mode=active");
+        return fail(Errc::kInvalid, "escrow counters need a keyspace with mode=active");
     }
     if (std::ranges::count(keyspace.regions, lost) > 0 &&
         std::ranges::count(keyspace.drops, lost, &directory::Drop::region) == 0 &&
         keyspace.drops.size() < directory::kDropsMax) {
-        return base::fail(Errc::kInvalid,
-                          "that region may still sell its units; run `distkv region drop` first");
+        return fail(Errc::kInvalid,
+                    "that region may still sell its units; run `distkv region drop` first");
     }
     return model::Context{.keyspace = id, .client = {.region = std::ranges::min(keyspace.regions)}};
 }
@@ -214,7 +211,7 @@ Task<Result<model::ScanPage>> scan_counters(const Parts& parts, model::Context c
     model::ScanPlace place;
     const char* const end = std::to_address(from.end());
     if (std::from_chars(from.data(), end, place.word).ptr != end) {
-        co_return base::fail(Errc::kInvalid, "from: must be the `next` of the previous page");
+        co_return fail(Errc::kInvalid, "from: must be the `next` of the previous page");
     }
     context.level = model::Level::kBounded;
     context.age_max_ms = 3000;
@@ -244,7 +241,7 @@ Task<Result<FrozenPage>> release_frozen(const Parts& parts, const ReleaseFrozen&
     for (const auto& [name, units] : agreed) {
         const auto bytes = name.base64 ? wire::from_base64(*name.base64) : name.text;
         if (!bytes) {
-            co_return base::fail(Errc::kInvalid, "release: a name needs `text` or valid `base64`");
+            co_return fail(Errc::kInvalid, "release: a name needs `text` or valid `base64`");
         }
         ops.push_back(commands::release_frozen(*bytes, lost, units));
     }
@@ -256,10 +253,10 @@ Task<Result<FrozenPage>> release_frozen(const Parts& parts, const ReleaseFrozen&
         const Result<std::int64_t> units = answers[i] ? commands::frozen_units_in(answers[i]->reply)
                                                       : std::unexpected(answers[i].error());
         if (!units && request.release && ops.size() > 1) {
-            co_return base::fail(Errc::kUnknown,
-                                 "some counters may be released, and it is safe to "
-                                 "repeat this: " +
-                                     units.error().detail);
+            co_return fail(Errc::kUnknown,
+                           "some counters may be released, and it is safe to "
+                           "repeat this: " +
+                               units.error().detail);
         }
         if (CO_TRY(units) > 0) {
             auto& list = *units <= agreed[i].units ? page.released : page.frozen;

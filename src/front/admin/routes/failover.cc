@@ -1,9 +1,7 @@
 // Answers the operations of api/failover.h.
-#include <utility>
 
 #include "admin/routes/handlers.h"
 #include "admin/status/failover_plan.h"
-#include "base/format.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {
@@ -15,7 +13,7 @@ struct RegionPlan {
     std::vector<KeyspacePlan> keyspaces;
 };
 
-std::string obstacle_of(const Safety& safety, const control::Probes& probes, base::GroupId group) {
+std::string obstacle_of(const Safety& safety, const control::Probes& probes, GroupId group) {
     const directory::Branch& branch = *safety.state.find(group);
     const std::string& region = safety.state.cluster().regions.at(branch.region).name;
     if (safety.can_write(group)) {
@@ -38,10 +36,9 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
     return region + " has lost its replicas";
 }
 
-std::string obstacle_in(const Parts& parts, directory::KeyspaceId keyspace,
-                        directory::RegionId region) {
+std::string obstacle_in(const Parts& parts, KeyspaceId keyspace, directory::RegionId region) {
     const Safety safety = parts.watch.safety();
-    for (const base::GroupId group : safety.state.branches_in(keyspace, region)) {
+    for (const GroupId group : safety.state.branches_in(keyspace, region)) {
         if (std::string why = obstacle_of(safety, parts.probes, group); !why.empty()) {
             return why;
         }
@@ -55,7 +52,7 @@ Result<RegionPlan> plan_for(const Parts& parts, const RegionScope& scope,
     const auto region = TRY(directory::find_region(safety.state, scope.region));
     RegionPlan plan{region, plan_failover(safety, region, survivors)};
     if (scope.keyspace) {
-        const directory::KeyspaceId only = TRY(find_keyspace(safety.state, *scope.keyspace));
+        const KeyspaceId only = TRY(find_keyspace(safety.state, *scope.keyspace));
         std::erase_if(plan.keyspaces, [only](const auto& each) { return each.keyspace != only; });
     }
     for (KeyspacePlan& each : plan.keyspaces) {
@@ -86,7 +83,7 @@ Task<Result<FailoverPlan>> show_failover_plan(const Parts& parts, const RegionSc
 // A region that is cut off, or has just returned, does not know of its own failover.
 Task<Result<FailoverList>> list_failovers(const Parts& parts, NoFields /*request*/,
                                           Call& /*call*/) {
-    constexpr time::Duration kCurrentWithin = std::chrono::seconds(1);
+    constexpr Duration kCurrentWithin = std::chrono::seconds(1);
     const Result<void> current = co_await parts.directory.catch_up(
         time::Budget::starting(parts.world.mono_now(), kCurrentWithin));
     co_return FailoverList{
@@ -99,10 +96,9 @@ Result<void> check_may_fail_over(const directory::State& state, const KeyspacePl
                                  bool forced, Call& call) {
     const std::string name = "'" + state.find(plan.keyspace)->name + "'";
     if (plan.way == FailoverWay::kUndecided) {
-        return base::fail(Errc::kRetry,
-                          "the home of " + name +
-                              " does not answer this node, but it was heard recently; "
-                              "try again, or ask a node in another region");
+        return fail(Errc::kRetry, "the home of " + name +
+                                      " does not answer this node, but it was heard recently; "
+                                      "try again, or ask a node in another region");
     }
     if (plan.way == FailoverWay::kForced && !forced) {
         return call.fail(http::Problem::kLowersProtection,
@@ -123,7 +119,7 @@ Result<Commands> decide_failover(const Parts& parts, const RunFailover& request,
     }
     Commands commands;
     for (directory::FailOver& command : commands_for(state, plan.keyspaces)) {
-        command.at = time::Hlc::at(parts.clock.stamping_wall());
+        command.at = Hlc::at(parts.clock.stamping_wall());
         if (command.cause != directory::FailoverCause::kPlanned) {
             const auto silence =
                 parts.failovers.silence_of(*state.find(command.homes.begin()->first));
@@ -133,11 +129,10 @@ Result<Commands> decide_failover(const Parts& parts, const RunFailover& request,
     }
     if (commands.empty() && !plan.keyspaces.empty()) {
         const std::string& why = plan.keyspaces.front().obstacle;
-        return base::fail(
-            Errc::kInvalid,
-            "no other region can take over" +
-                (why.empty() ? "; one must answer, have a complete copy, and not be paused"
-                             : ": " + why));
+        return fail(Errc::kInvalid,
+                    "no other region can take over" +
+                        (why.empty() ? "; one must answer, have a complete copy, and not be paused"
+                                     : ": " + why));
     }
     return commands;
 }

@@ -1,11 +1,6 @@
 // What the handlers of admin operations share.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string_view>
-#include <vector>
-
 #include "admin/api/operation.h"
 #include "admin/routes/routes.h"
 
@@ -48,12 +43,12 @@ Result<void> check_current(const Parts& parts, Call& call);
 // Returns sentences for the verdict that name parked views, sagas and libraries; mostly none.
 Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
 
-std::optional<std::uint64_t> backup_age_s(const Parts& parts, directory::KeyspaceId keyspace);
+std::optional<std::uint64_t> backup_age_s(const Parts& parts, KeyspaceId keyspace);
 
 // Counts the partitions whose home is still moving to where it is wanted.
-std::uint64_t moving_partitions(const directory::State& state, directory::KeyspaceId id);
+std::uint64_t moving_partitions(const directory::State& state, KeyspaceId id);
 
 // Returns kNotFound, with a suggestion, if there is no such keyspace.
-Result<directory::KeyspaceId> find_keyspace(const directory::State& state, std::string_view name);
+Result<KeyspaceId> find_keyspace(const directory::State& state, std::string_view name);
 
 }  // namespace distkv::admin

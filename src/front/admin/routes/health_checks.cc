@@ -1,17 +1,10 @@
 #include "admin/routes/health_checks.h"
 
-#include <algorithm>
-#include <optional>
-#include <string>
-#include <utility>
-
 #include "admin/status/availability.h"
 #include "commands/words.h"
 #include "world/endpoint.h"
 
 namespace distkv::admin {
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -25,7 +18,7 @@ constexpr const char* kNoClusterYet = "this node does not know its cluster yet";
 // Returns nullopt if the request does not ask about lag.
 Result<std::optional<std::chrono::milliseconds>> tolerated_by(const AvailabilityRequest& request) {
     if (request.extend_check.value_or("lag") != "lag") {
-        return base::fail(Errc::kInvalid, "extend_check: must be lag");
+        return fail(Errc::kInvalid, "extend_check: must be lag");
     }
     const auto ms =
         std::min<std::uint64_t>(request.tolerance_ms.value_or(kToleratedMsDefault), INT64_MAX);
@@ -96,42 +89,42 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
     const directory::State& directory = copy_.state();
     const directory::Member* const self = directory.find(world_.node());
     if (self == nullptr) {
-        co_return base::fail(Errc::kRetry, kNoClusterYet);
+        co_return fail(Errc::kRetry, kNoClusterYet);
     }
     const std::int64_t uid = commands::integer_in(request.uid).value_or(0);
     const KeyspaceInRegion asked{.keyspace = {static_cast<std::uint64_t>(uid)},
                                  .region = self->region};
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
     if (keyspace == nullptr || keyspace->state != directory::KeyspaceState::kActive) {
-        co_return base::fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
+        co_return fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
     }
     CO_TRY(check_access(*keyspace));
-    const auto is_stuck = [&](base::GroupId branch) {
+    const auto is_stuck = [&](GroupId branch) {
         return !probes_.can_write(*directory.find(branch));
     };
-    const std::vector<base::GroupId> here = directory.branches_in(asked.keyspace, asked.region);
+    const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
     if (probes_.reports(world_.node(), control::Condition::kDiskHangs)) {
-        co_return base::fail(Errc::kRetry, disk_trouble(probes_));
+        co_return fail(Errc::kRetry, disk_trouble(probes_));
     }
     if (std::ranges::any_of(here.empty() ? directory.branches_in(asked.keyspace) : here,
                             is_stuck)) {
-        co_return base::fail(Errc::kRetry, "most disks of a partition are full, hang or are lost");
+        co_return fail(Errc::kRetry, "most disks of a partition are full, hang or are lost");
     }
     if (std::string why = outdated_region(directory, probes_);
         !why.empty() && keyspace->rules().has_peers && !here.empty()) {
-        co_return base::fail(Errc::kRetry, std::move(why));
+        co_return fail(Errc::kRetry, std::move(why));
     }
     const raft::Membership group = probes_.directory_group();
     CO_TRY(check_majorities(directory, group, asked,
-                            [this](base::NodeId node) { return probes_.is_up(node); }));
-    CO_TRY(check_steering(directory, group, asked.keyspace, [this](base::NodeId node) {
+                            [this](NodeId node) { return probes_.is_up(node); }));
+    CO_TRY(check_steering(directory, group, asked.keyspace, [this](NodeId node) {
         return probes_.is_up(node) && !probes_.reports(node, control::Condition::kDiskFull);
     }));
     co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }
 
 Task<Result<Availability>> HealthChecks::await_available(const AvailabilityRequest& request) {
-    const time::MonoTime due = world_.mono_now() + kCatchesUpWithin;
+    const MonoTime due = world_.mono_now() + kCatchesUpWithin;
     auto available = co_await check(request);
     while (!available && available.error().code == Errc::kRedirect && world_.mono_now() < due) {
         co_await world_.sleep_for(kReportsKeptFor);

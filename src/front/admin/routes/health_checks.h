@@ -1,9 +1,6 @@
 // Answers the health checks by which Redis clients choose a region (api/regions.h).
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "admin/api/regions.h"
 #include "admin/status/region_watch.h"
 #include "world/scope.h"
@@ -19,8 +16,8 @@ std::string outdated_region(const directory::State& state, const control::Probes
 class HealthChecks {
 public:
     // The arguments must outlive it, and it must outlive its routes.
-    HealthChecks(world::World& world, const control::DirectoryCopy& copy,
-                 const control::Probes& probes, RegionWatch& watch)
+    HealthChecks(World& world, const control::DirectoryCopy& copy, const control::Probes& probes,
+                 RegionWatch& watch)
         : world_(world), copy_(copy), probes_(probes), watch_(watch), asking_(world.scheduler()) {}
 
     std::vector<http::HttpRoute> routes();
@@ -31,14 +28,14 @@ private:
     Task<Result<void>> check(const AvailabilityRequest& request);
     Task<void> ask_nodes();
 
-    world::World& world_;
+    World& world_;
     const control::DirectoryCopy& copy_;
     const control::Probes& probes_;
     RegionWatch& watch_;
 
     // Every client probes every region, so probes share one round of questions to the nodes.
     RegionReports reports_;
-    time::MonoTime reported_;
+    MonoTime reported_;
     world::Scope asking_;
 };
 

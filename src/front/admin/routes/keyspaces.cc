@@ -1,9 +1,7 @@
 // Answers the operations of api/keyspaces.h.
 #include "admin/api/keyspaces.h"
 
-#include <algorithm>
 #include <ranges>
-#include <utility>
 
 #include "admin/keyspaces/less_protection.h"
 #include "admin/keyspaces/new_keyspace.h"
@@ -12,7 +10,6 @@
 #include "admin/keyspaces/rename.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
-#include "base/format.h"
 #include "control/reconcile/splits.h"
 #include "directory/global.h"
 #include "directory/overview.h"
@@ -22,8 +19,6 @@
 
 namespace distkv::admin {
 
-using base::fail;
-using directory::KeyspaceId;
 using directory::State;
 
 namespace {
@@ -75,7 +70,7 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
     } else if (info.mode && keyspace.rules().has_home) {
         info.home = state.cluster().regions.at(actual_home(state, id)).name;
     }
-    const std::vector<directory::GroupId> homes = state.branches_in(id);
+    const std::vector<GroupId> homes = state.branches_in(id);
     if (!homes.empty()) {
         const std::uint64_t replicas = state.replicas_wanted(*state.find(homes.front()));
         info.quorums = Quorums{.n = replicas, .r = 1, .w = replicas / 2 + 1};
@@ -103,10 +98,10 @@ Task<Result<KeyspaceList>> list_keyspaces(const Parts& parts, ListKeyspaces requ
 
 Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const KeyspaceRequest& request,
                                                 Call& call) {
-    constexpr time::Duration kCountTimeout = std::chrono::seconds(1);
+    constexpr Duration kCountTimeout = std::chrono::seconds(1);
     CO_TRY(check_current(parts, call));
     const KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
-    const time::MonoTime now = parts.clock.read_clocks().mono;
+    const MonoTime now = parts.clock.read_clocks().mono;
     const model::Context context{
         .keyspace = id,
         .budget = time::Budget::starting(now, std::min(kCountTimeout, call.turn.budget.left(now)))};
@@ -127,10 +122,9 @@ Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const Keyspa
 // Waits some seconds until all regions serve a new active keyspace. They need each other until
 // then.
 Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
-    using namespace std::chrono_literals;
-    const time::MonoTime now = parts.world.mono_now();
+    const MonoTime now = parts.world.mono_now();
     const auto patience =
-        time::Budget::starting(now, std::min<time::Duration>(8s, budget.left(now) * 3 / 4));
+        time::Budget::starting(now, std::min<Duration>(8s, budget.left(now) * 3 / 4));
     for (; !patience.spent(parts.world.mono_now()); co_await parts.world.sleep_for(100ms)) {
         std::uint64_t whole = 0;
         const auto reports = co_await parts.watch.ask_all(patience);
@@ -147,11 +141,11 @@ Task<void> await_peers(const Parts& parts, KeyspaceId id, time::Budget budget) {
     }
 }
 
-std::unexpected<base::Error> prefix_has_keys(const CreateKeyspace& request) {
+std::unexpected<Error> prefix_has_keys(const CreateKeyspace& request) {
     return fail(Errc::kInvalid,
-                fmt::format("prefix: '{}' has keys that begin with it, and no key moves; delete "
-                            "them first, or choose another prefix",
-                            request.settings.text("parent")));
+                "prefix: '{}' has keys that begin with it, and no key moves; delete "
+                "them first, or choose another prefix",
+                request.settings.text("parent"));
 }
 
 // Keys that the parent has would be out of reach until the second search had found them.
@@ -169,7 +163,6 @@ Task<Result<void>> check_prefix_is_free(const Parts& parts, const CreateKeyspace
 
 Task<Result<void>> await_opening(const Parts& parts, const CreateKeyspace& request,
                                  time::Budget budget) {
-    using namespace std::chrono_literals;
     for (bool is_current = false; budget.left(parts.world.mono_now()) > 200ms;
          co_await parts.world.sleep_for(20ms)) {
         if (!is_current && co_await parts.directory.catch_up(budget)) {
@@ -275,23 +268,23 @@ Task<Result<Changed>> drop_keyspace(const Parts& parts, KeyspaceRequest request,
 // that answers keeps its copy until the failover, whatever the operator consents to.
 Result<void> check_keeps_standbys(const State& state, const directory::SetRegions& command,
                                   const RegionReports& answered) {
-    const auto answers = [&](base::GroupId group) {
+    const auto answers = [&](GroupId group) {
         return std::ranges::any_of(state.find(group)->replicas, [&](const auto& replica) {
             return answered.contains(replica.second.node);
         });
     };
-    const auto name_of_region = [&](base::GroupId group) {
+    const auto name_of_region = [&](GroupId group) {
         return state.cluster().regions.at(state.find(group)->region).name;
     };
-    for (const base::GroupId home : state.branches_in(command.keyspace)) {
-        for (const base::GroupId standby : state.find(home)->standbys.confirmed) {
+    for (const GroupId home : state.branches_in(command.keyspace)) {
+        for (const GroupId standby : state.find(home)->standbys.confirmed) {
             const directory::Branch* const branch = state.find(standby);
             if (branch != nullptr && std::ranges::count(command.regions, branch->region) == 0 &&
                 answers(standby) && !answers(home)) {
                 return fail(Errc::kInvalid,
-                            fmt::format("the home does not answer, so {} may have the only copy of "
-                                        "acknowledged writes; first: distkv failover run {}",
-                                        name_of_region(standby), name_of_region(home)));
+                            "the home does not answer, so {} may have the only copy of "
+                            "acknowledged writes; first: distkv failover run {}",
+                            name_of_region(standby), name_of_region(home));
             }
         }
     }
@@ -302,23 +295,23 @@ Result<void> check_keeps_standbys(const State& state, const directory::SetRegion
 // the partition would never serve again, so the operator cannot consent to this either.
 Result<void> check_keeps_a_copy(const State& state, const directory::SetRegions& command,
                                 const RegionReports& answered) {
-    const auto leaves = [&](base::GroupId group) {
+    const auto leaves = [&](GroupId group) {
         return std::ranges::count(command.regions, state.find(group)->region) == 0;
     };
-    const auto is_whole = [&](base::GroupId group) {
+    const auto is_whole = [&](GroupId group) {
         return std::ranges::any_of(answered, [group](const auto& at) {
             return at.second.branches.contains(group) && at.second.branches.at(group).is_whole;
         });
     };
-    for (const base::GroupId first : state.branches_in(command.keyspace)) {
-        std::vector<base::GroupId> kept = state.peers_of(first);
+    for (const GroupId first : state.branches_in(command.keyspace)) {
+        std::vector<GroupId> kept = state.peers_of(first);
         kept.push_back(first);
         if (state.find(first)->rules().has_peers && std::erase_if(kept, leaves) > 0 &&
             std::ranges::none_of(kept, is_whole)) {
             return fail(Errc::kInvalid,
-                        fmt::format("no remaining region answers that it has a whole copy of '{}'; "
-                                    "keep one that has, or wait until a new one has its copy",
-                                    state.find(command.keyspace)->name));
+                        "no remaining region answers that it has a whole copy of '{}'; "
+                        "keep one that has, or wait until a new one has its copy",
+                        state.find(command.keyspace)->name);
         }
     }
     return {};
@@ -377,12 +370,11 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
 }  // namespace
 
 std::uint64_t moving_partitions(const State& state, KeyspaceId id) {
-    const std::vector<directory::GroupId> homes = state.branches_in(id);
-    return static_cast<std::uint64_t>(
-        std::ranges::count_if(homes, [&state](directory::GroupId home) {
-            const directory::Branch& branch = *state.find(home);
-            return state.region_wanted(branch) != branch.region;
-        }));
+    const std::vector<GroupId> homes = state.branches_in(id);
+    return static_cast<std::uint64_t>(std::ranges::count_if(homes, [&state](GroupId home) {
+        const directory::Branch& branch = *state.find(home);
+        return state.region_wanted(branch) != branch.region;
+    }));
 }
 
 Routes keyspace_routes(const Parts& parts) {

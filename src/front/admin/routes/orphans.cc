@@ -1,10 +1,6 @@
 // Answers the operations of api/orphans.h.
 #include "admin/api/orphans.h"
 
-#include <algorithm>
-#include <map>
-#include <utility>
-
 #include "admin/routes/handlers.h"
 #include "admin/status/held_keys.h"
 #include "http/caller.h"
@@ -12,8 +8,6 @@
 #include "orphans/resolve.h"
 
 namespace distkv::admin {
-
-using base::fail;
 
 namespace {
 
@@ -77,7 +71,7 @@ OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one
 
 // Moves the parts of each transaction to its latest one. That is a finish or the decision, if any.
 void join_transactions(std::vector<orphans::Listed>& oldest_first) {
-    std::map<partition::AttemptId, time::Hlc> latest;
+    std::map<partition::AttemptId, Hlc> latest;
     for (const orphans::Listed& one : oldest_first) {
         latest[one.transaction] = one.write.at;
     }
@@ -159,7 +153,7 @@ Result<orphans::Order> order_for(const ResolveOrphans& request) {
 
 Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveOrphans& request,
                                               Call& call) {
-    constexpr time::Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has `next`.
+    constexpr Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has `next`.
     // It writes whatever keys were lost.
     CO_TRY(call.authorize(ResolveOrphans(request).fields(), access::KeyUse::kReadWrite));
     orphans::Order order = CO_TRY(order_for(request));

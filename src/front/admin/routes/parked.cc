@@ -1,9 +1,7 @@
 // Tells of stored sagas, views and libraries that cannot run.
-#include <algorithm>
 
 #include "admin/api/transactions.h"
 #include "admin/routes/handlers.h"
-#include "base/format.h"
 #include "base/log.h"
 #include "directory/views.h"
 #include "http/caller.h"
@@ -15,7 +13,7 @@ namespace distkv::admin {
 
 namespace {
 
-constexpr time::Duration kParkedViewsAnswerWithin = std::chrono::seconds(1);
+constexpr Duration kParkedViewsAnswerWithin = std::chrono::seconds(1);
 
 Task<Result<ParkedSagas>> list_parked_sagas(const Parts& parts, NoFields /*request*/, Call& call) {
     CO_TRY(check_ready(parts, call));
@@ -30,13 +28,12 @@ Task<Result<ParkedSagas>> list_parked_sagas(const Parts& parts, NoFields /*reque
 }
 
 // Status is polled, so other nodes are asked only if their probes give a reason, or cannot yet.
-bool may_have_parked(const Parts& parts, base::NodeId node, control::Condition what) {
+bool may_have_parked(const Parts& parts, NodeId node, control::Condition what) {
     return parts.state().cluster().feature_level < model::kFeatureLevel2 ||
            parts.probes.reports(node, what);
 }
 
-Task<std::string> verdict_on_view(const Parts& parts, directory::KeyspaceId id,
-                                  time::Budget budget) {
+Task<std::string> verdict_on_view(const Parts& parts, KeyspaceId id, time::Budget budget) {
     using enum control::Condition;
     const auto first = parts.state().branch_of(id, {});
     if (!first) {
@@ -47,7 +44,7 @@ Task<std::string> verdict_on_view(const Parts& parts, directory::KeyspaceId id,
     if (!view) {
         co_return fmt::format(" But view '{0}' is malformed: distkv keyspace drop {0}.", name);
     }
-    const base::NodeId runner = parts.probes.leader_of(*first);
+    const NodeId runner = parts.probes.leader_of(*first);
     if (!may_have_parked(parts, runner, kViewIsParked)) {
         co_return "";
     }
@@ -82,7 +79,7 @@ Task<std::string> verdict_on_sagas(const Parts& parts, Call& call) {
 
 // A view that is being rebuilt has stopped on purpose.
 Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
-    std::vector<directory::KeyspaceId> views;
+    std::vector<KeyspaceId> views;
     for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
         if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kActive &&
             !keyspace.name.starts_with(directory::kViewPrefix) &&
@@ -92,7 +89,7 @@ Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
     }
     std::string text;
     const auto budget = time::Budget::starting(parts.world.mono_now(), kParkedViewsAnswerWithin);
-    for (const directory::KeyspaceId id : views) {
+    for (const KeyspaceId id : views) {
         text += co_await verdict_on_view(parts, id, budget);
     }
     text += co_await verdict_on_sagas(parts, call);

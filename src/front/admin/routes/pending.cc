@@ -2,11 +2,7 @@
 // to take, every node has that directory, and the replicas of every region do what it says.
 #include "admin/api/pending.h"
 
-#include <algorithm>
-#include <set>
-
 #include "admin/routes/handlers.h"
-#include "base/format.h"
 #include "directory/global.h"
 #include "directory/places/pins.h"
 #include "directory/splits/splits.h"
@@ -20,11 +16,10 @@ namespace {
 struct RegionalCopy {
     std::string name;  // "shop in eu-west"
     std::uint64_t partitions = 0;
-    std::vector<base::GroupId> groups;
+    std::vector<GroupId> groups;
 };
 
-void add_copies(const directory::State& state, directory::KeyspaceId id,
-                std::vector<RegionalCopy>& copies) {
+void add_copies(const directory::State& state, KeyspaceId id, std::vector<RegionalCopy>& copies) {
     const directory::Keyspace& keyspace = *state.find(id);
     if (keyspace.regions.empty()) {
         copies.push_back({keyspace.name, keyspace.partitions, state.branches_in(id)});
@@ -42,7 +37,7 @@ bool is_as_safe_as_set(const directory::Keyspace& keyspace, SafetyState state) {
            (state == kDegraded && !keyspace.paused.empty());
 }
 
-void add_steps_of_directory(const Safety& safety, directory::KeyspaceId id, PendingList& list) {
+void add_steps_of_directory(const Safety& safety, KeyspaceId id, PendingList& list) {
     const directory::State& state = safety.state;
     const directory::Keyspace& keyspace = *state.find(id);
     const auto add = [&](std::uint64_t count, const std::string& what) {
@@ -70,7 +65,7 @@ void add_steps_of_directory(const Safety& safety, directory::KeyspaceId id, Pend
 // A node that healing has taken for dead may never return, so no change waits for it. A pin still
 // does, by the directory's own count.
 void add_silent_nodes(const directory::State& state,
-                      const std::map<base::NodeId, std::optional<Readiness>>& answers,
+                      const std::map<NodeId, std::optional<Readiness>>& answers,
                       std::vector<Pending>& pending) {
     for (const auto& [node, member] : state.contents().members) {
         const auto answer = answers.find(node);
@@ -84,10 +79,10 @@ void add_silent_nodes(const directory::State& state,
 }
 
 void add_unready_copies(const std::vector<RegionalCopy>& copies,
-                        const std::map<base::NodeId, std::optional<Readiness>>& answers,
+                        const std::map<NodeId, std::optional<Readiness>>& answers,
                         std::vector<Pending>& pending) {
-    std::set<base::GroupId> ready;
-    std::set<base::GroupId> outdated;
+    std::set<GroupId> ready;
+    std::set<GroupId> outdated;
     for (const auto& [node, answer] : answers) {
         if (answer) {
             ready.insert(answer->ready.begin(), answer->ready.end());
@@ -96,7 +91,7 @@ void add_unready_copies(const std::vector<RegionalCopy>& copies,
     }
     for (const RegionalCopy& copy : copies) {
         const auto done =
-            static_cast<std::uint64_t>(std::ranges::count_if(copy.groups, [&](base::GroupId group) {
+            static_cast<std::uint64_t>(std::ranges::count_if(copy.groups, [&](GroupId group) {
                 return ready.contains(group) && !outdated.contains(group);
             }));
         if (done < copy.partitions) {
@@ -113,9 +108,9 @@ Task<Result<PendingList>> list_pending(const Parts& parts, ListPending request, 
     const time::Budget budget =
         CO_TRY(co_await confirm_caller(parts.directory, parts.service, call));
     if (request.keyspace) {
-        const directory::KeyspaceId id = CO_TRY(find_keyspace(parts.state(), *request.keyspace));
+        const KeyspaceId id = CO_TRY(find_keyspace(parts.state(), *request.keyspace));
         if (parts.state().find(id)->state == directory::KeyspaceState::kDropping) {
-            co_return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+            co_return fail(Errc::kNotFound, "the keyspace has been dropped");
         }
     }
     // The directory is judged first, so the nodes answer for that revision or a later one.

@@ -1,15 +1,11 @@
 // Answers the operations of api/regions.h, except the health checks.
-#include <algorithm>
 #include <ranges>
 
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
-#include "base/format.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {
-
-using base::fail;
 
 namespace {
 
@@ -23,7 +19,7 @@ Task<Result<RegionList>> list_regions(const Parts& parts, NoFields /*request*/, 
     meanwhile.spawn("links", ask_for_links());
     const RegionReports reports = co_await parts.watch.ask_all(call.turn.budget);
     co_await meanwhile.join();
-    RegionList list = region_list(parts.state(), reports, [&parts](base::NodeId node) {
+    RegionList list = region_list(parts.state(), reports, [&parts](NodeId node) {
         return parts.probes.is_up(node) &&
                !parts.probes.conditions_of(node).has(control::Condition::kDiskHangs);
     });
@@ -47,14 +43,14 @@ Task<Result<LagList>> show_lag(const Parts& parts, NoFields /*request*/, Call& c
 // A partition counts only if it was compared as the directory has it now.
 std::vector<Finding> findings_of(const directory::State& state, const AskToCompare& asked,
                                  const Comparisons& answers) {
-    std::map<std::pair<base::GroupId, std::uint64_t>, ComparedPartition> best;
+    std::map<std::pair<GroupId, std::uint64_t>, ComparedPartition> best;
     for (const ComparedPartition& one : std::views::join(answers)) {
         ComparedPartition& kept = best[{one.home, one.version}];
         kept = one.verdict >= kept.verdict ? one : kept;
     }
     std::map<std::tuple<std::string, Likeness, std::string>, std::uint64_t> counts;
-    for (const model::KeyspaceId id : asked.keyspaces) {
-        for (const base::GroupId home : state.branches_in(id)) {
+    for (const KeyspaceId id : asked.keyspaces) {
+        for (const GroupId home : state.branches_in(id)) {
             const ComparedPartition& one = best[{home, state.policy_version_of(*state.find(home))}];
             ++counts[{state.find(id)->name, one.verdict, one.detail}];
         }
@@ -74,11 +70,11 @@ Task<Result<Comparison>> compare_regions(const Parts& parts, const CompareRegion
     if (state.cluster().feature_level < model::kFeatureLevel2) {
         co_return fail(Errc::kInvalid, "release 1.0 compares only by itself; upgrade all nodes");
     }
-    model::KeyspaceId named;
+    KeyspaceId named;
     if (request.keyspace) {
         named = CO_TRY(find_keyspace(state, *request.keyspace));
     }
-    const std::uint64_t now = time::Hlc::at(parts.clock.stamping_wall()).micros();
+    const std::uint64_t now = Hlc::at(parts.clock.stamping_wall()).micros();
     AskToCompare asked{.since_us = request.since_us.value_or(now)};
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         if (keyspace.state == directory::KeyspaceState::kActive &&
@@ -113,9 +109,10 @@ Result<Commands> add_region(const Parts& parts, const AddRegion& request) {
         }
         region.at = to_string(*at);
     } else if (!directory::place_of(region).at) {
-        return fail(Errc::kInvalid, fmt::format("place: the location of '{}' is unknown; give "
-                                                "latitude and longitude, like 50.11,8.68",
-                                                name));
+        return fail(Errc::kInvalid,
+                    "place: the location of '{}' is unknown; give "
+                    "latitude and longitude, like 50.11,8.68",
+                    name);
     }
     return Commands{directory::AddRegion{region.name, region.at}};
 }
@@ -139,9 +136,9 @@ Result<Commands> set_paused(const Parts& parts, const RegionScope& request) {
     if (commands.empty()) {
         return fail(
             Errc::kInvalid,
-            fmt::format(
-                "nothing is replicated to {}: no keyspace has its home elsewhere and a copy there",
-                state.cluster().regions.at(region).name));
+
+            "nothing is replicated to {}: no keyspace has its home elsewhere and a copy there",
+            state.cluster().regions.at(region).name);
     }
     return commands;
 }

@@ -13,7 +13,7 @@ Task<Result<Residency>> get_residency(const Parts& parts, const KeyspaceRequest&
                                       Call& call) {
     CO_TRY(check_ready(parts, call));
     const directory::State& state = parts.state();
-    const directory::KeyspaceId id = CO_TRY(find_keyspace(state, request.name));
+    const KeyspaceId id = CO_TRY(find_keyspace(state, request.name));
     const directory::Keyspace& keyspace = *state.find(id);
     Residency all{.name = keyspace.name,
                   .waits_for = directory::unconfirmed_nodes(state, keyspace)};
@@ -23,7 +23,7 @@ Task<Result<Residency>> get_residency(const Parts& parts, const KeyspaceRequest&
     for (const auto& [pin, version, holds_since] : keyspace.pins) {
         PinInfo& info = all.pins.emplace_back(
             PinInfo{region_names(state, pin.regions), to_string(pin.since.physical()), {}});
-        if (holds_since != time::Hlc{}) {
+        if (holds_since != Hlc{}) {
             info.holds_since = to_string(holds_since.physical());
         }
     }

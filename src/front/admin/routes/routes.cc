@@ -1,14 +1,10 @@
 #include "admin/routes/routes.h"
 
-#include <algorithm>
-
 #include "admin/routes/handlers.h"
 #include "base/suggestion.h"
 #include "http/caller.h"
 
 namespace distkv::admin {
-
-using base::fail;
 
 namespace {
 
@@ -43,8 +39,8 @@ Routes routes(const Parts& parts) {
 Task<Result<time::Budget>> confirm_caller(control::DirectoryClient& directory,
                                           service::Service& service, Call& call) {
     // It outlasts an election between continents, and the program's verbs wait longer.
-    constexpr time::Duration kTimeout = std::chrono::seconds(8);
-    const time::MonoTime now = service.world().mono_now();
+    constexpr Duration kTimeout = std::chrono::seconds(8);
+    const MonoTime now = service.world().mono_now();
     const auto budget = time::Budget::starting(now, std::min(kTimeout, call.turn.budget.left(now)));
     const service::Login& login = call.turn.caller->login();
     const std::uint64_t rights_version = login.rights_version();
@@ -98,7 +94,7 @@ Result<void> check_ready(const Parts& parts, Call& call) {
                : call.fail(http::Problem::kNotReady, "this node does not know its cluster yet");
 }
 
-Result<directory::KeyspaceId> find_keyspace(const directory::State& state, std::string_view name) {
+Result<KeyspaceId> find_keyspace(const directory::State& state, std::string_view name) {
     if (const auto found = state.keyspace_named(name)) {
         return *found;
     }

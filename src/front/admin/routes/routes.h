@@ -1,8 +1,6 @@
 // The HTTP routes for operators. Any node answers them for the whole cluster.
 #pragma once
 
-#include <vector>
-
 #include "admin/api/operation.h"
 #include "admin/status/region_watch.h"
 #include "admin/tls_facts.h"
@@ -14,7 +12,7 @@ namespace distkv::admin {
 
 // The parts of a node that the routes use. They must outlive the routes.
 struct Parts {
-    world::World& world;
+    World& world;
     clock::DurableClock& clock;
     control::DirectoryClient& directory;
     const control::Probes& probes;

@@ -7,9 +7,6 @@
 namespace distkv::admin {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 struct Asked {
     const char* method;
     const char* target;

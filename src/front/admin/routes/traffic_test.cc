@@ -4,9 +4,6 @@
 namespace distkv::admin {
 namespace {
 
-using world::World;
-using namespace std::chrono_literals;
-
 TEST(Traffic, IsWhatClientsAskAndNothingElse) {
     node::test::beside_a_node("", [](World& world) -> Task<void> {
         std::string said;

@@ -1,17 +1,14 @@
 #include "admin/secrets/trust.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "access/tokens.h"
 #include "access/users.h"
 #include "base/digits.h"
-#include "base/format.h"
 #include "wire/digest.h"
 
 namespace distkv::admin {
 
-using base::NodeId;
 using model::SettingChange;
 
 namespace {

@@ -6,11 +6,6 @@
 // keeps those settings beside the users, so it has them before it can reach the others.
 #pragma once
 
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "admin/api/secrets.h"
 #include "admin/tls_facts.h"
 #include "directory/state.h"
@@ -40,7 +35,7 @@ struct Trust {
     // The first one signs. There are more only during a replacement, and none if the nodes speak no
     // TLS, or if their operator brings all certificates.
     std::vector<Authority> authorities;
-    std::vector<base::NodeId> signers;   // The first makes the next authority.
+    std::vector<NodeId> signers;         // The first makes the next authority.
     bool are_signers_inherited = false;  // No operator has named them: each node has had the key.
     bool are_clients_ready = false;      // Said by the operator, for this replacement.
     std::string secret;                  // Empty while the first one is in use.
@@ -95,7 +90,7 @@ struct SecretsReport {
 
 // A setting that the directory's leader removes after some moment (access::kExpiringPrefix).
 struct Expiring {
-    time::Hlc until;
+    Hlc until;
     std::string text;
 
     static Expiring in(std::string_view setting);
@@ -116,18 +111,17 @@ struct SecretsState {
     explicit SecretsState(const model::SharedSettings& all);
 
     Trust trust;
-    std::map<base::NodeId, SecretsReport> reports;
+    std::map<NodeId, SecretsReport> reports;
     std::map<std::string, Expiring> revoked;  // By key.
 
     // Returns the change that stores `trust` as it is now, unless another has changed it meanwhile.
     [[nodiscard]] model::SettingChange store_trust() const;
-    static model::SettingChange store_report(base::NodeId node, const SecretsReport& report);
+    static model::SettingChange store_report(NodeId node, const SecretsReport& report);
 
     // Returns the members that report that they can sign for the first authority.
-    [[nodiscard]] std::vector<base::NodeId> holders(const directory::State& state) const;
+    [[nodiscard]] std::vector<NodeId> holders(const directory::State& state) const;
     // Returns a member whose certificate has this key; kNoNode if there is none.
-    [[nodiscard]] base::NodeId member_with(const directory::State& state,
-                                           std::string_view key) const;
+    [[nodiscard]] NodeId member_with(const directory::State& state, std::string_view key) const;
     // Says what clients need before the replacement may go on; empty if it may.
     [[nodiscard]] std::string what_clients_need() const;
     // Whether that is the id of a password that the default user still has.
@@ -145,7 +139,7 @@ std::vector<std::string> secrets_warnings(const directory::State& state, service
                                           const TlsFacts& tls);
 
 std::string id_of_password(std::string_view hash);
-bool is_member(const directory::State& state, base::NodeId node);
+bool is_member(const directory::State& state, NodeId node);
 std::uint64_t count_removals(const directory::State& state);
 
 }  // namespace distkv::admin

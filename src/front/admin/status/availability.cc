@@ -1,16 +1,9 @@
 #include "admin/status/availability.h"
 
-#include <algorithm>
-#include <array>
-#include <string>
-
-#include "base/format.h"
 #include "directory/voters.h"
 
 namespace distkv::admin {
 
-using base::GroupId;
-using base::NodeId;
 using directory::State;
 
 namespace {
@@ -62,20 +55,20 @@ Result<void> check_majorities(const State& directory, const raft::Membership& gr
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
     if ((keyspace == nullptr || keyspace->has_primary()) &&
         !is_directory_majority(directory, group, is_up)) {
-        return base::fail(Errc::kRetry, "this node does not hear a majority of the metadata group");
+        return fail(Errc::kRetry, "this node does not hear a majority of the metadata group");
     }
     const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
     for (const GroupId branch : here.empty() ? directory.branches_in(asked.keyspace) : here) {
         if (!hears_partition(*directory.find(branch), is_up)) {
-            return base::fail(Errc::kRetry, "this node does not hear a majority of partition " +
-                                                to_string(branch));
+            return fail(Errc::kRetry,
+                        "this node does not hear a majority of partition " + to_string(branch));
         }
     }
     return {};
 }
 
 Result<void> check_steering(const State& directory, const raft::Membership& group,
-                            directory::KeyspaceId keyspace, const IsHeard& appends) {
+                            KeyspaceId keyspace, const IsHeard& appends) {
     if (is_directory_majority(directory, group, appends)) {
         return {};
     }
@@ -87,9 +80,9 @@ Result<void> check_steering(const State& directory, const raft::Membership& grou
     for (const GroupId home : directory.branches_in(keyspace)) {
         if (is_stuck(home) ||
             std::ranges::any_of(directory.find(home)->standbys.wanted, is_stuck)) {
-            return base::fail(Errc::kRetry,
-                              "a home or its standby cannot write, and cannot be replaced: most "
-                              "voters of the metadata group have full disks or are silent");
+            return fail(Errc::kRetry,
+                        "a home or its standby cannot write, and cannot be replaced: most "
+                        "voters of the metadata group have full disks or are silent");
         }
     }
     return {};
@@ -114,14 +107,13 @@ Result<void> check_lag(const State& directory, const raft::Membership& group,
         }
     }
     if (age == kAgeUnknown && freshest != kAgeUnknown) {
-        return base::fail(Errc::kRedirect, "the age of this region's copy is not known");
+        return fail(Errc::kRedirect, "the age of this region's copy is not known");
     }
     const auto lag =
         std::chrono::ceil<std::chrono::milliseconds>(std::chrono::microseconds(age - freshest));
     if (lag > tolerated) {
-        return base::fail(Errc::kRedirect,
-                          fmt::format("this region is up to {} ms behind, and {} ms are tolerated",
-                                      lag.count(), tolerated.count()));
+        return fail(Errc::kRedirect, "this region is up to {} ms behind, and {} ms are tolerated",
+                    lag.count(), tolerated.count());
     }
     return {};
 }
@@ -131,15 +123,14 @@ Result<void> check_access(const directory::Keyspace& keyspace) {
         keyspace.state != directory::KeyspaceState::kActive) {
         return {};
     }
-    return base::fail(
-        Errc::kRetry,
-        fmt::format("keyspace '{0}' takes no writes: it is {1}: distkv keyspace set {0} "
-                    "access=readwrite",
-                    keyspace.name,
-                    keyspace.access == model::Access::kClosed
-                        ? "closed. Let its restore or import end, or run that again. To open it as "
-                          "it is"
-                        : "read-only. To change that"));
+    return fail(Errc::kRetry,
+                "keyspace '{0}' takes no writes: it is {1}: distkv keyspace set {0} "
+                "access=readwrite",
+                keyspace.name,
+                keyspace.access == model::Access::kClosed
+                    ? "closed. Let its restore or import end, or run that again. To open it as "
+                      "it is"
+                    : "read-only. To change that");
 }
 
 }  // namespace distkv::admin

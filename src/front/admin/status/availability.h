@@ -4,15 +4,13 @@
 // other regions say no: they hold requests until there is a new home.
 #pragma once
 
-#include <functional>
-
 #include "admin/status/region_report.h"
 #include "directory/state.h"
 
 namespace distkv::admin {
 
 struct KeyspaceInRegion {
-    directory::KeyspaceId keyspace;
+    KeyspaceId keyspace;
     directory::RegionId region;
 };
 
@@ -20,8 +18,7 @@ struct KeyspaceInRegion {
 // The region's own replicas count; the home's count if the region has none. `group` is the
 // directory's own group. Only replicas that really vote count, not those that are wanted to.
 Result<void> check_majorities(const directory::State& directory, const raft::Membership& group,
-                              KeyspaceInRegion asked,
-                              const std::function<bool(base::NodeId)>& is_up);
+                              KeyspaceInRegion asked, const std::function<bool(NodeId)>& is_up);
 
 // Returns kRetry if its setting `access` keeps clients from writing. A view is made that way.
 Result<void> check_access(const directory::Keyspace& keyspace);
@@ -29,8 +26,7 @@ Result<void> check_access(const directory::Keyspace& keyspace);
 // Returns kRetry if the keyspace needs another home or standby, and the directory cannot commit.
 // `appends` says whether a node is up, and its log takes the directory's entries.
 Result<void> check_steering(const directory::State& directory, const raft::Membership& group,
-                            directory::KeyspaceId keyspace,
-                            const std::function<bool(base::NodeId)>& appends);
+                            KeyspaceId keyspace, const std::function<bool(NodeId)>& appends);
 
 // Returns kRedirect if the region's copy is older than tolerated. If a majority has reported and
 // the home has not, the copy is measured against the freshest one that is left.

@@ -1,13 +1,9 @@
 #include "admin/status/availability.h"
 
-#include <set>
-
 #include "admin/small_planet_test.h"
 
 namespace distkv::admin {
 namespace {
-
-using namespace std::chrono_literals;
 
 // Node n is in region n, and the home in the first.
 class Availability : public testing::Test {
@@ -19,7 +15,7 @@ protected:
         const std::map<std::uint64_t, std::optional<std::uint64_t>>& ages) const {
         RegionReports reports;
         for (const auto& [region, age] : ages) {
-            for (const base::GroupId group : state_.branches_in(test::kDefault, {region})) {
+            for (const GroupId group : state_.branches_in(test::kDefault, {region})) {
                 reports[{region}].branches[group] = {
                     .is_whole = true, .age_us = age.transform([](auto ms) { return ms * 1000; })};
             }
@@ -29,7 +25,7 @@ protected:
     [[nodiscard]] std::string majorities(directory::RegionId region,
                                          const std::set<std::uint64_t>& up) const {
         return text(check_majorities(state_, group_, {test::kDefault, region},
-                                     [&](base::NodeId node) { return up.contains(node.value); }));
+                                     [&](NodeId node) { return up.contains(node.value); }));
     }
 
 private:
@@ -58,7 +54,7 @@ TEST_F(Availability, CountsOnlyThoseThatReallyVote) {
         .incarnation = {.bytes = {4}}, .region = "mars", .info = test::info_of(4), .said = {1}});
     apply(directory::Activate{{4}});
     apply(directory::SetDirectoryVoters{{{1}, {2}, {3}, {4}}});
-    constexpr base::GroupId kOnMars{6};
+    constexpr GroupId kOnMars{6};
     apply(directory::ReportMembers{kOnMars, 0, 1, {{{8}, directory::Role::kVoter}}});
     apply(directory::Place{.group = kOnMars, .expected_change = 1, .add = {4}, .remove = {8}});
     EXPECT_EQ(majorities({3}, {2, 3}), "yes") << "node 4 has died before it could vote";

@@ -9,16 +9,14 @@
 namespace distkv::admin {
 
 // The shared setting with the seconds between two backups; 0 if no further one is planned.
-inline std::string backup_interval_setting(model::KeyspaceId keyspace) {
+inline std::string backup_interval_setting(KeyspaceId keyspace) {
     return service::backup_setting(keyspace) + ":every";
 }
 
 // Returns nullopt for a keyspace that backups leave out. A backup is overdue once a whole one is
 // missed, since each may take up to its interval.
-inline std::optional<BackupState> backup_state(const model::SharedSettings& settings,
-                                               model::KeyspaceId id,
-                                               const directory::Keyspace& keyspace,
-                                               time::WallTime now) {
+inline std::optional<BackupState> backup_state(const model::SharedSettings& settings, KeyspaceId id,
+                                               const directory::Keyspace& keyspace, WallTime now) {
     constexpr std::int64_t kHourly = 3600;  // As the timer of the package.
     if (keyspace.state != directory::KeyspaceState::kActive || orphans::listed_by(keyspace) ||
         !keyspace.view.empty()) {

@@ -1,6 +1,5 @@
 // What status says about keyspaces that change their mode, or split.
 #include "admin/status/cluster_status.h"
-#include "base/format.h"
 #include "directory/global.h"
 #include "directory/splits/splits.h"
 

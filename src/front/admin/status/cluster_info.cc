@@ -1,8 +1,5 @@
 #include "admin/status/cluster_info.h"
 
-#include <map>
-#include <utility>
-
 #include "admin/keyspaces/history_text.h"
 #include "admin/status/cluster_status.h"
 #include "admin/status/region_info.h"
@@ -13,9 +10,6 @@
 #include "placement/hot.h"
 
 namespace distkv::admin {
-
-using base::NodeId;
-using namespace std::chrono_literals;
 
 namespace {
 

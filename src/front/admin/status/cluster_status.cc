@@ -1,11 +1,7 @@
 #include "admin/status/cluster_status.h"
 
-#include <algorithm>
-#include <vector>
-
 #include "admin/status/availability.h"
 #include "admin/status/failover_advice.h"
-#include "base/format.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
 #include "directory/global.h"
@@ -15,8 +11,6 @@
 #include "directory/weight.h"
 
 namespace distkv::admin {
-
-using base::NodeId;
 
 namespace {
 
@@ -152,7 +146,7 @@ std::string replaced_nodes(const ClusterStatus& status) {
 }
 
 // After a start, two nodes need a moment to hear each other, and the rest another to learn of it.
-constexpr time::Duration kSettled = std::chrono::seconds(5);
+constexpr Duration kSettled = std::chrono::seconds(5);
 
 std::string cut_links(const ClusterStatus& status) {
     const auto misses = [&status](const NodeStatus& seen, NodeId other) {
@@ -310,7 +304,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
     status.directory_group = probes.directory_group();
     status.is_large = probes.is_large();
-    status.now = time::Hlc::at(probes.wall_now());
+    status.now = Hlc::at(probes.wall_now());
     const control::Sight sight = control::sight_of(directory, probes);
     for (const auto& [node, member] : directory.contents().members) {
         if (member.is_removed()) {
@@ -361,7 +355,7 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
     if (member == nullptr || member->state != directory::MemberState::kDraining) {
         return "";
     }
-    for (const base::GroupId group : status.directory.branches_on(node)) {
+    for (const GroupId group : status.directory.branches_on(node)) {
         const directory::Branch& branch = *status.directory.find(group);
         const directory::Keyspace& keyspace = *status.directory.find(branch.keyspace);
         const std::size_t others = takers(status, branch.region);

@@ -1,22 +1,16 @@
 // The cluster as one of its nodes sees it, and the first thing that an operator should know.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "control/probes/probes.h"
 #include "directory/overview.h"
 
 namespace distkv::admin {
 
 struct NodeStatus {
-    std::set<base::NodeId> hears;             // The nodes that it last said it hears.
-    time::Duration hears_for{};               // How long it has been saying so.
-    std::optional<time::Duration> heard_ago;  // By ClusterStatus::here; nullopt: never, or itself.
-    std::optional<control::DiskUse> disk;     // nullopt if it has not said.
+    std::set<NodeId> hears;                // The nodes that it last said it hears.
+    Duration hears_for{};                  // How long it has been saying so.
+    std::optional<Duration> heard_ago;     // By ClusterStatus::here; nullopt: never, or itself.
+    std::optional<control::DiskUse> disk;  // nullopt if it has not said.
     bool clock_is_off = false;
     bool disk_hangs = false;
     bool disk_is_full = false;  // It refuses even the directory's entries.
@@ -24,22 +18,22 @@ struct NodeStatus {
     bool home_waits = false;  // A home that it leads has had no permission for seconds.
     control::Conditions alarms = {};
     control::StampsAhead ahead = {};
-    std::set<base::NodeId> misses = {};  // In a large cluster: it probes them, and hears nothing.
-    bool is_vouched = false;             // It is not probed from here, and the voters hear it.
+    std::set<NodeId> misses = {};  // In a large cluster: it probes them, and hears nothing.
+    bool is_vouched = false;       // It is not probed from here, and the voters hear it.
 };
 
 struct ClusterStatus {
     const directory::State& directory;
-    base::NodeId here;                         // The observing node.
-    std::map<base::NodeId, NodeStatus> nodes;  // All members; only those that are up have `hears`.
-    std::size_t leaderless = 0;                // Partitions whose home has no known leader.
-    std::size_t leaderless_branches = 0;       // Branches that follow a home and have none.
-    raft::Membership directory_group = {};     // Says who really votes.
-    time::Hlc now = {};
+    NodeId here;                            // The observing node.
+    std::map<NodeId, NodeStatus> nodes;     // All members; only those that are up have `hears`.
+    std::size_t leaderless = 0;             // Partitions whose home has no known leader.
+    std::size_t leaderless_branches = 0;    // Branches that follow a home and have none.
+    raft::Membership directory_group = {};  // Says who really votes.
+    Hlc now = {};
     bool is_large = false;  // Not all nodes probe each other.
 
     // Whether any node hears it.
-    [[nodiscard]] bool is_up(base::NodeId node) const;
+    [[nodiscard]] bool is_up(NodeId node) const;
 };
 
 ClusterStatus gather_status(const directory::State& directory, const control::Probes& probes);
@@ -67,6 +61,6 @@ std::vector<std::string> notes_on_healing(const ClusterStatus& status);
 std::vector<std::string> notes_on_racks(const directory::State& state);
 
 // Says why a draining node cannot give its replicas away, and what would help; empty if it can.
-std::string why_it_stays(const ClusterStatus& status, base::NodeId node);
+std::string why_it_stays(const ClusterStatus& status, NodeId node);
 
 }  // namespace distkv::admin

@@ -8,7 +8,6 @@
 namespace distkv::admin {
 namespace {
 
-using base::NodeId;
 using directory::State;
 
 // Returns a cluster of active nodes, with one partition on the first `on` of them.
@@ -127,12 +126,12 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
         EXPECT_TRUE(text.contains(words) && !text.contains("--dead")) << text;
     };
     expect("distkv failover run us-east");
-    const std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
-    for (const base::GroupId home : homes) {
+    const std::vector<GroupId> homes = state.branches_in(test::kDefault);
+    for (const GroupId home : homes) {
         test::protect(state, home);
     }
     expect("'default' is failing over from us-east");
-    for (const base::GroupId home : homes) {
+    for (const GroupId home : homes) {
         test::apply(state, directory::FailOver{.homes = {{home, 1}}});
         test::apply(state, directory::MoveHome{
                                .group = home, .to = *state.followers_of(home).begin(), .epoch = 2});
@@ -145,7 +144,7 @@ TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
     test::apply(state, directory::set_policy(test::kDefault, *state.find(test::kDefault),
                                              &directory::Policy::protection,
                                              {.acknowledge = directory::Acknowledge::kSync}));
-    for (const base::GroupId home : state.branches_in(test::kDefault)) {
+    for (const GroupId home : state.branches_in(test::kDefault)) {
         EXPECT_TRUE(
             verdict_on(status_of(state)).text.contains("until another region has caught up"));
         test::protect(state, home);

@@ -2,10 +2,8 @@
 //
 // A comparison may outlast any request, so the operator's program asks again and again. Each
 // question begins a few more. So there is no queue, and the work ends soon after the questions do.
-#include <algorithm>
 
 #include "admin/status/region_watch.h"
-#include "base/format.h"
 #include "directory/places/pins.h"
 
 namespace distkv::admin {
@@ -51,7 +49,7 @@ void judge_sums(const directory::State& state, std::set<model::RegionId> missing
 
 Task<void> RegionWatch::compare(ComparedPartition& partition) {
     const directory::State& state = parts_.copy.state();
-    const base::GroupId home = partition.home;
+    const GroupId home = partition.home;
     const directory::Branch* const branch = state.find(home);
     if (branch == nullptr) {
         partition = {};
@@ -60,15 +58,15 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
     const directory::Keyspace& keyspace = *state.find(branch->keyspace);
     std::set<model::RegionId> regions(keyspace.places().begin(), keyspace.places().end());
     std::map<raft::ReplicaId, model::RegionId> replicas;
-    std::vector<base::NodeId> nodes;
+    std::vector<NodeId> nodes;
     for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted() && state.find(replica.node) != nullptr) {
             regions.insert(replicas[id] = state.find(replica.node)->region);
             nodes.push_back(replica.node);
         }
     }
-    std::map<base::GroupId, model::RegionId> branches{{home, branch->region}};
-    for (const base::GroupId other : state.others_of(home)) {
+    std::map<GroupId, model::RegionId> branches{{home, branch->region}};
+    for (const GroupId other : state.others_of(home)) {
         branches[other] = state.find(other)->region;
     }
     if (regions.size() == 1) {
@@ -76,7 +74,7 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
         partition.detail = directory::list_of(state, {*regions.begin()});
     } else if (keyspace.regions.empty()) {  // One group spans all regions.
         // A replica keeps one checksum, so a periodic comparison that begins meanwhile replaces it.
-        const auto is_up = [this](base::NodeId node) { return parts_.probes.is_up(node); };
+        const auto is_up = [this](NodeId node) { return parts_.probes.is_up(node); };
         const auto is_short = [&](const auto& sums) { return sums && sums->size() < nodes.size(); };
         auto sums = co_await parts_.auditor.compare(home);
         for (int i = 1; is_short(sums) && i < kComparisonTries && std::ranges::all_of(nodes, is_up);
@@ -86,7 +84,7 @@ Task<void> RegionWatch::compare(ComparedPartition& partition) {
         judge_sums(state, regions, replicas, sums, partition);
     } else {
         const auto is_heard = [this](const auto& at) {
-            return parts_.probes.leader_of(at.first) != base::NodeId{};
+            return parts_.probes.leader_of(at.first) != NodeId{};
         };
         auto sums = co_await parts_.replicator.anti_entropy().compare(home);
         for (int i = 1; !sums && i < kComparisonTries && std::ranges::all_of(branches, is_heard);
@@ -115,8 +113,8 @@ std::vector<ComparedPartition> RegionWatch::own_comparisons(const AskToCompare& 
             return at.second + kQuestionsKept <= questions_heard_;
         });
     }
-    for (const model::KeyspaceId keyspace : asked.keyspaces) {
-        for (const base::GroupId home : state.branches_in(keyspace)) {
+    for (const KeyspaceId keyspace : asked.keyspaces) {
+        for (const GroupId home : state.branches_in(keyspace)) {
             const ComparedPartition wanted{home, state.policy_version_of(*state.find(home)),
                                            questions_heard_, Likeness::kComparing, ""};
             const ComparedPartition last =

@@ -1,10 +1,6 @@
 #include "admin/status/failover_advice.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "admin/status/safety.h"
-#include "base/format.h"
 #include "control/reconcile/healing.h"
 #include "directory/global.h"
 
@@ -20,12 +16,12 @@ struct Advice {
     std::string text;
 };
 
-bool lacks_majority(const ClusterStatus& status, base::GroupId group) {
-    const control::Sight sight{[&status](base::NodeId node) { return status.is_up(node); }, {}};
+bool lacks_majority(const ClusterStatus& status, GroupId group) {
+    const control::Sight sight{[&status](NodeId node) { return status.is_up(node); }, {}};
     return !control::has_live_majority(sight, *status.directory.find(group));
 }
 
-Advice advise_on_home(const Safety& safety, base::GroupId home) {
+Advice advise_on_home(const Safety& safety, GroupId home) {
     const directory::State& state = safety.state;
     const directory::Branch& branch = *state.find(home);
     if (!safety.is_silent(home) || state.cluster().regions.size() == 1) {
@@ -51,7 +47,7 @@ Advice advise_on_home(const Safety& safety, base::GroupId home) {
                               " (`failover plan " + region + "` says what that loses)."};
 }
 
-Advice advise_on_past(const Safety& safety, directory::KeyspaceId id) {
+Advice advise_on_past(const Safety& safety, KeyspaceId id) {
     const directory::Keyspace& keyspace = *safety.state.find(id);
     if (keyspace.failovers.empty()) {
         return {};
@@ -73,7 +69,7 @@ Advice advise_on_past(const Safety& safety, directory::KeyspaceId id) {
 
 std::string failover_advice(const ClusterStatus& status) {
     const Safety safety{status.directory,
-                        [&status](base::GroupId group) { return lacks_majority(status, group); }};
+                        [&status](GroupId group) { return lacks_majority(status, group); }};
     Advice worst;
     const auto consider = [&worst](Advice one) {
         if (one.fate > worst.fate) {
@@ -83,7 +79,7 @@ std::string failover_advice(const ClusterStatus& status) {
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
         if (has_safety(keyspace) && !keyspace.regions.empty()) {
             consider(advise_on_past(safety, id));
-            for (const base::GroupId home : status.directory.branches_in(id)) {
+            for (const GroupId home : status.directory.branches_in(id)) {
                 consider(advise_on_home(safety, home));
             }
         }
@@ -110,9 +106,7 @@ std::string stopped_homes(const directory::State& state) {
             return "Keyspace '" + keyspace.name +
                    "' takes no writes until its failover has ended: distkv failover report.";
         }
-        const auto is_paused = [&](base::GroupId each) {
-            return state.is_paused(*state.find(each));
-        };
+        const auto is_paused = [&](GroupId each) { return state.is_paused(*state.find(each)); };
         if (is_sync && std::ranges::all_of(state.followers_of(group), is_paused)) {
             return "Keyspace '" + keyspace.name +
                    "' takes no writes: it is sync, and all other regions are paused. Resume one: "
@@ -167,11 +161,11 @@ std::string lost_branches(const directory::State& state) {
         std::string whole;
         std::string first;  // What must happen before the copy can be rebuilt.
         for (const directory::RegionId region : keyspace.regions) {
-            const std::vector<base::GroupId> groups = state.branches_in(id, region);
-            const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
+            const std::vector<GroupId> groups = state.branches_in(id, region);
+            const bool is_lost = std::ranges::any_of(groups, [&](GroupId group) {
                 return directory::has_lost_majority(*state.find(group));
             });
-            if (std::ranges::any_of(groups, [&](base::GroupId group) {
+            if (std::ranges::any_of(groups, [&](GroupId group) {
                     const directory::Branch& branch = *state.find(group);
                     return branch.is_sole_home() && directory::has_lost_majority(branch);
                 })) {

@@ -1,8 +1,6 @@
 // What `cluster status` says when the silent nodes are, or were, the home of a keyspace. Pure.
 #pragma once
 
-#include <string>
-
 #include "admin/status/cluster_status.h"
 
 namespace distkv::admin {

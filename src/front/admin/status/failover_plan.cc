@@ -1,17 +1,13 @@
 #include "admin/status/failover_plan.h"
 
-#include <algorithm>
 #include <tuple>
-#include <utility>
 
 #include "control/directory_copy.h"
 #include "control/failover/standbys.h"
 
 namespace distkv::admin {
 
-using base::GroupId;
 using directory::FailoverCause;
-using directory::KeyspaceId;
 using directory::RegionId;
 using directory::State;
 
@@ -202,10 +198,10 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
     const std::uint64_t took_us =
         std::max(one.finished, one.decided).micros() - one.decided.micros();
     // A branch that has never heard its home keeps nothing, and has no stamp.
-    const bool has_stamp = one.lossy > 0 && one.kept_until != time::Hlc{};
+    const bool has_stamp = one.lossy > 0 && one.kept_until != Hlc{};
     const auto quorum = one.quorum_kept_until.transform(
-        [&](time::Hlc kept) { return std::max(kept, state.find(id)->created); });
-    const auto text_of = [](time::Hlc stamp) { return time::to_string(stamp.physical()); };
+        [&](Hlc kept) { return std::max(kept, state.find(id)->created); });
+    const auto text_of = [](Hlc stamp) { return time::to_string(stamp.physical()); };
     const bool is_open = is_under_way(state, id, one);
     // The partitions that an overtaken failover has left are not cut with the others.
     const bool is_one_cut = one.is_cut && (is_finished || is_open);

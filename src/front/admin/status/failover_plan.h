@@ -1,26 +1,21 @@
 // What `distkv failover run` would do to the homes in a region. Pure.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <string>
-#include <vector>
-
 #include "admin/status/safety.h"
 #include "control/failover/succession.h"
 
 namespace distkv::admin {
 
 struct KeyspacePlan {
-    directory::KeyspaceId keyspace;
-    std::map<base::GroupId, FailoverWay> homes;
+    KeyspaceId keyspace;
+    std::map<GroupId, FailoverWay> homes;
     FailoverWay way = FailoverWay::kPlanned;
     directory::RegionId to;     // After a silence another region may turn out to be further ahead.
     std::string obstacle = {};  // If it is impossible: what is wrong with the other regions.
 };
 
 // Says why a region cannot take the homes of a keyspace; empty if no reason is known.
-using Obstacle = std::function<std::string(directory::KeyspaceId, directory::RegionId)>;
+using Obstacle = std::function<std::string(KeyspaceId, directory::RegionId)>;
 
 // Returns a plan for each keyspace with homes in the region.
 std::vector<KeyspacePlan> plan_failover(const Safety& safety, directory::RegionId region,

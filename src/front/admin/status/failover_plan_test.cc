@@ -10,19 +10,19 @@ class FailoverPlanTest : public testing::Test {
 protected:
     // Plans as if the branches of these regions answer, and last heard the home `silence` ago.
     std::vector<KeyspacePlan> plan(const std::vector<std::uint64_t>& regions,
-                                   time::Duration silence = control::kFailoverSilence) {
+                                   Duration silence = control::kFailoverSilence) {
         control::Survivors survivors;
         for (const auto& [group, branch] : state.contents().branches) {
             if (std::ranges::count(regions, branch.region.value) > 0) {
                 survivors[group].silence = silence;
             }
         }
-        const auto is_silent = [&](base::GroupId group) { return !survivors.contains(group); };
+        const auto is_silent = [&](GroupId group) { return !survivors.contains(group); };
         return plan_failover({state, is_silent}, {1}, survivors);
     }
 
     directory::State state = test::planet();
-    std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
+    std::vector<GroupId> homes = state.branches_in(test::kDefault);
 };
 
 TEST_F(FailoverPlanTest, ALivingHomeHandsOverToARegionThatFollows) {
@@ -121,7 +121,7 @@ TEST_F(FailoverPlanTest, OnlyALossWithoutACutMayTearTransactions) {
     test::apply(state, commands_for(state, plan({2})).at(0));
     const auto may_be_torn = [this](directory::MoveHome move) {
         directory::State after = state;
-        for (const base::GroupId home : homes) {
+        for (const GroupId home : homes) {
             move.group = home;
             move.to = *state.followers_of(home).begin();
             move.epoch = state.find(home)->epoch;
@@ -139,8 +139,8 @@ TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
     // Returns the rows if the second home is deposed 3 s after the first has moved.
     const auto rows = [this](std::uint64_t silent_ms) {
         directory::State after = state;
-        time::Hlc now{1};
-        for (const base::GroupId home : homes) {
+        Hlc now{1};
+        for (const GroupId home : homes) {
             now = now.ahead_by(std::chrono::seconds(3));
             test::apply(after, directory::FailOver{
                                    .homes = {{home, 1}}, .at = now, .silent_ms = silent_ms});

@@ -1,10 +1,7 @@
 // What the status says about healing and racks.
-#include <algorithm>
-#include <utility>
 
 #include "admin/keyspaces/history_text.h"
 #include "admin/status/cluster_status.h"
-#include "base/format.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
 #include "directory/global.h"
@@ -12,8 +9,6 @@
 #include "placement/planner.h"
 
 namespace distkv::admin {
-
-using base::NodeId;
 
 namespace {
 
@@ -37,7 +32,7 @@ void add_notes_on(const ClusterStatus& status, const control::Sight& sight, Node
     const std::optional<control::Obstacle> of_region =
         control::obstacle_in(state, sight, member.region);
     std::map<std::optional<control::Obstacle>, std::size_t> counts;
-    for (const base::GroupId group : state.branches_on(node)) {
+    for (const GroupId group : state.branches_on(node)) {
         const directory::Branch& branch = *state.find(group);
         if (state.find(branch.keyspace)->state != directory::KeyspaceState::kActive) {
             continue;

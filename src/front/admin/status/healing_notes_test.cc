@@ -8,7 +8,6 @@
 namespace distkv::admin {
 namespace {
 
-using namespace std::chrono_literals;
 using Notes = std::vector<std::string>;
 
 // One region, with a letter for the rack of each node; '-' names none. The only partition of `shop`
@@ -80,9 +79,9 @@ TEST(HealingNotes, AReplicaWaitsForRoomInItsRack) {
 TEST(HealingNotes, TheTimeCountsOnlyWhileHealingCouldAct) {
     const directory::State state = racked("-----");
     control::DeathWatch watch;
-    const auto dead_at = [&](time::Duration now, std::set<std::uint64_t> silent) {
-        const auto is_up = [&](base::NodeId node) { return !silent.contains(node.value); };
-        return watch.look(state, {.is_up = is_up}, time::MonoTime(now)).size();
+    const auto dead_at = [&](Duration now, std::set<std::uint64_t> silent) {
+        const auto is_up = [&](NodeId node) { return !silent.contains(node.value); };
+        return watch.look(state, {.is_up = is_up}, MonoTime(now)).size();
     };
     EXPECT_EQ(dead_at(0min, {2, 3}), 0U);
     EXPECT_EQ(dead_at(60min, {2, 3}), 0U);

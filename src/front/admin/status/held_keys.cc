@@ -1,10 +1,7 @@
 #include "admin/status/held_keys.h"
 
-#include <algorithm>
-#include <map>
 #include <ranges>
 
-#include "base/format.h"
 #include "wire/base64.h"
 #include "wire/json_string.h"
 
@@ -23,7 +20,7 @@ constexpr std::size_t kKeysShownMax = 1000;  // The same, if one attempt is aske
 // What one attempt has at one partition.
 struct Holding {
     AttemptId attempt;
-    base::GroupId group;
+    GroupId group;
     TransactionState state = {};
     std::map<ByteView, std::uint64_t> keys;  // Each with the number of its waiters.
     std::uint64_t waiters = 0;
@@ -52,20 +49,20 @@ std::map<AttemptId, Holding> holdings_in(const partition::Locks& locks,
 }
 
 // A waiter is known only by its age. An attempt that waits is a holder of that age.
-void count_waiters(const partition::KeyWaits& waits, base::GroupId group,
-                   const partition::Locks& locks, std::map<AttemptId, Holding>& all) {
+void count_waiters(const partition::KeyWaits& waits, GroupId group, const partition::Locks& locks,
+                   std::map<AttemptId, Holding>& all) {
     std::map<ByteView, AttemptId> by_key;
     for (const auto& [attempt, holding] : all) {
         for (const ByteView key : std::views::keys(holding.keys)) {
             by_key[key] = attempt;
         }
     }
-    std::map<time::Hlc, AttemptId> by_age;
+    std::map<Hlc, AttemptId> by_age;
     for (const auto& [attempt, holder] : locks.holders()) {
         by_age[holder.age] = attempt;
     }
-    for (auto each = waits.all().lower_bound({group, Bytes(), time::Hlc{}});
-         each != waits.all().end() && std::get<base::GroupId>(each->first) == group; ++each) {
+    for (auto each = waits.all().lower_bound({group, Bytes(), Hlc{}});
+         each != waits.all().end() && std::get<GroupId>(each->first) == group; ++each) {
         const auto holder = by_key.find(std::get<Bytes>(each->first));
         if (holder == by_key.end()) {
             continue;
@@ -73,8 +70,7 @@ void count_waiters(const partition::KeyWaits& waits, base::GroupId group,
         Holding& holding = all.at(holder->second);
         ++holding.keys.at(holder->first);
         ++holding.waiters;
-        if (const auto waiter = by_age.find(std::get<time::Hlc>(each->first));
-            waiter != by_age.end()) {
+        if (const auto waiter = by_age.find(std::get<Hlc>(each->first)); waiter != by_age.end()) {
             all.at(waiter->second).waits_for = holder->second;
         }
     }
@@ -113,7 +109,7 @@ void show_bytes(ByteView bytes, std::optional<std::string>& text,
     }
 }
 
-const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, base::GroupId group) {
+const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, GroupId group) {
     if (!replicas.store().find(group)->now().state.is_home()) {
         return nullptr;
     }
@@ -124,7 +120,7 @@ const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, base::
 TransactionList transactions_at(partition::LocalReplicas& replicas, const directory::State& state,
                                 const ListTransactions& asked) {
     partition::Store& store = replicas.store();
-    const auto keyspace_of = [&](base::GroupId group) {
+    const auto keyspace_of = [&](GroupId group) {
         const directory::Keyspace* const found =
             state.find(store.find(group)->now().state.keyspace);
         return found == nullptr ? std::string() : found->name;
@@ -151,7 +147,7 @@ TransactionList transactions_at(partition::LocalReplicas& replicas, const direct
                           one.attempt.sequence, one.attempt, one.group);
     });
     TransactionList list{.truncated = all.size() > kPartsToldMax};
-    const std::uint64_t now_us = time::Hlc::at(replicas.clock().stamping_wall()).micros();
+    const std::uint64_t now_us = Hlc::at(replicas.clock().stamping_wall()).micros();
     std::size_t bytes_left = kKeyBytesToldMax;
     for (const Holding& one : all | std::views::take(kPartsToldMax)) {
         const TransactionPart part{
@@ -161,7 +157,7 @@ TransactionList transactions_at(partition::LocalReplicas& replicas, const direct
             .key_count = one.keys.size(),
             .keys = keys_to_tell(one, asked.attempt ? kKeysShownMax : kKeysListedMax, bytes_left),
             .waits_for = one.waits_for.transform(id_text)};
-        const std::uint64_t began_us = std::min(time::Hlc{one.attempt.sequence}.micros(), now_us);
+        const std::uint64_t began_us = std::min(Hlc{one.attempt.sequence}.micros(), now_us);
         list.transactions.push_back({.attempt = id_text(one.attempt),
                                      .driver = one.attempt.node(),
                                      .keyspace = keyspace_of(one.group),

@@ -15,7 +15,7 @@ void show_bytes(ByteView bytes, std::optional<std::string>& text,
                 std::optional<std::string>& base64);
 
 // Returns null unless the group is a home that is led here. Valid until the caller waits.
-const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, base::GroupId group);
+const partition::Locks* locks_of_home(partition::LocalReplicas& replicas, GroupId group);
 
 // The size of the list is bounded, whatever is asked.
 TransactionList transactions_at(partition::LocalReplicas& replicas, const directory::State& state,

@@ -1,6 +1,5 @@
 // The ledger of a node (decision 51): what its file had at the start, and what the borders of its
 // reactors have counted since. The borders begin at zero, as the counters of Prometheus must.
-#include <algorithm>
 #include <numeric>
 #include <ranges>
 #include <tuple>
@@ -33,13 +32,13 @@ std::string way_of(peer::Service service) {
     }
 }
 
-model::KeyspaceId id_in(const LedgerLine& kept) {
-    return from_json<model::KeyspaceId>(kept.keyspace).value_or(model::KeyspaceId());
+KeyspaceId id_in(const LedgerLine& kept) {
+    return from_json<KeyspaceId>(kept.keyspace).value_or(KeyspaceId());
 }
 
 // A damaged ledger begins anew, which its `since` shows. After any other error the file may be
 // sound, and must not be replaced.
-Task<Result<KeptLedger>> read_ledger(world::World& world, time::WallTime started) {
+Task<Result<KeptLedger>> read_ledger(World& world, WallTime started) {
     const Result<Bytes> file = co_await world.disk().read_all(kLedgerFile, kLedgerBytesMax);
     if (!file && file.error().code != Errc::kNotFound && file.error().code != Errc::kCorrupt) {
         co_return std::unexpected(file.error());
@@ -61,7 +60,7 @@ Task<Result<KeptLedger>> RegionWatch::whole_ledger() {
     const auto each =
         co_await reactors_.ask_all([](RegionWatch& there) { return there.parts_.border.ledger(); });
     if (each.size() < parts_.world.reactor_count()) {
-        co_return base::fail(Errc::kRetry, "an event loop thread does not answer");
+        co_return fail(Errc::kRetry, "an event loop thread does not answer");
     }
     const directory::State& state = parts_.copy.state();
     std::map<std::tuple<std::string, std::string, std::string>, LedgerLine> sums;
@@ -88,8 +87,8 @@ Task<Result<KeptLedger>> RegionWatch::whole_ledger() {
     co_return whole;
 }
 
-Task<Result<NodeLedger>> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
-    const auto concerns = [keyspace](const RegionWatch& there, model::KeyspaceId id) {
+Task<Result<NodeLedger>> RegionWatch::node_ledger(KeyspaceId keyspace) {
+    const auto concerns = [keyspace](const RegionWatch& there, KeyspaceId id) {
         const directory::Keyspace* const found = there.parts_.copy.state().find(id);
         return found != nullptr && (id == keyspace || found->source == keyspace);
     };
@@ -101,7 +100,7 @@ Task<Result<NodeLedger>> RegionWatch::node_ledger(model::KeyspaceId keyspace) {
     const auto replicas = co_await reactors_.ask_all(count_replicas);
     KeptLedger whole = CO_TRY(co_await whole_ledger());
     const directory::State& state = parts_.copy.state();
-    const base::NodeId here = parts_.world.node();
+    const NodeId here = parts_.world.node();
     const directory::Member* const member = state.find(here);
     NodeLedger own{
         .node = here,

@@ -10,7 +10,7 @@ Task<RegionReport> RegionWatch::node_report() {
     co_return joined(co_await reactors_.ask_all(std::mem_fn(&RegionWatch::own)));
 }
 
-Task<HotList> RegionWatch::node_heat(base::NodeId asker) {
+Task<HotList> RegionWatch::node_heat(NodeId asker) {
     auto each =
         co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_heat(asker); });
     HotList all;
@@ -21,12 +21,12 @@ Task<HotList> RegionWatch::node_heat(base::NodeId asker) {
     co_return all;
 }
 
-Task<TransactionList> RegionWatch::node_transactions(ListTransactions asked, base::NodeId asker) {
+Task<TransactionList> RegionWatch::node_transactions(ListTransactions asked, NodeId asker) {
     const auto work = [=](RegionWatch& there) { return there.own_transactions(asked, asker); };
     co_return joined(co_await reactors_.ask_all(work), asked.limit);
 }
 
-std::vector<ParkedSaga> RegionWatch::own_parked(base::NodeId asker) const {
+std::vector<ParkedSaga> RegionWatch::own_parked(NodeId asker) const {
     constexpr std::size_t kListedMax = 100;
     std::vector<ParkedSaga> all;
     for (const auto& [name, why] : parts_.sagas.parked) {
@@ -41,7 +41,7 @@ std::vector<ParkedSaga> RegionWatch::own_parked(base::NodeId asker) const {
     return all;
 }
 
-Task<std::vector<ParkedSaga>> RegionWatch::node_parked(base::NodeId asker) {
+Task<std::vector<ParkedSaga>> RegionWatch::node_parked(NodeId asker) {
     auto each =
         co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_parked(asker); });
     std::vector<ParkedSaga> all;
@@ -51,7 +51,7 @@ Task<std::vector<ParkedSaga>> RegionWatch::node_parked(base::NodeId asker) {
     co_return all;
 }
 
-Task<Result<std::uint64_t>> RegionWatch::own_journal_bytes(model::KeyspaceId id) {
+Task<Result<std::uint64_t>> RegionWatch::own_journal_bytes(KeyspaceId id) {
     std::vector<storage::Range> ranges;
     for (const auto& [group, machine] : parts_.store.machines()) {
         if (const partition::GroupState& state = machine->now().state; state.keyspace == id) {
@@ -65,7 +65,7 @@ Task<Result<std::uint64_t>> RegionWatch::own_journal_bytes(model::KeyspaceId id)
     co_return bytes;
 }
 
-Task<std::uint64_t> RegionWatch::journal_bytes(model::KeyspaceId id) {
+Task<std::uint64_t> RegionWatch::journal_bytes(KeyspaceId id) {
     const auto work = [id](RegionWatch& there) { return there.own_journal_bytes(id); };
     const std::vector<std::uint64_t> each = co_await reactors_.ask_all(work);
     co_return std::reduce(each.begin(), each.end());

@@ -1,5 +1,4 @@
 // Asks the nodes whether their replicas do what the directory says.
-#include <algorithm>
 
 #include "admin/status/region_watch.h"
 
@@ -17,7 +16,7 @@ bool has_settings(const directory::State& directory, const directory::Branch& br
 
 }  // namespace
 
-bool RegionWatch::leads_ready(base::GroupId group, const AskReadiness& asked) const {
+bool RegionWatch::leads_ready(GroupId group, const AskReadiness& asked) const {
     const directory::State& directory = parts_.copy.state();
     const directory::Branch& branch = *directory.find(group);
     const directory::Keyspace& keyspace = *directory.find(branch.keyspace);
@@ -50,7 +49,7 @@ bool RegionWatch::leads_ready(base::GroupId group, const AskReadiness& asked) co
 Readiness RegionWatch::own_readiness(const AskReadiness& asked) const {
     const directory::State& directory = parts_.copy.state();
     Readiness own;
-    for (const base::GroupId group : parts_.host.groups()) {
+    for (const GroupId group : parts_.host.groups()) {
         const directory::Branch* const branch = directory.find(group);
         const partition::StoreMachine* const machine = parts_.store.find(group);
         if (branch == nullptr || machine == nullptr) {

@@ -1,16 +1,12 @@
 #include "admin/status/region_info.h"
 
-#include <algorithm>
 #include <cmath>
-#include <utility>
 
 #include "admin/status/safety.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {
 
-using base::GroupId;
-using base::NodeId;
 using directory::RegionId;
 
 namespace {
@@ -111,8 +107,8 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
     return lag;
 }
 
-RegionLag region_lag(const directory::State& directory, directory::KeyspaceId keyspace,
-                     RegionId region, const RegionReports& reports) {
+RegionLag region_lag(const directory::State& directory, KeyspaceId keyspace, RegionId region,
+                     const RegionReports& reports) {
     const Lag lag = lag_of(directory, directory.branches_in(keyspace, region), reports);
     const bool answers = std::ranges::any_of(reports, [&](const auto& report) {
         const directory::Member* const member = directory.find(report.first);
@@ -145,8 +141,8 @@ RegionLag region_lag(const directory::State& directory, directory::KeyspaceId ke
 }
 
 // Returns 0 if the group's leader has not answered.
-time::Hlc has_of(GroupId group, RegionId region, const RegionReports& reports) {
-    time::Hlc has;
+Hlc has_of(GroupId group, RegionId region, const RegionReports& reports) {
+    Hlc has;
     for (const auto& [node, report] : reports) {
         if (const auto led = report.active.find(group); led != report.active.end()) {
             has = std::max(has, led->second.has.of(region));
@@ -158,16 +154,16 @@ time::Hlc has_of(GroupId group, RegionId region, const RegionReports& reports) {
 }  // namespace
 
 // The survivors may get more before they fence the region, but never have less.
-std::map<RegionId, time::Hlc> kept_by_survivors(const directory::State& directory,
-                                                const directory::SetRegions& command,
-                                                const RegionReports& reports) {
+std::map<RegionId, Hlc> kept_by_survivors(const directory::State& directory,
+                                          const directory::SetRegions& command,
+                                          const RegionReports& reports) {
     const directory::Keyspace& keyspace = *directory.find(command.keyspace);
-    std::map<RegionId, time::Hlc> kept;
+    std::map<RegionId, Hlc> kept;
     for (const RegionId region : keyspace.regions) {
         if (!keyspace.has_active() || std::ranges::count(command.regions, region) > 0) {
             continue;
         }
-        time::Hlc& until = kept[region] = time::kHlcMax;
+        Hlc& until = kept[region] = time::kHlcMax;
         if (region_lag(directory, command.keyspace, region, reports).state == LagState::kDrained) {
             continue;
         }

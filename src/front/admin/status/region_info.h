@@ -1,8 +1,6 @@
 // The answers about regions, from the reports of the nodes. Pure.
 #pragma once
 
-#include <functional>
-
 #include "admin/api/regions.h"
 #include "admin/status/region_report.h"
 #include "directory/state.h"
@@ -10,12 +8,12 @@
 namespace distkv::admin {
 
 RegionList region_list(const directory::State& directory, const RegionReports& reports,
-                       const std::function<bool(base::NodeId)>& is_up);
+                       const std::function<bool(NodeId)>& is_up);
 LagList lag_list(const directory::State& directory, const RegionReports& reports);
 // Returns SetRegions::kept_until for that command.
-std::map<directory::RegionId, time::Hlc> kept_by_survivors(const directory::State& directory,
-                                                           const directory::SetRegions& command,
-                                                           const RegionReports& reports);
+std::map<directory::RegionId, Hlc> kept_by_survivors(const directory::State& directory,
+                                                     const directory::SetRegions& command,
+                                                     const RegionReports& reports);
 
 std::vector<std::string> region_names(const directory::State& directory,
                                       const std::vector<directory::RegionId>& regions);

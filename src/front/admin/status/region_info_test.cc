@@ -8,8 +8,6 @@
 namespace distkv::admin {
 namespace {
 
-using base::GroupId;
-using base::NodeId;
 using directory::State;
 using test::apply;
 using test::kDefault;

@@ -16,13 +16,6 @@
 //             varint group, bytes held, crowded keys; byte 1 drained, else 0; region stamps
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "model/region_stamps.h"
 
 namespace distkv::admin {
@@ -49,16 +42,16 @@ struct RegionReport {
 
         bool operator==(const Active&) const = default;
     };
-    std::map<base::NodeId, std::uint64_t> round_trips_us;
-    std::map<base::GroupId, Branch> branches;
-    std::map<base::GroupId, std::uint64_t> behind;
-    std::map<base::GroupId, Exposed> exposed;
-    std::map<base::GroupId, std::uint64_t> closed;  // For the foremost branch of each such home.
-    std::map<base::GroupId, Active> active = {};
+    std::map<NodeId, std::uint64_t> round_trips_us;
+    std::map<GroupId, Branch> branches;
+    std::map<GroupId, std::uint64_t> behind;
+    std::map<GroupId, Exposed> exposed;
+    std::map<GroupId, std::uint64_t> closed;  // For the foremost branch of each such home.
+    std::map<GroupId, Active> active = {};
 
     bool operator==(const RegionReport&) const = default;
 };
-using RegionReports = std::map<base::NodeId, RegionReport>;
+using RegionReports = std::map<NodeId, RegionReport>;
 
 // Joins the reports of the reactors of one node.
 RegionReport joined(std::vector<RegionReport> reports);

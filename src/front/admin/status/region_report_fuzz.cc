@@ -1,11 +1,6 @@
 // Any bytes decode as a report or are refused, without a crash. A report encodes to the same bytes.
 #include "admin/status/region_report.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);

@@ -1,7 +1,5 @@
 #include "admin/status/region_watch.h"
 
-#include <algorithm>
-
 #include "admin/status/held_keys.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
@@ -12,13 +10,10 @@
 
 namespace distkv::admin {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
 // Nodes that do not answer within this time are left out of the overview.
-constexpr time::Duration kReportTimeout = 1s;
+constexpr Duration kReportTimeout = 1s;
 
 constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
@@ -31,19 +26,18 @@ constexpr const char* kParkedQuestion = "\x08";
 constexpr const char* kReadinessQuestion = "\x09";
 constexpr const char* kCompareQuestion = "\x0a";
 
-constexpr time::Duration kDirectorySpreadsWithin = 3s;
-constexpr time::Duration kCompareQuestionTimeout = 3s;  // A missing answer spoils the verdict.
+constexpr Duration kDirectorySpreadsWithin = 3s;
+constexpr Duration kCompareQuestionTimeout = 3s;  // A missing answer spoils the verdict.
 
 // One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
 
-std::uint64_t micros(time::Duration span) {
+std::uint64_t micros(Duration span) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
 }
 
-std::set<directory::KeyspaceId> exposed_keyspaces(const directory::State& state,
-                                                  const RegionReport& report) {
-    std::set<directory::KeyspaceId> keyspaces;
+std::set<KeyspaceId> exposed_keyspaces(const directory::State& state, const RegionReport& report) {
+    std::set<KeyspaceId> keyspaces;
     for (const auto& [home, closed] : report.closed) {
         if (const directory::Branch* const branch = state.find(home)) {
             keyspaces.insert(branch->keyspace);
@@ -75,7 +69,7 @@ RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
                 co_return to_json(co_await node_heat(call.from.node)).line();
             }
             if (question.starts_with(kLedgerQuestion)) {
-                const auto asked = CO_TRY(from_json<model::KeyspaceId>(question.substr(1)));
+                const auto asked = CO_TRY(from_json<KeyspaceId>(question.substr(1)));
                 co_return to_json(CO_TRY(co_await node_ledger(asked))).line();
             }
             if (question == kParkedQuestion) {
@@ -113,13 +107,13 @@ RegionReport RegionWatch::own() const {
             report.round_trips_us[node] = micros(*measured);
         }
     }
-    for (const base::GroupId group : parts_.host.groups()) {
+    for (const GroupId group : parts_.host.groups()) {
         const directory::Branch* const branch = directory.find(group);
         const partition::StoreMachine* const machine = parts_.store.find(group);
         if (branch == nullptr || machine == nullptr || !parts_.host.find(group)->is_leader()) {
             continue;
         }
-        for (const base::GroupId peer : directory.peers_of(group)) {
+        for (const GroupId peer : directory.peers_of(group)) {
             if (const auto behind = parts_.replicator.exchange().behind(group, peer)) {
                 report.behind[peer] = *behind;
             }
@@ -141,7 +135,7 @@ RegionReport RegionWatch::own() const {
         if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
             report.closed[group] = parts_.replicator.progress_of(*best).value().closed.word;
         }
-        for (const base::GroupId follower : directory.followers_of(group)) {
+        for (const GroupId follower : directory.followers_of(group)) {
             const auto progress = parts_.replicator.progress_of(follower);
             if (progress && progress->taken && parts_.probes.leader_of(follower) != NodeId{}) {
                 report.behind[follower] =
@@ -155,24 +149,23 @@ RegionReport RegionWatch::own() const {
 Safety RegionWatch::safety() const {
     const multiraft::GroupView* const voters = parts_.host.find(directory::kDirectoryGroup);
     const auto is_up = [this](NodeId node) { return parts_.probes.is_up(node); };
-    return {parts_.copy.state(),
-            [this, is_up](base::GroupId group) {
-                // The watch doubts a changing group if any one of its nodes is silent.
-                const directory::Branch& branch = *parts_.copy.state().find(group);
-                return parts_.failovers.silence_of(branch) >= control::kFailoverSilence &&
-                       (!directory::is_changing(branch) ||
-                        !control::has_live_majority({is_up, {}}, branch));
-            },
-            [this](base::GroupId group) {
-                return parts_.probes.can_write(*parts_.copy.state().find(group));
-            },
-            voters == nullptr ||
-                is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up),
-            is_up,
-            [this](base::GroupId group) {
-                return parts_.probes.runs_ahead(*parts_.copy.state().find(group));
-            },
-            [this](NodeId node) { return parts_.probes.conditions_of(node); }};
+    return {
+        parts_.copy.state(),
+        [this, is_up](GroupId group) {
+            // The watch doubts a changing group if any one of its nodes is silent.
+            const directory::Branch& branch = *parts_.copy.state().find(group);
+            return parts_.failovers.silence_of(branch) >= control::kFailoverSilence &&
+                   (!directory::is_changing(branch) ||
+                    !control::has_live_majority({is_up, {}}, branch));
+        },
+        [this](GroupId group) { return parts_.probes.can_write(*parts_.copy.state().find(group)); },
+        voters == nullptr ||
+            is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up),
+        is_up,
+        [this](GroupId group) {
+            return parts_.probes.runs_ahead(*parts_.copy.state().find(group));
+        },
+        [this](NodeId node) { return parts_.probes.conditions_of(node); }};
 }
 
 bool RegionWatch::are_voters_settled() const {
@@ -188,10 +181,10 @@ bool RegionWatch::are_voters_settled() const {
 }
 
 // Returns the living branch that lacks least; nullopt if the home is not led here.
-std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
-    std::optional<base::GroupId> best;
-    time::Duration least = time::Duration::max();
-    for (const base::GroupId follower : parts_.copy.state().followers_of(home)) {
+std::optional<GroupId> RegionWatch::foremost(GroupId home) const {
+    std::optional<GroupId> best;
+    Duration least = Duration::max();
+    for (const GroupId follower : parts_.copy.state().followers_of(home)) {
         const auto one = parts_.replicator.progress_of(follower);
         if (one && one->taken && one->caught_up && !safety().is_silent(follower) &&
             one->lag < least) {
@@ -206,8 +199,8 @@ std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
 Task<RegionReport> RegionWatch::own_for_rpo() {
     std::set<NodeId> leaders;
     const auto exposed = exposed_keyspaces(parts_.copy.state(), co_await node_report());
-    for (const directory::KeyspaceId id : exposed) {
-        for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
+    for (const KeyspaceId id : exposed) {
+        for (const GroupId home : parts_.copy.state().branches_in(id)) {
             leaders.insert(parts_.probes.leader_of(home));
         }
     }
@@ -220,9 +213,9 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
 Task<Result<RegionReport>> RegionWatch::own_exposed(RegionReports reports) {
     RegionReport report = own();
     std::size_t bytes_left = kCountedBytesMax;
-    for (const directory::KeyspaceId id : exposed_keyspaces(parts_.copy.state(), report)) {
-        const time::Hlc cut = safety().cut_of(id, reports);
-        for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
+    for (const KeyspaceId id : exposed_keyspaces(parts_.copy.state(), report)) {
+        const Hlc cut = safety().cut_of(id, reports);
+        for (const GroupId home : parts_.copy.state().branches_in(id)) {
             const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
             if (const auto kept = best ? parts_.replicator.progress_of(*best, cut) : std::nullopt) {
                 const auto writes = co_await writes_behind(home, *kept, bytes_left);
@@ -240,7 +233,7 @@ Task<RegionReports> RegionWatch::ask_all(time::Budget budget) {
 }
 
 Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
-    const time::MonoTime began = parts_.world.mono_now();
+    const MonoTime began = parts_.world.mono_now();
     RegionReports reports = co_await ask_others(kRpoQuestion, budget);
     RegionReport here = co_await own_for_rpo();
     const std::uint64_t took = micros(parts_.world.mono_now() - began);
@@ -262,7 +255,7 @@ Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget b
 }
 
 Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
-                                     time::Duration timeout) {
+                                     Duration timeout) {
     RegionReports reports;
     const auto answers = co_await answers_of(std::move(nodes), question, timeout);
     for (const auto& [node, answer] : answers) {
@@ -277,8 +270,7 @@ TransactionList RegionWatch::own_transactions(const ListTransactions& asked, Nod
     TransactionList list = transactions_at(parts_.partitions.replicas, parts_.copy.state(), asked);
     for (TransactionInfo& one : list.transactions) {
         for (TransactionPart& part : one.partitions) {
-            const model::KeyspaceId keyspace =
-                parts_.store.find(part.partition)->now().state.keyspace;
+            const KeyspaceId keyspace = parts_.store.find(part.partition)->now().state.keyspace;
             part.keys.resize(parts_.border.admits(asker, keyspace) ? part.keys.size() : 0);
         }
     }
@@ -415,8 +407,7 @@ Task<std::map<NodeId, std::optional<Readiness>>> RegionWatch::ask_for_readiness(
     co_return all;
 }
 
-Task<void> RegionWatch::ask_for_ledgers(model::KeyspaceId keyspace, Residency& into,
-                                        time::Budget budget) {
+Task<void> RegionWatch::ask_for_ledgers(KeyspaceId keyspace, Residency& into, time::Budget budget) {
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
     std::map<NodeId, Bytes> answers =
         co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
@@ -444,7 +435,7 @@ Task<Comparisons> RegionWatch::ask_to_compare(AskToCompare asked, time::Budget b
 }
 
 Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Bytes question,
-                                                      time::Duration timeout) {
+                                                      Duration timeout) {
     std::map<NodeId, Bytes> answers;
     // A detour might lead these keys out of their pin.
     const bool names_keys =

@@ -8,8 +8,6 @@
 // Byte 9 and an AskReadiness ask for a Readiness. Byte 10 and an AskToCompare ask for Comparisons.
 #pragma once
 
-#include <set>
-
 #include "admin/api/hot.h"
 #include "admin/api/regions.h"
 #include "admin/api/residency.h"
@@ -34,19 +32,19 @@ struct AskReadiness {
 
 // How far the replicas of one node do what the directory says.
 struct Readiness {
-    std::vector<base::GroupId> ready;     // It leads these, and they serve as they should.
-    std::vector<base::GroupId> outdated;  // Its replicas of these lack the present settings.
+    std::vector<GroupId> ready;     // It leads these, and they serve as they should.
+    std::vector<GroupId> outdated;  // Its replicas of these lack the present settings.
     Fields fields() { return {{"ready", ready}, {"outdated", outdated}}; }
 };
 
 struct AskToCompare {
-    std::vector<model::KeyspaceId> keyspaces = {};
+    std::vector<KeyspaceId> keyspaces = {};
     std::uint64_t since_us = 0;  // It names the question, and is the same when that is repeated.
     Fields fields() { return {{"keyspaces", keyspaces}, {"since_us", since_us}}; }
 };
 
 struct ComparedPartition {
-    base::GroupId home = {};
+    GroupId home = {};
     std::uint64_t version = 0;    // Of its policy. It grows with a split, and with a new region.
     std::uint64_t questions = 0;  // How many its leader had heard when the comparison began.
     Likeness verdict = Likeness::kNotCompared;
@@ -67,7 +65,7 @@ struct KeptLedger {
 class RegionWatch {
 public:
     struct Parts {
-        world::World& world;
+        World& world;
         peer::Calls& calls;
         multiraft::Host& host;
         partition::Store& store;
@@ -101,7 +99,7 @@ public:
     Task<ParkedSagas> ask_for_parked(time::Budget budget);
 
     // Adds the nodes that answer within a second, and names the others.
-    Task<void> ask_for_ledgers(model::KeyspaceId keyspace, Residency& into, time::Budget budget);
+    Task<void> ask_for_ledgers(KeyspaceId keyspace, Residency& into, time::Budget budget);
 
     // Writes the node's ledger if it has changed. Only one call may be under way.
     Task<Result<void>> save_ledger();
@@ -113,14 +111,14 @@ public:
     Task<std::vector<RoundTrip>> ask_for_links(time::Budget budget);
 
     // Returns roughly the disk space of a keyspace's journal on this node.
-    Task<std::uint64_t> journal_bytes(model::KeyspaceId id);
+    Task<std::uint64_t> journal_bytes(KeyspaceId id);
 
     // Waits some seconds at most until all nodes that are up have this node's directory.
     Task<void> await_directory_everywhere(time::Budget budget);
 
     // Returns the answers of all nodes that get this node's directory within some seconds. That of
     // a node of 1.0 is nullopt.
-    Task<std::map<base::NodeId, std::optional<Readiness>>> ask_for_readiness(
+    Task<std::map<NodeId, std::optional<Readiness>>> ask_for_readiness(
         std::optional<std::uint64_t> age_ms_max, time::Budget budget);
 
     // Judges silence as this node hears it.
@@ -131,44 +129,42 @@ public:
 
 private:
     Task<RegionReports> ask_others(const char* question, time::Budget budget);
-    Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
-                            time::Duration timeout);
+    Task<RegionReports> ask(std::set<NodeId> nodes, const char* question, Duration timeout);
     // Asks neither this node nor silent ones.
-    Task<std::map<base::NodeId, Bytes>> answers_of(std::set<base::NodeId> nodes, Bytes question,
-                                                   time::Duration timeout);
+    Task<std::map<NodeId, Bytes>> answers_of(std::set<NodeId> nodes, Bytes question,
+                                             Duration timeout);
     [[nodiscard]] std::vector<RoundTrip> own_links() const;
-    [[nodiscard]] HotList own_heat(base::NodeId asker) const;
-    [[nodiscard]] std::vector<ParkedSaga> own_parked(base::NodeId asker) const;
-    TransactionList own_transactions(const ListTransactions& asked, base::NodeId asker);
+    [[nodiscard]] HotList own_heat(NodeId asker) const;
+    [[nodiscard]] std::vector<ParkedSaga> own_parked(NodeId asker) const;
+    TransactionList own_transactions(const ListTransactions& asked, NodeId asker);
     std::vector<ComparedPartition> own_comparisons(const AskToCompare& asked);
     Task<void> compare(ComparedPartition& partition);
-    [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
-    Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
-                                                     partition::Progress progress,
+    [[nodiscard]] std::optional<GroupId> foremost(GroupId home) const;
+    Task<std::optional<std::uint64_t>> writes_behind(GroupId home, partition::Progress progress,
                                                      std::size_t& bytes_left);
-    [[nodiscard]] bool leads_ready(base::GroupId group, const AskReadiness& asked) const;
+    [[nodiscard]] bool leads_ready(GroupId group, const AskReadiness& asked) const;
     [[nodiscard]] Readiness own_readiness(const AskReadiness& asked) const;
     [[nodiscard]] RegionReport own() const;
     Task<Result<RegionReport>> own_exposed(RegionReports reports);
-    Task<Result<std::uint64_t>> own_journal_bytes(model::KeyspaceId id);
+    Task<Result<std::uint64_t>> own_journal_bytes(KeyspaceId id);
 
     // The functions named "own" above are about this reactor. These join those of all.
     Task<RegionReport> node_report();
-    Task<HotList> node_heat(base::NodeId asker);
-    Task<TransactionList> node_transactions(ListTransactions asked, base::NodeId asker);
-    Task<std::vector<ParkedSaga>> node_parked(base::NodeId asker);
+    Task<HotList> node_heat(NodeId asker);
+    Task<TransactionList> node_transactions(ListTransactions asked, NodeId asker);
+    Task<std::vector<ParkedSaga>> node_parked(NodeId asker);
     Task<Result<KeptLedger>> whole_ledger();
-    Task<Result<NodeLedger>> node_ledger(model::KeyspaceId keyspace);
+    Task<Result<NodeLedger>> node_ledger(KeyspaceId keyspace);
     Task<Comparisons> node_comparisons(AskToCompare asked);
     Task<Readiness> node_readiness(AskReadiness asked);
     Task<void> await_revision(std::uint64_t revision);
     Task<void> await_reactors();
 
     Parts parts_;
-    time::WallTime started_ = parts_.world.wall_now();
+    WallTime started_ = parts_.world.wall_now();
     std::optional<KeptLedger> earlier_ledger_;  // What the file had when the node started.
     Bytes saved_ledger_;
-    std::map<base::GroupId, ComparedPartition> compared_;  // The last one that was asked for.
+    std::map<GroupId, ComparedPartition> compared_;  // The last one that was asked for.
     std::map<std::uint64_t, std::uint64_t>
         questions_;  // The last ones by name, with their numbers.
     std::uint64_t questions_heard_ = 0;

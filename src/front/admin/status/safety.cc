@@ -1,14 +1,9 @@
 #include "admin/status/safety.h"
 
-#include <algorithm>
-#include <set>
-
 #include "control/directory_copy.h"
 
 namespace distkv::admin {
 
-using base::GroupId;
-using directory::KeyspaceId;
 using directory::RegionId;
 using directory::State;
 
@@ -177,13 +172,13 @@ SafetyState Safety::state_of(KeyspaceId id) const {
     return worst;
 }
 
-time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
-    time::Hlc cut = time::kHlcMax;
+Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
+    Hlc cut = time::kHlcMax;
     for (const GroupId home : state.branches_in(id)) {
         if (!standbys_of(home).empty()) {
             return time::kHlcMax;  // This partition loses nothing, so none is cut.
         }
-        time::Hlc closed;
+        Hlc closed;
         for (const auto& [node, report] : reports) {
             if (const auto known = report.closed.find(home); known != report.closed.end()) {
                 closed.word = std::max(closed.word, known->second);

@@ -1,11 +1,6 @@
 // How well a keyspace would survive the loss of its home, and what it would lose. Pure.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <span>
-#include <vector>
-
 #include "admin/api/keyspaces.h"
 #include "admin/status/region_report.h"
 #include "control/probes/probes.h"
@@ -34,36 +29,35 @@ inline bool has_safety(const directory::Keyspace& keyspace) {
 
 // Returns the region with most homes of the keyspace, which may not be the one that it wants; 0 if
 // it has no regions.
-directory::RegionId actual_home(const directory::State& state, directory::KeyspaceId id);
+directory::RegionId actual_home(const directory::State& state, KeyspaceId id);
 
 // Returns false once the failover is finished, or another decision has overtaken it.
-bool is_under_way(const directory::State& state, directory::KeyspaceId id,
+bool is_under_way(const directory::State& state, KeyspaceId id,
                   const directory::Failover& failover);
 
 struct Safety {
     const directory::State& state;
-    std::function<bool(base::GroupId)> is_silent;
-    std::function<bool(base::GroupId)> can_write = [](base::GroupId) { return true; };
+    std::function<bool(GroupId)> is_silent;
+    std::function<bool(GroupId)> can_write = [](GroupId) { return true; };
     bool directory_has_majority = true;
-    std::function<bool(base::NodeId)> is_up = [](base::NodeId) { return true; };
-    std::function<bool(base::GroupId)> runs_ahead = [](base::GroupId) { return false; };
-    std::function<control::Conditions(base::NodeId)> conditions_of = [](base::NodeId) {
+    std::function<bool(NodeId)> is_up = [](NodeId) { return true; };
+    std::function<bool(GroupId)> runs_ahead = [](GroupId) { return false; };
+    std::function<control::Conditions(NodeId)> conditions_of = [](NodeId) {
         return control::Conditions();
     };
 
     // Returns the confirmed standbys of a home that are not silent.
-    [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;
+    [[nodiscard]] std::vector<GroupId> standbys_of(GroupId home) const;
     // Returns the regions that have such a standby of any partition.
-    [[nodiscard]] std::vector<directory::RegionId> standbys_of(directory::KeyspaceId id) const;
+    [[nodiscard]] std::vector<directory::RegionId> standbys_of(KeyspaceId id) const;
 
-    [[nodiscard]] SafetyState state_of(directory::KeyspaceId id) const;
+    [[nodiscard]] SafetyState state_of(KeyspaceId id) const;
 
     // Returns the earliest stamp at which a failover may cut the keyspace; 0 if that is unknown.
-    [[nodiscard]] time::Hlc cut_of(directory::KeyspaceId id, const RegionReports& reports) const;
+    [[nodiscard]] Hlc cut_of(KeyspaceId id, const RegionReports& reports) const;
 
     // Homes with a standby need no reports.
-    [[nodiscard]] Rpo rpo_of(std::span<const base::GroupId> homes,
-                             const RegionReports& reports) const;
+    [[nodiscard]] Rpo rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const;
 };
 
 }  // namespace distkv::admin

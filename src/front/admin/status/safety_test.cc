@@ -1,8 +1,6 @@
 // Tests the states and RPOs that are derived from the directory and the nodes' reports.
 #include "admin/status/safety.h"
 
-#include <set>
-
 #include "admin/small_planet_test.h"
 
 namespace distkv::admin {
@@ -11,11 +9,10 @@ namespace {
 class SafetyTest : public testing::Test {
 protected:
     directory::State state = test::planet();
-    std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
+    std::vector<GroupId> homes = state.branches_in(test::kDefault);
     std::set<std::uint64_t> silent;  // Regions.
-    Safety safety{state, [this](base::GroupId group) {
-                      return silent.contains(state.find(group)->region.value);
-                  }};
+    Safety safety{
+        state, [this](GroupId group) { return silent.contains(state.find(group)->region.value); }};
 };
 
 TEST_F(SafetyTest, TheWorstPartitionGivesTheState) {
@@ -77,9 +74,9 @@ TEST_F(SafetyTest, TheRpoSaysWhatItGrowsToIfTheHomeIsCutOff) {
 TEST_F(SafetyTest, TheLastPartitionGivesTheCut) {
     RegionReports reports;
     reports[{1}].closed[homes[0]] = 90;
-    EXPECT_EQ(safety.cut_of(test::kDefault, reports), time::Hlc{});
+    EXPECT_EQ(safety.cut_of(test::kDefault, reports), Hlc{});
     reports[{2}].closed[homes[1]] = 80;
-    EXPECT_EQ(safety.cut_of(test::kDefault, reports), time::Hlc{80});
+    EXPECT_EQ(safety.cut_of(test::kDefault, reports), Hlc{80});
     test::protect(state, homes[1]);
     EXPECT_EQ(safety.cut_of(test::kDefault, reports), time::kHlcMax);
 }

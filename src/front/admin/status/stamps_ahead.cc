@@ -1,8 +1,6 @@
 // What status says about stamps that are ahead of the time (decision 61).
-#include <algorithm>
 
 #include "admin/status/cluster_status.h"
-#include "base/format.h"
 
 namespace distkv::admin {
 namespace {
@@ -28,7 +26,7 @@ std::string stamps_ahead(const ClusterStatus& status) {
     std::string nodes;
     for (const auto& [node, seen] : status.nodes) {
         all.join(seen.ahead);
-        if (seen.ahead.of_clock != time::Hlc{} ||
+        if (seen.ahead.of_clock != Hlc{} ||
             (status.is_up(node) && seen.alarms.has(control::Condition::kAhead))) {
             nodes += fmt::format("{}node {}", nodes.empty() ? "" : " and ", node);
         }
@@ -38,11 +36,10 @@ std::string stamps_ahead(const ClusterStatus& status) {
         return "";
     }
     // Below feature level 2, other nodes do not say how far they are ahead.
-    const time::Hlc until = std::max(all.of_clock, all.of_group);
-    std::string text =
-        fmt::format("A wrong clock has left timestamps ahead of the time, until {}.",
-                    until == time::Hlc{} ? "a moment that the status on that node names"
-                                         : time::to_string(until.physical()));
+    const Hlc until = std::max(all.of_clock, all.of_group);
+    std::string text = fmt::format("A wrong clock has left timestamps ahead of the time, until {}.",
+                                   until == Hlc{} ? "a moment that the status on that node names"
+                                                  : time::to_string(until.physical()));
     if (branch != nullptr) {
         text += cure_of(status.directory, *branch);
     }

@@ -63,7 +63,7 @@ std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId sp
 
 }  // namespace
 
-Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(base::GroupId home,
+Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(GroupId home,
                                                               partition::Progress progress,
                                                               std::size_t& bytes_left) {
     std::uint64_t writes = 0;

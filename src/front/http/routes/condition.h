@@ -3,8 +3,6 @@
 // "2026-11-20T10:15:00.123456Z+42@2.1".
 #pragma once
 
-#include <optional>
-
 #include "model/op.h"
 #include "wire/http/entity_tag.h"
 

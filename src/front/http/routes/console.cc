@@ -1,8 +1,5 @@
 #include "http/routes/console.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "http/problem.h"
 #include "wire/http.h"
 

@@ -3,8 +3,6 @@
 // are told to enforce that.
 #pragma once
 
-#include <functional>
-
 #include "http/route.h"
 
 namespace distkv::http {

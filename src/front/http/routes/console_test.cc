@@ -1,9 +1,6 @@
 #include "http/routes/console.h"
 
 #include <regex>
-#include <set>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 

@@ -51,7 +51,7 @@ Task<Result<HttpReply>> take_fill(Service& service, const HttpTurn& turn, model:
     const Result<void> filled =
         co_await service::fill(service.world(), service.cluster(), context, *std::move(batch));
     if (!filled && filled.error().code == Errc::kRetry) {
-        co_return base::fail(Errc::kUnknown, filled.error().detail);  // A part may be done.
+        co_return fail(Errc::kUnknown, filled.error().detail);  // A part may be done.
     }
     CO_TRY(filled);
     co_return http_json("{}\n");

@@ -1,7 +1,4 @@
-#include <algorithm>
-#include <memory>
 
-#include "base/format.h"
 #include "base/glob.h"
 #include "commands/copies/shown.h"
 #include "commands/plan.h"
@@ -22,7 +19,7 @@ using wire::Json;
 namespace {
 
 constexpr ByteView kEventStream = "text/event-stream";
-constexpr time::Duration kMarkEvery = std::chrono::seconds(1);
+constexpr Duration kMarkEvery = std::chrono::seconds(1);
 
 Json json_of_changed(const commands::ShownElement& element) {
     Json::Object json;
@@ -94,7 +91,7 @@ std::optional<Bytes> events_of(const Feed& feed, const Result<std::vector<Feed::
                                           : "id: " + feed.cursor().text() + "\n\n");
 }
 
-Task<std::optional<Bytes>> more_events(world::World& world, Feed& feed) {
+Task<std::optional<Bytes>> more_events(World& world, Feed& feed) {
     const auto items = co_await feed.next(service::kFeedCountMax, kMarkEvery);
     if (!items) {
         co_await world.sleep_for(kMarkEvery);
@@ -114,7 +111,7 @@ HttpReply feed_page(const Feed& feed, const std::vector<Feed::Item>& items) {
 }
 
 // After a loss, the feed has gone back to where its client must go on.
-HttpReply feed_failure(const Feed& feed, const base::Error& error) {
+HttpReply feed_failure(const Feed& feed, const Error& error) {
     if (!model::is_lost_in_failover(error)) {
         return http_problem(error, false);
     }
@@ -152,13 +149,13 @@ Task<Result<HttpReply>> begin_feed(service::Service& service, const HttpTurn& tu
     const bool streams = wire::find_field(fields, "Accept").value_or("").contains(kEventStream);
     // A router passes only whole answers on. So the stream ends, and the client connects again.
     const bool is_routed = wire::find_field(fields, "Via").value_or("").contains("distkv");
-    const time::Duration patience = !streams    ? std::chrono::milliseconds(wait.value_or(0))
-                                    : is_routed ? kMarkEvery
-                                                : time::Duration::zero();
+    const Duration patience = !streams    ? std::chrono::milliseconds(wait.value_or(0))
+                              : is_routed ? kMarkEvery
+                                          : Duration::zero();
     const auto items = co_await feed->next(limit.value_or(service::kFeedCountUsual), patience);
     // After a rename the user has no rights under the old name, and its cursor would pass changes.
     if (!turn.caller->login().check_same(rights_version)) {
-        co_return base::fail(Errc::kRetry, "the rights of the user have changed; ask again");
+        co_return fail(Errc::kRetry, "the rights of the user have changed; ask again");
     }
     const std::optional<Bytes> events = streams ? events_of(*feed, items) : std::nullopt;
     if (!events) {

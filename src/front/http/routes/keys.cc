@@ -34,8 +34,7 @@ Task<OrProblem<HttpReply>> tell(service::Service& service, const HttpTurn& turn)
     Json::Array keys;
     Json::Array left_out;
     // A page from the cluster may be empty without being the last, or have only hidden keys.
-    const time::MonoTime due =
-        turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
+    const MonoTime due = turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
     do {
         from.keys_max = wanted - keys.size();
         const auto page = co_await service.cluster().scan(asked, from);

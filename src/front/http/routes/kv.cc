@@ -1,8 +1,4 @@
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/plan.h"
 #include "http/context.h"
 #include "http/guards.h"
@@ -53,7 +49,7 @@ Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     asked.view.certificate = TRY(http_write_options(turn, asked.context));
     asked.lifetime = TRY(http_ttl(turn.target));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
-        return base::fail(Errc::kInvalid, "Content-Range is not supported; send the whole value");
+        return fail(Errc::kInvalid, "Content-Range is not supported; send the whole value");
     }
     return {};
 }
@@ -93,7 +89,7 @@ HttpReply condition_failed(const model::Version& now) {
 
 // ---- what answers say about versions
 
-void add_moment(HttpReply& reply, time::Hlc at) {
+void add_moment(HttpReply& reply, Hlc at) {
     reply.fields.push_back({"X-DistKV-Time", to_string(at)});
 }
 
@@ -140,7 +136,7 @@ Task<OrProblem<HttpReply>> get(Service& service, Asked& asked) {
     HttpContext& context = asked.context;
     if (asked.view.versions_max > 0) {
         const auto page = CO_TRY(co_await service.cluster().versions(
-            context, asked.key, context.as_of.value_or(time::Hlc{}), asked.view.versions_max));
+            context, asked.key, context.as_of.value_or(Hlc{}), asked.view.versions_max));
         if (auto lost = http_loss(service, context)) {
             co_return *std::move(lost);
         }
@@ -249,7 +245,7 @@ Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
 Task<OrProblem<HttpReply>> put(Service& service, Asked& asked) {
     const Reply done = CO_TRY(co_await write(service, asked));
     CHECK(done.answers.size() >= 2);
-    if (const auto* error = std::get_if<base::Error>(&done.answers[1].answer)) {
+    if (const auto* error = std::get_if<Error>(&done.answers[1].answer)) {
         co_return http_problem(*error, true);
     }
     const bool creates = std::get<KeyInfo>(done.answers[0].answer).type == 0;
@@ -281,7 +277,7 @@ Task<HttpReply> carry_out(Service& service, const HttpTurn& turn, Answer how) {
     model::Certificate certificate;
     asked->context.certificate = asked->view.certificate ? &certificate : nullptr;
     HttpReply reply = co_await or_problem(how(service, *asked));
-    if (certificate.node != base::NodeId{} && reply.status < 500) {
+    if (certificate.node != NodeId{} && reply.status < 500) {
         reply.fields.push_back(
             {"X-DistKV-Certificate", json_of(certificate, service, asked->context).line()});
     }

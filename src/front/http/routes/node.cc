@@ -1,8 +1,5 @@
 #include "http/routes/node.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "http/problem.h"
 #include "wire/json.h"
 

@@ -1,10 +1,6 @@
 // What a node tells about itself over HTTP: /health, /metrics, /v1/problems/{kind}.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <vector>
-
 #include "http/route.h"
 #include "metrics/metrics_text.h"
 #include "service/service.h"

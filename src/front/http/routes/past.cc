@@ -38,7 +38,7 @@ Json json_of(const model::PastVersion& version) {
 HttpReply say_past(ByteView key, const model::PastPage& page) {
     Json::Object json;
     add_bytes(json, "key", key);
-    if (page.kept_from != time::Hlc{}) {
+    if (page.kept_from != Hlc{}) {
         json.emplace_back("kept_from", to_string(page.kept_from));
     }
     Json::Array versions;
@@ -47,8 +47,8 @@ HttpReply say_past(ByteView key, const model::PastPage& page) {
     }
     json.emplace_back("versions", std::move(versions));
     if (page.goes_on && !page.versions.empty()) {
-        const time::Hlc oldest = page.versions.back().at;
-        const time::Hlc behind{(oldest.micros() << time::Hlc::kCounterBits) - 1};
+        const Hlc oldest = page.versions.back().at;
+        const Hlc behind{(oldest.micros() << Hlc::kCounterBits) - 1};
         json.emplace_back("next", to_string(behind));
     }
     return http_json(Json(std::move(json)).line() + '\n');

@@ -1,10 +1,5 @@
 #include "http/routes/planet.h"
 
-#include <chrono>
-#include <utility>
-
-#include "base/check.h"
-#include "base/limits.h"
 #include "commands/plan.h"
 #include "commands/words.h"
 #include "consistency/need.h"
@@ -39,7 +34,7 @@ Json shown(const std::vector<std::string>& regions) {
     return names;
 }
 
-Json millis(time::Duration span) {
+Json millis(Duration span) {
     return static_cast<double>(
                std::chrono::duration_cast<std::chrono::microseconds>(span).count()) /
            1000;
@@ -58,21 +53,20 @@ Result<Write> parse_write(ByteView body) {
     constexpr const char* kRight = R"(; for example: {"key":"user:123","value":"data"})";
     const auto json = wire::parse_json(body);
     if (!json) {
-        return base::fail(Errc::kInvalid, json.error().detail + kRight);
+        return fail(Errc::kInvalid, json.error().detail + kRight);
     }
     const Json* const key = json->find("key");
     const Json* const value = json->find("value");
     if (key == nullptr || key->text() == nullptr || value == nullptr || value->text() == nullptr ||
         json->members()->size() != 2) {
-        return base::fail(
+        return fail(
             Errc::kInvalid,
             std::string("the body must have exactly two members, the strings key and value") +
                 kRight);
     }
     if (key->text()->size() > base::limits::kKeyBytesMax) {
-        return base::fail(
-            Errc::kInvalid,
-            "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes");
+        return fail(Errc::kInvalid,
+                    "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes");
     }
     return Write{*key->text(), *value->text()};
 }
@@ -128,7 +122,7 @@ public:
         : service_(service), regions_(regions) {}
 
     [[nodiscard]] Task<OrProblem<HttpReply>> write(const HttpTurn& turn) const {
-        const time::MonoTime began = service_.world().pass_began();
+        const MonoTime began = service_.world().pass_began();
         const Write asked = CO_TRY(parse_write(turn.request.body));
         const std::string keyspace = keyspace_asked_in(turn);
         HttpContext context =
@@ -140,7 +134,7 @@ public:
         const Reply done = CO_TRY(
             co_await http_write(service_, context, guard,
                                 {{asked.key, model::Set{.value = asked.value, .lifetime = {}}}}));
-        if (const auto* error = std::get_if<base::Error>(&done.answers.at(0).answer)) {
+        if (const auto* error = std::get_if<Error>(&done.answers.at(0).answer)) {
             co_return http_problem(*error, true);
         }
         const service::Spread spread =
@@ -163,7 +157,7 @@ public:
     }
 
     [[nodiscard]] Task<OrProblem<HttpReply>> read(const HttpTurn& turn) const {
-        const time::MonoTime began = service_.world().pass_began();
+        const MonoTime began = service_.world().pass_began();
         const Bytes& key = turn.target.segments[1];
         HttpContext context =
             CO_TRY(http_context(service_, turn, keyspace_asked_in(turn), {"get", key}));

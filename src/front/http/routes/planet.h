@@ -2,8 +2,6 @@
 // values are text in JSON; answers say which region did what. kv.cc has the rest.
 #pragma once
 
-#include <vector>
-
 #include "http/route.h"
 #include "service/regions.h"
 #include "service/service.h"

@@ -1,7 +1,5 @@
 #include "http/routes/read.h"
 
-#include <utility>
-
 #include "commands/plan.h"
 #include "consistency/need.h"
 
@@ -25,7 +23,7 @@ Task<Result<model::Reply>> http_read(service::Service& service, model::Context c
 }
 
 HttpReply no_single_string(const model::KeyInfo& info, const model::OpReply& got) {
-    const auto* const error = std::get_if<base::Error>(&got.answer);
+    const auto* const error = std::get_if<Error>(&got.answer);
     if (error != nullptr && error->detail.starts_with("SIBLINGS ")) {
         return http_problem(Problem::kSiblings, error->detail);
     }

@@ -1,8 +1,6 @@
 // Reads of one key over HTTP, at the level that the context says.
 #pragma once
 
-#include <vector>
-
 #include "http/problem.h"
 #include "service/service.h"
 

@@ -1,8 +1,6 @@
 // The routes that read and write the keys of a keyspace. The service must outlive them.
 #pragma once
 
-#include <vector>
-
 #include "http/route.h"
 #include "service/service.h"
 

@@ -1,7 +1,7 @@
 // The type bytes of an RDB. Each names a type, and the form in which it is written.
 #pragma once
 
-#include <cstdint>
+#include "base/prelude.h"
 
 namespace distkv::migrate::form {
 

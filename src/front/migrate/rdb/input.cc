@@ -1,9 +1,6 @@
 #include "migrate/rdb/input.h"
 
-#include <array>
 #include <bit>
-
-#include "base/format.h"
 
 namespace distkv::migrate {
 
@@ -44,8 +41,7 @@ Result<Bytes> unpack_runs(RdbInput in, std::size_t size) {
 
 Result<std::size_t> string_size(std::uint64_t size) {
     if (size > kRdbStringBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("it has a value of {} bytes, and DistKV holds 16 MiB", size));
+        return fail(Errc::kInvalid, "it has a value of {} bytes, and DistKV holds 16 MiB", size);
     }
     return size;
 }
@@ -67,26 +63,24 @@ Result<Bytes> unpack_lzf(ByteView packed, std::size_t size) {
     return out;
 }
 
-std::unexpected<base::Error> damaged_rdb(std::string_view what) {
-    return base::fail(Errc::kCorrupt, "the RDB is damaged: " + std::string(what));
+std::unexpected<Error> damaged_rdb(std::string_view what) {
+    return fail(Errc::kCorrupt, "the RDB is damaged: " + std::string(what));
 }
 
 // The id of a module begins with its name: nine letters of six bits.
-std::unexpected<base::Error> needs_module(std::uint64_t id) {
+std::unexpected<Error> needs_module(std::uint64_t id) {
     constexpr ByteView kLetters =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     std::string name;
     for (int shift = 58; shift >= 10; shift -= 6) {
         name += kLetters[(id >> shift) & 63U];
     }
-    return base::fail(
-        Errc::kInvalid,
-        fmt::format("it has data of the module '{}', and DistKV has no modules", name));
+    return fail(Errc::kInvalid, "it has data of the module '{}', and DistKV has no modules", name);
 }
 
 Result<ByteView> RdbInput::take(std::uint64_t bytes) {
     if (bytes > rest_.size()) {
-        return base::fail(Errc::kRetry, "");
+        return fail(Errc::kRetry, "");
     }
     const ByteView taken = rest_.substr(0, bytes);
     rest_.remove_prefix(bytes);

@@ -1,11 +1,7 @@
 // The numbers and strings of Redis's RDB format, from untrusted bytes.
 #pragma once
 
-#include <cstdint>
-
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::migrate {
 
@@ -18,8 +14,8 @@ std::uint64_t crc64(std::uint64_t crc, ByteView bytes);
 // Unpacks LZF. The result must have exactly `size` bytes.
 Result<Bytes> unpack_lzf(ByteView packed, std::size_t size);
 
-std::unexpected<base::Error> damaged_rdb(std::string_view what);  // kCorrupt
-std::unexpected<base::Error> needs_module(std::uint64_t id);      // kInvalid
+std::unexpected<Error> damaged_rdb(std::string_view what);  // kCorrupt
+std::unexpected<Error> needs_module(std::uint64_t id);      // kInvalid
 
 // Each call fails with kRetry if the bytes end too early.
 class RdbInput {

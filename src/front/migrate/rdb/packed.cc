@@ -1,8 +1,5 @@
 #include "migrate/rdb/packed.h"
 
-#include <optional>
-#include <string>
-
 #include "migrate/rdb/input.h"
 
 namespace distkv::migrate {
@@ -99,9 +96,9 @@ Result<std::vector<Bytes>> items_until(ByteView end, RdbInput& in,
     std::vector<Bytes> items;
     while (in.rest() != end) {
         if (items.size() == kPackedItemsMax) {
-            return base::fail(Errc::kInvalid,
-                              "it has over 262,144 items in one compact string; lower the "
-                              "source's settings like hash-max-listpack-entries, and restart it");
+            return fail(Errc::kInvalid,
+                        "it has over 262,144 items in one compact string; lower the "
+                        "source's settings like hash-max-listpack-entries, and restart it");
         }
         items.push_back(TRY(item(items.size())));
     }

@@ -1,11 +1,7 @@
 // The compact forms in which Redis keeps a small collection in one string.
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::migrate {
 

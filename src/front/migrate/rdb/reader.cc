@@ -2,17 +2,13 @@
 // below. A payload of DUMP is a type byte, a value, a version and a checksum.
 #include "migrate/rdb/reader.h"
 
-#include <utility>
-
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/words.h"
 #include "model/hidden.h"
 #include "model/shared_settings.h"
 
 namespace distkv::migrate {
 
-using base::fail;
 using base::limits::kElementBytesMax;
 
 namespace {
@@ -89,9 +85,9 @@ Result<void> RdbReader::read_header(RdbInput& in) {
     }
     if (*version > (is_valkey_ ? kValkeyRdbMax : kRedisRdbMax)) {
         return fail(Errc::kInvalid,
-                    fmt::format("the RDB has version {}; this program reads up to {} of Redis "
-                                "and {} of Valkey",
-                                *version, kRedisRdbMax, kValkeyRdbMax));
+                    "the RDB has version {}; this program reads up to {} of Redis "
+                    "and {} of Valkey",
+                    *version, kRedisRdbMax, kValkeyRdbMax);
     }
     has_checksum_ = *version >= kFirstWithChecksum;
     step_ = &RdbReader::read_record;
@@ -133,8 +129,7 @@ Result<void> RdbReader::read_record(RdbInput& in) {
             return {};
         default:
             if (first >= 0x80) {
-                return fail(Errc::kInvalid,
-                            fmt::format("it has a record of the unknown kind {}", first));
+                return fail(Errc::kInvalid, "it has a record of the unknown kind {}", first);
             }
             return begin_key(first, TRY(in.string()));
     }

@@ -5,10 +5,6 @@
 // The checksum is at the end. So nothing that it has given is certain until it is done.
 #pragma once
 
-#include <deque>
-#include <optional>
-#include <vector>
-
 #include "commands/copies/stream_parts.h"
 #include "crdt/field.h"
 #include "migrate/rdb/input.h"

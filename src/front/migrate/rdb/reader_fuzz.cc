@@ -1,11 +1,6 @@
 // Any bytes are read or refused, without a crash. How they are cut into pieces does not matter.
 #include "migrate/rdb/reader.h"
 
-#include <cstddef>
-#include <cstdint>
-
-#include "base/check.h"
-
 namespace {
 
 using namespace distkv;

@@ -1,8 +1,5 @@
 // A stream is its nodes, its head, its groups, and its producers. A group is its pending entries,
 // and its consumers, each with the ids that it owns.
-#include <algorithm>
-#include <span>
-#include <utility>
 
 #include "base/digits.h"
 #include "migrate/rdb/forms.h"
@@ -10,7 +7,6 @@
 
 namespace distkv::migrate {
 
-using base::fail;
 namespace parts = commands::stream_parts;
 
 namespace {

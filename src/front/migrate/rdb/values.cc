@@ -1,10 +1,8 @@
 // Strings, lists, sets, sorted sets and hashes, in all their forms.
 #include <bit>
 #include <cmath>
-#include <utility>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "crdt/elements.h"
 #include "crdt/position.h"
 #include "crdt/types/sketch.h"
@@ -13,7 +11,6 @@
 
 namespace distkv::migrate {
 
-using base::fail;
 using crdt::Type;
 
 namespace {
@@ -87,8 +84,7 @@ Result<void> RdbReader::read_value(RdbInput& in) {
     }
     const Form* const found = std::ranges::find(kForms, form_, &Form::byte);
     if (found == std::end(kForms) || (is_valkey_ && form_ > form::kValkeyHashWithLifetimes)) {
-        return fail(Errc::kInvalid,
-                    fmt::format("it has type {} of the RDB format, which DistKV lacks", form_));
+        return fail(Errc::kInvalid, "it has type {} of the RDB format, which DistKV lacks", form_);
     }
     piece_.type = std::to_underlying(found->type);
     if (form_ == form::kHashWithLifetimes || form_ == form::kHashListpackWithLifetimes) {

@@ -1,7 +1,5 @@
 #include "resp/events/channels.h"
 
-#include <algorithm>
-
 #include "resp/command_table.h"
 #include "resp/words.h"
 #include "service/database.h"
@@ -9,7 +7,6 @@
 
 namespace distkv::resp {
 
-using model::KeyspaceId;
 using service::Keyspace;
 using Kind = Subscriptions::Kind;
 

@@ -4,11 +4,6 @@
 // Databases 0 to 15 share their channels, as in Redis. A keyspace with a name has its own.
 #pragma once
 
-#include <array>
-#include <map>
-#include <set>
-#include <string>
-
 #include "resp/connection.h"
 #include "service/event_watch.h"
 #include "world/counterparts.h"
@@ -21,13 +16,13 @@ public:
     // A client of another reactor is null here, and is only counted.
     using Subscribers = std::map<Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
 
-    Channels(world::World& world, service::Cluster& cluster)
+    Channels(World& world, service::Cluster& cluster)
         : cluster_(cluster),
           watch_(world, cluster, model::Topic::kMessages, *this),
           reactors_(world, *this) {}
 
     // Keyspaces with the same space share their channels. All numbered databases have the same.
-    static model::KeyspaceId space_of(const service::Keyspace& keyspace);
+    static KeyspaceId space_of(const service::Keyspace& keyspace);
 
     // Returns when every later message for that client will be heard. It has chosen its keyspace.
     Task<Result<void>> prepare(const Connection& client, time::Budget budget);
@@ -53,7 +48,7 @@ public:
 
 private:
     struct Heard {
-        model::KeyspaceId space;
+        KeyspaceId space;
         std::string name;
         // What the channels of notifications call it. Subscribers of one keyspace may know it by
         // its name, by its number, or as their database 0, and each hears only its own word.
@@ -62,14 +57,14 @@ private:
     using Space = std::array<Subscribers, Subscriptions::kKinds>;
 
     void hear_of_miss(const service::Keyspace& keyspace, ByteView key);
-    [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
-    void hear(model::KeyspaceId keyspace, const model::Event& event) override;
-    void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
+    [[nodiscard]] bool wants(KeyspaceId keyspace) const override;
+    void hear(KeyspaceId keyspace, const model::Event& event) override;
+    void miss(KeyspaceId keyspace, model::SlotRange slots) override;
 
     service::Cluster& cluster_;
-    std::map<model::KeyspaceId, Heard> heard_;
-    std::map<model::KeyspaceId, Space> spaces_;     // 0 stands for all databases.
-    std::map<model::KeyspaceId, std::size_t> own_;  // The subscriptions of this reactor, by space.
+    std::map<KeyspaceId, Heard> heard_;
+    std::map<KeyspaceId, Space> spaces_;     // 0 stands for all databases.
+    std::map<KeyspaceId, std::size_t> own_;  // The subscriptions of this reactor, by space.
     Subscribers nobody_;
     service::EventWatch watch_;
     world::Counterparts<Channels> reactors_;

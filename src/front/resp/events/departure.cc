@@ -1,7 +1,5 @@
 #include "resp/events/departure.h"
 
-#include <utility>
-
 #include "resp/connection.h"
 #include "wire/resp/resp_writer.h"
 

@@ -4,13 +4,6 @@
 //     ["MOVING", number of the notice, seconds that the client has, "host:port" or null]
 #pragma once
 
-#include <chrono>
-#include <cstdint>
-#include <string>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "world/signal.h"
 #include "world/task.h"
 

@@ -8,8 +8,6 @@
 namespace distkv::resp {
 namespace {
 
-using namespace std::chrono_literals;
-
 Task<Client> listening(Stage& stage, std::string type = "internal-ip") {
     Client client = co_await stage.connect();
     static_cast<void>(co_await client.ask("HELLO 3"));

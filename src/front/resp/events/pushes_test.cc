@@ -1,13 +1,11 @@
 // Channels, keyspace notifications and tracking, as clients see them.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "resp/conversation_test.h"
 
 namespace distkv::resp {
 namespace {
 
-using namespace std::chrono_literals;
 using Two = std::function<Task<void>(Stage& stage, Client& listener, Client& writer)>;
 
 void with_two_clients(const Two& story) {

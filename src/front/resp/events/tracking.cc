@@ -1,8 +1,5 @@
 #include "resp/events/tracking.h"
 
-#include <algorithm>
-
-#include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/table.h"
 #include "consistency/need.h"
@@ -10,8 +7,6 @@
 #include "resp/session.h"
 
 namespace distkv::resp {
-
-using model::KeyspaceId;
 
 namespace {
 
@@ -141,9 +136,9 @@ void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
     }
 }
 
-time::Duration Tracking::age(const Connection& client) {
+Duration Tracking::age(const Connection& client) {
     // Within EXEC, pushes wait behind the reply.
-    time::Duration oldest = client.pushes.empty() ? time::Duration() : consistency::kAnyAge;
+    Duration oldest = client.pushes.empty() ? Duration() : consistency::kAnyAge;
     for (const auto& [keyspace, watch] : watches_) {
         if (watch.clients.contains(client.id)) {
             oldest = std::max(oldest, watch_.age(keyspace));

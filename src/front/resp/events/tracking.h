@@ -8,10 +8,6 @@
 // together.
 #pragma once
 
-#include <map>
-#include <set>
-#include <span>
-
 #include "resp/connection.h"
 #include "service/event_watch.h"
 #include "world/counterparts.h"
@@ -22,13 +18,13 @@ struct RespSessions;
 
 class Tracking final : service::EventWatch::Listener {
 public:
-    Tracking(world::World& world, service::Cluster& cluster, const RespSessions& sessions)
+    Tracking(World& world, service::Cluster& cluster, const RespSessions& sessions)
         : cluster_(cluster),
           sessions_(sessions),
           watch_(world, cluster, model::Topic::kChanges, *this),
           reactors_(world, *this) {}
 
-    Task<Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
+    Task<Result<void>> prepare(KeyspaceId keyspace, time::Budget budget) {
         return watch_.begun({keyspace}, budget);
     }
     // The client's `tracked` and keyspace must be set.
@@ -45,7 +41,7 @@ public:
                 model::Context& context) const;
 
     // The client has been sent the invalidations of all writes acknowledged this long ago.
-    time::Duration age(const Connection& client);
+    Duration age(const Connection& client);
 
     [[nodiscard]] std::size_t clients() const { return clients_.size(); }
     struct Sizes {
@@ -67,10 +63,10 @@ private:
         std::size_t bytes = 0;
     };
 
-    [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
-    void hear(model::KeyspaceId keyspace, const model::Event& event) override;
+    [[nodiscard]] bool wants(KeyspaceId keyspace) const override;
+    void hear(KeyspaceId keyspace, const model::Event& event) override;
     void end_page() override;
-    void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
+    void miss(KeyspaceId keyspace, model::SlotRange slots) override;
 
     Watch& join(const Connection& client);
     void note_tracked_reads(const Connection& client, std::span<const model::Op> ops);
@@ -84,7 +80,7 @@ private:
     service::Cluster& cluster_;
     const RespSessions& sessions_;
     std::map<std::uint64_t, Connection*> clients_;
-    std::map<model::KeyspaceId, Watch> watches_;
+    std::map<KeyspaceId, Watch> watches_;
     // The changed keys of the present page, by client and prefix.
     std::map<std::pair<std::uint64_t, Bytes>, std::set<Bytes>> gathered_;
     service::EventWatch watch_;

@@ -1,13 +1,9 @@
 #include "resp/events/waiters.h"
 
-#include <utility>
-
 #include "commands/table.h"
 #include "consistency/need.h"
 
 namespace distkv::resp {
-
-using model::KeyspaceId;
 
 namespace {
 
@@ -109,7 +105,7 @@ Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
         return found == keeper.places_.end() ? std::nullopt
                                              : std::optional(found->second.begin_attempt(attempt));
     };
-    std::optional<time::Hlc> heard;
+    std::optional<Hlc> heard;
     if (all_.world_.reactor() == kKeeperOfLines) {
         heard = begin(all_);
     } else {
@@ -119,8 +115,7 @@ Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
         heard = answer.value_or(std::nullopt);
     }
     if (!heard) {
-        co_return base::fail(Errc::kRetry,
-                             "the first event loop thread of this node does not answer");
+        co_return fail(Errc::kRetry, "the first event loop thread of this node does not answer");
     }
     consistency::catch_up(context, *heard);
     co_return Result<void>();

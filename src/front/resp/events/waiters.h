@@ -14,8 +14,7 @@ class Waiters {
 public:
     class Waiter;
 
-    Waiters(world::World& world, service::Cluster& cluster)
-        : world_(world), lines_(world, cluster) {}
+    Waiters(World& world, service::Cluster& cluster) : world_(world), lines_(world, cluster) {}
     ~Waiters() { places_.clear(); }  // A place that leaves calls the next, through `reactors_`.
     Waiters(const Waiters&) = delete;
     Waiters& operator=(const Waiters&) = delete;
@@ -25,7 +24,7 @@ public:
     [[nodiscard]] std::size_t size() const { return waiters_.size(); }
 
     // Adds to `keys` those that the operations may add to, and that a client waits to take from.
-    void note_awaited(model::KeyspaceId keyspace, std::span<const model::Op> ops,
+    void note_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
                       std::vector<Bytes>& keys) const {
         if (!awaited_.empty()) {
             find_awaited(keyspace, ops, keys);
@@ -33,17 +32,17 @@ public:
     }
     // Returns when the waiters have had their turn, or after a second. A key that is named several
     // times wakes as many waiters at once.
-    Task<void> offer(model::KeyspaceId keyspace, std::vector<Bytes> keys);
+    Task<void> offer(KeyspaceId keyspace, std::vector<Bytes> keys);
 
 private:
-    void find_awaited(model::KeyspaceId keyspace, std::span<const model::Op> ops,
+    void find_awaited(KeyspaceId keyspace, std::span<const model::Op> ops,
                       std::vector<Bytes>& keys) const;
 
-    world::World& world_;
+    World& world_;
     std::map<std::uint64_t, Waiter*> waiters_;  // By their clients.
     std::uint64_t last_attempt_ = 0;
-    std::multiset<std::pair<model::KeyspaceId, Bytes>> awaited_;  // On all reactors.
-    WaitingLines lines_;                                          // Empty but on the first reactor.
+    std::multiset<std::pair<KeyspaceId, Bytes>> awaited_;  // On all reactors.
+    WaitingLines lines_;                                   // Empty but on the first reactor.
     std::map<std::uint64_t, WaitingLines::Place> places_;  // In those lines, by their clients.
     world::Counterparts<Waiters> reactors_{world_, *this};
 };

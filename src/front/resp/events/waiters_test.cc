@@ -1,13 +1,10 @@
 // Blocking commands, as clients see them.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "resp/conversation_test.h"
 
 namespace distkv::resp {
 namespace {
-
-using namespace std::chrono_literals;
 
 Task<Client> blocked_in(Stage& stage, std::string line) {
     Client client = co_await stage.connect();
@@ -25,7 +22,7 @@ TEST(Waiters, AreServedInTheOrderInWhichTheyCame) {
         co_await speak(writer, {{"RPUSH q a b", "2"}});
         EXPECT_EQ(co_await first.reply(), R"(["q", "a"])");
         EXPECT_EQ(co_await second.reply(), R"(["q", "b"])");
-        const time::MonoTime served = stage.world.mono_now();
+        const MonoTime served = stage.world.mono_now();
         EXPECT_EQ(co_await third.reply(), "(nil)");
         EXPECT_GT(stage.world.mono_now() - served, 1800ms);
     });
@@ -154,7 +151,7 @@ TEST(Waiters, MovesInACircleDoNotWaitForEachOther) {
         Client round = co_await blocked_in(stage, "BRPOPLPUSH {q}b {q}b 0");
         Client back = co_await blocked_in(stage, "BRPOPLPUSH {q}b {q}a 0");
         Client writer = co_await stage.connect();
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         co_await speak(writer, {{"RPUSH {q}a x", "1"}, {"LLEN {q}a", "1"}, {"LLEN {q}b", "0"}});
         EXPECT_LT(stage.world.mono_now() - began, 50ms);
         EXPECT_EQ(co_await back.reply(), R"("x")");
@@ -176,7 +173,7 @@ TEST(Waiters, HoldAWriterBackForASecondAtMost) {
         Client waiter = co_await blocked_in(stage, "BLPOP q 0");
         Client writer = co_await stage.connect();
         stage.cluster.round = 5s;
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         co_await speak(writer, {{"RPUSH q x", "1"}});
         EXPECT_LT(stage.world.mono_now() - began, 6100ms);
         EXPECT_EQ(co_await waiter.reply(), R"(["q", "x"])");

@@ -1,14 +1,9 @@
 #include "resp/events/waiting_lines.h"
 
-#include <utility>
-
-#include "base/mutant.h"
 #include "model/slot.h"
 #include "world/deadline.h"
 
 namespace distkv::resp {
-
-using model::KeyspaceId;
 
 class WaitingLines::Offer {
 public:
@@ -73,8 +68,7 @@ void WaitingLines::hear(KeyspaceId keyspace, const model::Event& event) {
 
 void WaitingLines::miss(KeyspaceId keyspace, model::SlotRange slots) {
     for (const auto& [key, lines] : lines_[keyspace]) {
-        if (const model::SlotId slot = model::slot_of(key);
-            slots.from <= slot && slot < slots.until) {
+        if (const SlotId slot = model::slot_of(key); slots.from <= slot && slot < slots.until) {
             for (const Line& line : lines) {
                 std::ranges::for_each(line, &Place::wake);
             }
@@ -161,12 +155,12 @@ void WaitingLines::Place::leave() {
     }
 }
 
-time::Hlc WaitingLines::Place::begin_attempt(std::uint64_t number) {
+Hlc WaitingLines::Place::begin_attempt(std::uint64_t number) {
     attempt_ = number;
     has_turn_ = std::exchange(is_woken_, false);
     offers_tried_.merge(offers_next_);
-    time::Hlc heard;
-    for (const model::SlotId slot : slots_) {
+    Hlc heard;
+    for (const SlotId slot : slots_) {
         heard = std::max(heard, all_.watch_.last_heard(keyspace_, slot));
     }
     return heard;
@@ -175,7 +169,7 @@ time::Hlc WaitingLines::Place::begin_attempt(std::uint64_t number) {
 void WaitingLines::Place::found_nothing() {
     has_turn_ = false;
     all_.give_back(offers_tried_);
-    for (const model::SlotId slot : slots_) {
+    for (const SlotId slot : slots_) {
         all_.watch_.listen(keyspace_, slot);
     }
 }

@@ -11,13 +11,7 @@
 // request, so an offer that is given up or repeated loses and duplicates nothing.
 #pragma once
 
-#include <array>
-#include <functional>
 #include <list>
-#include <map>
-#include <set>
-#include <span>
-#include <vector>
 
 #include "service/event_watch.h"
 
@@ -28,35 +22,35 @@ public:
     class Place;
     enum class Kind : std::uint8_t { kList, kSortedSet, kStream };
     struct Wanted {
-        model::KeyspaceId keyspace;
+        KeyspaceId keyspace;
         std::vector<Bytes> keys;
         Kind kind = Kind::kList;
     };
 
     // A long line, or a partition without a leader, delays the answer to a write no longer.
-    static constexpr time::Duration kOfferedFor = std::chrono::seconds(1);
+    static constexpr Duration kOfferedFor = std::chrono::seconds(1);
 
-    WaitingLines(world::World& world, service::Cluster& cluster)
+    WaitingLines(World& world, service::Cluster& cluster)
         : world_(world), watch_(world, cluster, model::Topic::kChanges, *this) {}
 
     // Returns false if the waiters have not all had their turn within kOfferedFor.
-    Task<Result<bool>> offer(model::KeyspaceId keyspace, std::vector<Bytes> keys);
+    Task<Result<bool>> offer(KeyspaceId keyspace, std::vector<Bytes> keys);
 
 private:
     class Offer;
     using Line = std::list<Place*>;
     using Lines = std::map<Bytes, std::array<Line, 3>, std::less<>>;  // One for each Kind.
 
-    [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
-    void hear(model::KeyspaceId keyspace, const model::Event& event) override;
-    void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
-    [[nodiscard]] std::span<const Line> lines_of(model::KeyspaceId keyspace, ByteView key) const;
+    [[nodiscard]] bool wants(KeyspaceId keyspace) const override;
+    void hear(KeyspaceId keyspace, const model::Event& event) override;
+    void miss(KeyspaceId keyspace, model::SlotRange slots) override;
+    [[nodiscard]] std::span<const Line> lines_of(KeyspaceId keyspace, ByteView key) const;
     static void wake_next(const Line& line);
     void hand_on(const Line& line, std::uint64_t offer);
     void give_back(std::set<std::uint64_t>& offers);
 
-    world::World& world_;
-    std::map<model::KeyspaceId, Lines> lines_;
+    World& world_;
+    std::map<KeyspaceId, Lines> lines_;
     std::uint64_t last_offer_ = 0;
     std::map<std::uint64_t, Offer*> offers_;  // Those whose clients still wait.
     service::EventWatch watch_;
@@ -74,7 +68,7 @@ public:
     Place& operator=(const Place&) = delete;
 
     // Returns the stamp of the last change that has been heard. The attempt must see it.
-    time::Hlc begin_attempt(std::uint64_t number);
+    Hlc begin_attempt(std::uint64_t number);
     void found_nothing();
     void take_offers() { first_offer_ = all_.last_offer_ + 1; }
     // Leaves the lines. Unless it `took_the_last` element, its offers stay open until its end.
@@ -88,8 +82,8 @@ private:
 
     WaitingLines& all_;
     Call call_;
-    model::KeyspaceId keyspace_;
-    std::set<model::SlotId> slots_;
+    KeyspaceId keyspace_;
+    std::set<SlotId> slots_;
     Kind kind_;
     std::uint64_t attempt_ = 0;
     std::vector<std::pair<Lines::iterator, Line::iterator>> places_;

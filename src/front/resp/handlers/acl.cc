@@ -1,8 +1,6 @@
 // ACL and its subcommands. Users belong to the whole cluster; the log belongs to this node.
-#include <algorithm>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "commands/not_built.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"

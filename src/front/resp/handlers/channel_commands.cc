@@ -1,5 +1,4 @@
 // SUBSCRIBE, PUBLISH, PUBSUB and their kin.
-#include "base/limits.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -63,20 +62,20 @@ Task<Result<void>> subscribe(Turn& turn) {
         }
     }
     // No request to a partition follows, so nothing else would notice that it has been dropped.
-    const model::KeyspaceId chosen = CO_TRY(keyspace_of(turn));
+    const KeyspaceId chosen = CO_TRY(keyspace_of(turn));
     if (const auto now = turn.service.cluster().find_keyspace(turn.client.keyspace->name);
         !now || now->id != chosen) {
-        say_failure(
-            turn, now ? base::Error{Errc::kNotFound, "the keyspace has been dropped"} : now.error(),
-            false);
+        say_failure(turn,
+                    now ? Error{Errc::kNotFound, "the keyspace has been dropped"} : now.error(),
+                    false);
         co_return Result<void>();
     }
     if (turn.client.subscribed.empty()) {
         CO_TRY(co_await turn.service.channels().prepare(turn.client, turn.service.budget()));
     } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
-        co_return base::fail(Errc::kInvalid,
-                             "this connection has subscriptions in another keyspace; unsubscribe "
-                             "first, or use another connection");
+        co_return fail(Errc::kInvalid,
+                       "this connection has subscriptions in another keyspace; unsubscribe "
+                       "first, or use another connection");
     }
     for (const ByteView name : turn.words.subspan(1)) {
         turn.service.channels().subscribe(turn.client, kind, name);

@@ -1,9 +1,6 @@
 // Commands about the RESP connections of this node: CLIENT INFO, LIST, KILL, PAUSE, REPLY.
-#include <algorithm>
 #include <numeric>
-#include <set>
 
-#include "base/format.h"
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
 #include "resp/words.h"
@@ -11,8 +8,6 @@
 namespace distkv::resp::answer {
 
 namespace {
-
-using namespace std::chrono_literals;
 
 std::string flags_of(RespService& service, RespSession& session) {
     const Connection& client = session.client();

@@ -1,9 +1,6 @@
 // CLUSTER: which node serves which slots, for clients that choose their nodes. Any node answers
 // everything, so a client that lacks this knowledge, or has an old version, still works.
-#include <algorithm>
-#include <map>
 
-#include "base/format.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -18,7 +15,7 @@ using wire::RespWriter;
 namespace {
 
 // Redis's node ids have 40 digits.
-std::string node_name(base::NodeId id) {
+std::string node_name(NodeId id) {
     return fmt::format("{:040x}", id.value);
 }
 
@@ -57,11 +54,11 @@ void write_shard(const ServedSlots& served, RespWriter& out) {
 struct NodeLine {
     Member member;
     std::string slots;
-    std::optional<base::NodeId> follows;
+    std::optional<NodeId> follows;
 };
 
-std::map<base::NodeId, NodeLine> node_lines(const std::vector<ServedSlots>& topology) {
-    std::map<base::NodeId, NodeLine> lines;
+std::map<NodeId, NodeLine> node_lines(const std::vector<ServedSlots>& topology) {
+    std::map<NodeId, NodeLine> lines;
     for (const ServedSlots& served : topology) {
         for (std::size_t i = 0; i < served.members.size(); ++i) {
             const Member& member = served.members[i];
@@ -111,7 +108,7 @@ Result<void> cluster_shards(Turn& turn) {
 
 Result<void> cluster_nodes(Turn& turn) {
     const std::vector<ServedSlots> found = TRY(topology(turn));
-    const base::NodeId own = turn.service.cluster().facts().id;
+    const NodeId own = turn.service.cluster().facts().id;
     std::string text;
     for (const auto& [id, line] : node_lines(found)) {
         const bool leads = !line.slots.empty() || !line.follows;
@@ -127,7 +124,7 @@ Result<void> cluster_nodes(Turn& turn) {
 Result<void> cluster_info(Turn& turn) {
     const std::vector<ServedSlots> found = TRY(topology(turn));
     std::uint64_t led = 0;
-    std::map<base::NodeId, bool> leads;
+    std::map<NodeId, bool> leads;
     for (const ServedSlots& served : found) {
         led += served.led ? served.slots.until.value - served.slots.from.value : 0;
         for (const Member& member : served.members) {

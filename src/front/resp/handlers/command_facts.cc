@@ -1,5 +1,4 @@
 // COMMAND: what clients are told about the commands.
-#include <algorithm>
 
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"

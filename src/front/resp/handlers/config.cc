@@ -1,9 +1,6 @@
 // CONFIG GET, SET, RESETSTAT. A setting belongs to the cluster, to the selected keyspace, or to
 // this node; those that cannot be set say why.
-#include <algorithm>
 
-#include "base/format.h"
-#include "base/limits.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -126,7 +123,7 @@ std::vector<Setting> settings_of(Turn& turn) {
     return settings;
 }
 
-std::unexpected<base::Error> failed(ByteView name, ByteView why) {
+std::unexpected<Error> failed(ByteView name, ByteView why) {
     return refuse("ERR CONFIG SET failed (possibly related to argument " + in_quotes(name) +
                   ") - " + std::string(why));
 }
@@ -171,7 +168,7 @@ Task<Result<void>> carry_out(Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     const distkv::time::Budget budget = turn.service.budget();
     if (changes.limit.bytes || changes.limit.eviction) {
-        const model::KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
+        const KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
         CO_TRY(co_await cluster.set_limit(keyspace, changes.limit, budget));
     }
     if (changes.events) {

@@ -33,8 +33,7 @@ Task<Result<void>> conflicts_list(Turn& turn) {
         } else if (says(name, "FROM")) {
             search.from = std::max(search.from, std::string(rest[1].substr(0, 64)));
         } else if (says(name, "SINCE")) {
-            const time::Hlc since =
-                CO_TRY(time::parse_past(rest[1], turn.service.world().wall_now()));
+            const Hlc since = CO_TRY(time::parse_past(rest[1], turn.service.world().wall_now()));
             search.from = std::max(search.from, commands::first_conflict_id(since));
         } else {
             co_return refuse(

@@ -1,9 +1,7 @@
 // DELMATCH pattern cursor DRYRUN|DELETE [COUNT n] deletes the keys of a pattern, one page for each
 // call, so the client sets the pace. The cursor is that of a scan and, with DELETE, "@" and the
 // stamp at which the deletion began. No node keeps any state, so a page can be repeated anywhere.
-#include <algorithm>
 
-#include "base/format.h"
 #include "commands/scan.h"
 #include "consistency/need.h"
 #include "model/prefixes.h"
@@ -22,7 +20,7 @@ constexpr std::size_t kDelmatchExamples = 5;
 struct Deletion {
     bool deletes = false;
     service::ScanFrom from = {};
-    std::optional<time::Hlc> start = {};
+    std::optional<Hlc> start = {};
     std::vector<Bytes> spared_children = {};  // The prefixes of those that the pattern may match.
 };
 
@@ -41,7 +39,7 @@ Result<Deletion> deletion_in(wire::RespArguments words) {
     const std::size_t at = words[2].find('@');
     asked.from.cursor = TRY(commands::cursor_in(words[2].substr(0, at)));
     if (at != ByteView::npos) {
-        asked.start = time::Hlc{TRY(commands::cursor_in(words[2].substr(at + 1)))};
+        asked.start = Hlc{TRY(commands::cursor_in(words[2].substr(at + 1)))};
     }
     if (words[2] != "0" && asked.deletes != asked.start.has_value()) {
         return refuse("ERR invalid cursor; DRYRUN and DELETE each begin with 0");
@@ -70,7 +68,7 @@ Result<void> choose_keyspace(const Turn& turn, Deletion& asked, model::Context& 
 }
 
 // See commands/keys/older.cc.
-model::Op step_of(ByteView row, ByteView key, time::Hlc start) {
+model::Op step_of(ByteView row, ByteView key, Hlc start) {
     const std::string text = to_string(start);
     const ByteView words[] = {row, key, text};
     return commands::call_of(words, flag::kWrite, commands::kOneKey, wire::RespVersion::k2);
@@ -80,11 +78,10 @@ model::Op step_of(ByteView row, ByteView key, time::Hlc start) {
 Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
                                     std::vector<model::Op> ops) {
     std::size_t sum = 0;
-    std::optional<base::Error> failed;
+    std::optional<Error> failed;
     const auto results = co_await turn.service.cluster().run_each(context, ops);
     for (const Result<model::Done>& done : results) {
-        const auto* const error =
-            done ? std::get_if<base::Error>(&done->reply.answer) : &done.error();
+        const auto* const error = done ? std::get_if<Error>(&done->reply.answer) : &done.error();
         if (error == nullptr) {
             sum += std::get<model::MaybeBytes>(done->reply.answer) == ":1\r\n" ? 1 : 0;
             turn.client.seen = std::max(turn.client.seen, done->at);
@@ -95,7 +92,7 @@ Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
     const std::size_t deleted = context.passes_closed ? 0 : sum;  // begin_deletion() deletes none.
     turn.service.counters().keys_deleted += deleted;
     if (failed && deleted > 0) {
-        co_return base::fail(Errc::kUnknown, "some keys were deleted; " + failed->detail);
+        co_return fail(Errc::kUnknown, "some keys were deleted; " + failed->detail);
     }
     co_return failed ? std::unexpected(*failed) : Result<std::size_t>(sum);
 }
@@ -103,14 +100,14 @@ Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
 // The start is the newest write of any partition, so it covers all that was acknowledged, whatever
 // this node's clock says. A leader with a slow clock could still stamp a later write below it. So
 // the deletion begins only when every leader has passed it.
-Task<Result<time::Hlc>> begin_deletion(Turn& turn, model::Context context) {
-    constexpr time::Duration kPause = std::chrono::milliseconds(50);
+Task<Result<Hlc>> begin_deletion(Turn& turn, model::Context context) {
+    constexpr Duration kPause = std::chrono::milliseconds(50);
     service::Cluster& cluster = turn.service.cluster();
     context.passes_closed = true;  // It leaves out the children. Nothing is read or written here.
-    const time::Hlc start = CO_TRY(co_await cluster.count_keys(context)).at;
+    const Hlc start = CO_TRY(co_await cluster.count_keys(context)).at;
     context.seen = {};  // A session would lift the stamp of its own request, and of no other.
     context.session = nullptr;
-    while (start != time::Hlc{}) {
+    while (start != Hlc{}) {
         std::vector<model::Op> ops;
         const auto partitions = CO_TRY(service::named_partitions(cluster, context.keyspace));
         for (const auto& each : partitions) {
@@ -120,7 +117,7 @@ Task<Result<time::Hlc>> begin_deletion(Turn& turn, model::Context context) {
             break;
         }
         if (context.budget.left(turn.service.world().mono_now()) < 2 * kPause) {
-            co_return base::fail(Errc::kRetry, "a node's clock is behind the newest write");
+            co_return fail(Errc::kRetry, "a node's clock is behind the newest write");
         }
         co_await turn.service.world().sleep_for(kPause);
     }
@@ -128,7 +125,7 @@ Task<Result<time::Hlc>> begin_deletion(Turn& turn, model::Context context) {
 }
 
 // Anybody can make up a cursor, so each page is noted. The start tells one deletion from the next.
-void note_page_in_audit(Turn& turn, time::Hlc start) {
+void note_page_in_audit(Turn& turn, Hlc start) {
     turn.service.audit().note(
         {.user = turn.client.login.user().name,
          .peer = turn.client.peer,

@@ -1,6 +1,5 @@
 // ESTATE key reducer [AT moment]. This node finds the code, and has the partition fold one slice
 // after the other, so other requests get their turns in between.
-#include "base/format.h"
 #include "commands/streams/events.h"
 #include "consistency/need.h"
 #include "model/slot.h"
@@ -46,22 +45,22 @@ public:
         has_failed_ = !reply;
         for (std::size_t i = 0; reply && i < reply->answers.size(); ++i) {
             service_.counters().states_saved +=
-                std::holds_alternative<base::Error>(reply->answers[i].answer) ? 0 : 1;
+                std::holds_alternative<Error>(reply->answers[i].answer) ? 0 : 1;
         }
         due_ = now() + kSaveEvery;
     }
 
 private:
     // A fold that times out has saved most of its way, and the next one goes on from there.
-    static constexpr time::Duration kSaveEvery = std::chrono::milliseconds(250);
-    static constexpr time::Duration kSaveWithin = std::chrono::seconds(1);
+    static constexpr Duration kSaveEvery = std::chrono::milliseconds(250);
+    static constexpr Duration kSaveWithin = std::chrono::seconds(1);
     static constexpr std::size_t kSaveBytes = std::size_t{64} << 10;
 
-    [[nodiscard]] time::MonoTime now() const { return service_.world().mono_now(); }
+    [[nodiscard]] MonoTime now() const { return service_.world().mono_now(); }
 
     RespService& service_;
     model::Context context_;
-    time::MonoTime due_;
+    MonoTime due_;
     std::vector<model::Op> saves_;
     std::size_t bytes_ = 0;
     bool has_failed_ = false;
@@ -94,7 +93,7 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
     turn.service.tracking().note_reads(turn.client, slice);
     const model::Context context = CO_TRY(context_of(turn, slice));
     StateSaver saver(turn.service, context);
-    for (world::World& world = turn.service.world();; co_await world.yield()) {
+    for (World& world = turn.service.world();; co_await world.yield()) {
         auto results = co_await turn.service.cluster().run_each(context, slice);
         const model::Done done = CO_TRY(std::move(results.front()));
         learn(turn.client, slice.front().action, model::slot_of(key), done);
@@ -108,9 +107,8 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
             co_return fold;
         }
         if (context.budget.spent(world.mono_now())) {
-            co_return base::fail(Errc::kUnknown,
-                                 fmt::format("the time was up at version {} of {}; ask again",
-                                             fold.version, fold.version_max));
+            co_return fail(Errc::kUnknown, "the time was up at version {} of {}; ask again",
+                           fold.version, fold.version_max);
         }
         slice.front() = commands::fold_slice(key, reducer, fold);
     }

@@ -1,13 +1,10 @@
 // ESTATE, over a cluster in memory.
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "resp/conversation_test.h"
 
 namespace distkv::resp {
 namespace {
-
-using namespace std::chrono_literals;
 
 Task<void> load_reducer(Client& client, std::string body) {
     EXPECT_EQ(co_await client.ask("FUNCTION LOAD REPLACE \"#!lua name=bank\\n"

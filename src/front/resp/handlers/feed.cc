@@ -1,7 +1,6 @@
 // FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] [COUNT n] [BLOCK ms]
 #include "service/feed.h"
 
-#include "base/format.h"
 #include "commands/copies/shown.h"
 #include "commands/plan.h"
 #include "resp/answer.h"

@@ -1,7 +1,5 @@
 // The commands CONSISTENCY, SESSION and REGION: how recent the answers of a connection must be.
-#include <string>
 
-#include "base/format.h"
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -75,7 +73,7 @@ Result<void> session(Turn& turn) {
         return refuse("ERR SESSION takes at most one argument, a token");
     }
     if (cluster.id() == base::ClusterId{}) {  // A token names its cluster.
-        return base::fail(Errc::kRetry, "this node does not know its cluster yet");
+        return fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     if (turn.words.size() == 1) {
         turn.out.bulk(access::to_token(cluster.signer(), turn.client.token()));

@@ -8,7 +8,6 @@ namespace distkv::resp {
 namespace {
 
 using service::Consistency;
-using namespace std::chrono_literals;
 
 TEST(Consistency, WritesHaveALevelOfTheirOwn) {
     expect_dialogue({
@@ -139,7 +138,7 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
         EXPECT_TRUE((co_await second.ask("SESSION hello")).contains("invalid session token"));
         EXPECT_TRUE(
             (co_await second.ask("SESSION " + token.substr(0, 20) + "\"")).contains("is corrupt"));
-        const time::Hlc now = time::Hlc::at(stage.world.wall_now());
+        const Hlc now = Hlc::at(stage.world.wall_now());
         EXPECT_TRUE((co_await second.ask("SESSION " + access::to_token({{8}, {}}, {now})))
                         .contains("another cluster"));
         EXPECT_TRUE(

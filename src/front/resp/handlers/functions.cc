@@ -2,7 +2,6 @@
 //
 //     version 1; for each library, bytes of its code; fixed32 CRC-32C of all that
 #include <bit>
-#include <set>
 
 #include "base/codec.h"
 #include "base/crc32c.h"
@@ -26,7 +25,7 @@ std::string setting_of(ByteView library) {
     return std::string(kLibrarySetting) + std::string(library);
 }
 
-std::unexpected<base::Error> too_many_words(const Turn& turn) {
+std::unexpected<Error> too_many_words(const Turn& turn) {
     return refuse("ERR unknown subcommand or wrong number of arguments for " +
                   in_quotes(turn.words[1]) + ". Try FUNCTION HELP.");
 }

@@ -1,9 +1,5 @@
 // What clients say about the connection itself.
-#include <algorithm>
-#include <utility>
 
-#include "base/format.h"
-#include "base/limits.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"

@@ -4,9 +4,6 @@
 //     FENCE lock token command ...     runs it only while the lock is held with that token
 #include "resp/handlers/guards.h"
 
-#include <utility>
-
-#include "base/format.h"
 #include "commands/coordination/guard.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -39,7 +36,7 @@ Result<BehindGuards> behind_guards(RespService& service, Connection& client,
     return behind;
 }
 
-std::unexpected<base::Error> cannot_guard(const Command& command) {
+std::unexpected<Error> cannot_guard(const Command& command) {
     return refuse(
         fmt::format("ERR IDEMPOTENT and FENCE need a command that works on keys and does not "
                     "block, such as SET or EVAL, not '{}'",

@@ -1,8 +1,6 @@
 // IDEMPOTENT and FENCE before EXEC: the guard is that of the whole transaction.
 #pragma once
 
-#include <vector>
-
 #include "resp/command.h"
 
 namespace distkv::resp {

@@ -6,8 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using namespace std::chrono_literals;
-
 // Each reply must contain the text.
 Task<void> is_told(Client& client, Dialogue dialogue) {
     for (const auto& [line, part] : dialogue) {

@@ -1,5 +1,4 @@
 // ID and SEQUENCE, which this node answers.
-#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"
@@ -10,7 +9,7 @@ namespace distkv::resp::answer {
 namespace {
 
 // The client has no number or id, so for it nothing has happened.
-void say_no_number(Turn& turn, base::Error why) {
+void say_no_number(Turn& turn, Error why) {
     why.code = why.code == Errc::kUnknown ? Errc::kRetry : why.code;
     say_failure(turn, std::move(why), true);
 }
@@ -20,7 +19,7 @@ void say_no_number(Turn& turn, base::Error why) {
 // A reactor's clock never repeats a stamp, unless the node starts on an older copy of its disk. The
 // random number of the start covers that.
 Task<void> id(Turn& turn) {
-    world::World& world = turn.service.world();
+    World& world = turn.service.world();
     const auto made = co_await world::with_deadline(
         world.scheduler(), turn.service.budget().deadline(), turn.service.cluster().new_id());
     if (!made) {

@@ -1,9 +1,7 @@
 // INFO. A figure that is not known is left out. The size of the keys and what was evicted are those
 // of the selected keyspace in the whole cluster; the rest is about this node.
-#include <algorithm>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
@@ -15,8 +13,6 @@
 namespace distkv::resp::answer {
 
 using distkv::time::Duration;
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -328,7 +324,7 @@ Task<void> info(Turn& turn) {
 
 // Only the keys of the selected database are counted. Their section is the last.
 Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted) {
-    if (const auto* const refusal = std::get_if<base::Error>(&counted.answer)) {
+    if (const auto* const refusal = std::get_if<Error>(&counted.answer)) {
         turn.out.error(refusal->detail);
         co_return;
     }

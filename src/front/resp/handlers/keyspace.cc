@@ -1,10 +1,7 @@
 // Commands about many keys that cannot be expressed as operations on each: SCAN, KEYS, DBSIZE,
 // MEMORY STATS, RANDOMKEY, FLUSHDB, FLUSHALL.
-#include <algorithm>
 #include <numeric>
-#include <utility>
 
-#include "base/limits.h"
 #include "commands/scan.h"
 #include "consistency/need.h"
 #include "resp/answer.h"
@@ -47,7 +44,7 @@ void hide_keys(const Turn& turn, service::ScanPage& page) {
 }
 
 // The client's session continues from that stamp.
-void note_seen(Turn& turn, time::Hlc at) {
+void note_seen(Turn& turn, Hlc at) {
     turn.client.seen = std::max(turn.client.seen, at);
 }
 
@@ -78,7 +75,7 @@ Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
         context.keyspace = CO_TRY(cluster.find_keyspace(service::database_name(number))).id;
         const Result<void> done = co_await flush_selected(turn, context);
         if (!done && number != databases.front()) {
-            co_return base::fail(Errc::kUnknown, "some keys were deleted; " + done.error().detail);
+            co_return fail(Errc::kUnknown, "some keys were deleted; " + done.error().detail);
         }
         CO_TRY(done);
     }

@@ -1,16 +1,12 @@
 // LATENCY. Its only event is "command": the time from a command's arrival to its reply.
-#include <algorithm>
 #include <bit>
 
-#include "base/format.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 #include "resp/totals.h"
 #include "resp/words.h"
 
 namespace distkv::resp::answer {
-
-using namespace std::chrono_literals;
 
 namespace {
 

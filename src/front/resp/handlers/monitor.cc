@@ -1,6 +1,5 @@
 #include "resp/handlers/monitor.h"
 
-#include "base/format.h"
 #include "resp/handlers/handlers.h"
 #include "resp/session.h"
 #include "service/database.h"

@@ -3,7 +3,6 @@
 //     ASOF moment command ...   what only reads, as it would have been answered then
 //     EXPLAIN command ...       does it, and tells how, instead of the answer
 //     WITH level command ...    what it reads is as recent as that (consistency.h)
-#include "base/format.h"
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -37,7 +36,7 @@ Result<Inner> plan_inner(Turn& outer, wire::RespArguments words, bool only_reads
 }
 
 void say(const model::Certificate& certificate, Turn& turn) {
-    if (certificate.node == base::NodeId{}) {
+    if (certificate.node == NodeId{}) {
         turn.out.null();  // The command failed.
         return;
     }

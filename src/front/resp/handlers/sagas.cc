@@ -1,9 +1,7 @@
 // SAGA RUN, SHOW, STATUS and ABANDON. This node checks the steps and finds their scripts, so
 // that any node can run them later.
-#include <utility>
 
 #include "base/codec.h"
-#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/losses.h"

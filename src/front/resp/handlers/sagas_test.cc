@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "resp/conversation_test.h"
 #include "sim/one_node.h"
 
@@ -12,7 +11,6 @@ namespace distkv::resp {
 namespace {
 
 using commands::Saga;
-using namespace std::chrono_literals;
 namespace saga_move = commands::saga_move;
 
 // Each reply must contain the text.
@@ -203,7 +201,7 @@ TEST(Sagas, AreNotRunByANameThatAnotherKeyspaceHasTaken) {
         const Saga begun = co_await begin_two_increments(stage);
         model::Context context = saga_context(stage);
         service::Sagas& sagas = stage.service.sagas();
-        const service::SagaName outdated{"s", {{"default", model::KeyspaceId{77}}}};
+        const service::SagaName outdated{"s", {{"default", KeyspaceId{77}}}};
         EXPECT_FALSE((co_await sagas.run(context, outdated, begun)).value().has_ended());
         EXPECT_EQ(co_await sagas.resume(context, outdated), "");
         EXPECT_EQ(co_await client.ask("GET n"), "(nil)");
@@ -225,7 +223,7 @@ TEST(Sagas, KeepTheCodeOfTheirScripts) {
 
 TEST(Sagas, AreKeptForADayAfterTheirEnd) {
     bool has_ended = false;
-    sim::Planet planet(sim::one_calm_node(50h), [&](world::World& world) -> Task<void> {
+    sim::Planet planet(sim::one_calm_node(50h), [&](World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
         service::Users users(world, cluster);
         service::Sagas sagas(world, cluster, users);

@@ -6,8 +6,6 @@
 namespace distkv::resp {
 namespace {
 
-using namespace std::chrono_literals;
-
 Task<void> expect_in(Client& client, std::string line, std::string part) {
     const std::string reply = co_await client.ask(line);
     EXPECT_TRUE(reply.contains(part)) << line << " answers " << reply;
@@ -83,7 +81,7 @@ TEST(ServerCommands, InfoCountsFailedCallsAndHasTheRatesOfTheLastSeconds) {
             static_cast<void>(co_await client.reply());
         }
         co_await expect_in(client, "INFO commandstats", "rejected_calls=2,failed_calls=1\r");
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         for (int i = 1; i <= 35; ++i) {
             co_await speak(client, {{"PING", "PONG"}});
             co_await stage.world.sleep_until(began + i * 100ms);
@@ -179,7 +177,7 @@ TEST(ServerCommands, InfoCountsWhatClientsLeaveOnTheNode) {
 TEST(ServerCommands, APauseHoldsWritesUntilItEndsOrIsLifted) {
     talk([](Stage& stage, Client& admin) -> Task<void> {
         Client client = co_await stage.connect();
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         co_await speak(admin, {{"CLIENT PAUSE 5000 WRITE", "OK"}, {"CLIENT PAUSE 1 WRITE", "OK"}});
         co_await client.send("GET a\r\nINCR a\r\nINCR a\r\n");
         EXPECT_EQ(co_await client.reply(), "(nil)");
@@ -204,7 +202,7 @@ TEST(ServerCommands, APauseHoldsWritesUntilItEndsOrIsLifted) {
 
 TEST(ServerCommands, APauseOfWritesLetsScriptsPassThatDeclareNone) {
     talk([](Stage& stage, Client& client) -> Task<void> {
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         const std::string reads = R"(EVAL "#!lua flags=no-writes\nreturn 1" 0)";
         co_await speak(client, {{"CLIENT PAUSE 60000 WRITE", "OK"},
                                 {reads, "1"},
@@ -241,7 +239,7 @@ TEST(ServerCommands, ASubscriptionIsConfirmedWhileRepliesAreOff) {
 }
 
 TEST(ServerCommands, RepliesCanBeSkippedOrTurnedOff) {
-    for (const time::Duration between : {0s, 1s}) {
+    for (const Duration between : {0s, 1s}) {
         talk([between](Stage& stage, Client& client) -> Task<void> {
             std::string lines;
             for (const char* const line :

@@ -1,10 +1,7 @@
 // Small commands on the server: TIME, ROLE, SAVE, LASTSAVE, WAIT, WAITAOF, SLOWLOG, SHUTDOWN.
 
-#include <algorithm>
-#include <functional>
 #include <iterator>
 #include <numeric>
-#include <vector>
 
 #include "consistency/need.h"
 #include "resp/answer.h"
@@ -15,8 +12,6 @@
 #include "service/last_backup.h"
 
 namespace distkv::resp::answer {
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -47,7 +42,7 @@ Result<std::int64_t> other_synced_replicas(const Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     const auto first = cluster.find_keyspace(service::database_name(0, turn.client.login.user()));
     std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
-    for (const model::KeyspaceId keyspace : turn.client.selected) {
+    for (const KeyspaceId keyspace : turn.client.selected) {
         copies = std::min(copies, cluster.copies_certain(keyspace));
     }
     return static_cast<std::int64_t>(copies) - 1;
@@ -84,7 +79,7 @@ void role(Turn& turn) {
 // The id of a database may stand in for that of its keyspace.
 Result<std::int64_t> last_backup_of(const Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
-    const model::KeyspaceId selected = TRY(keyspace_of(turn));
+    const KeyspaceId selected = TRY(keyspace_of(turn));
     const Result<service::Journal> known = cluster.journal_of(selected);
     if (!known && known.error().code == Errc::kRetry) {
         return std::unexpected(known.error());

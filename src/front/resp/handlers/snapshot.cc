@@ -1,8 +1,5 @@
 // BEGIN, COMMIT, ROLLBACK: a transaction whose commands are answered at once (service/snapshot.h).
-#include <algorithm>
-#include <utility>
 
-#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -116,7 +113,7 @@ Task<void> commit(Turn& turn) {
     if (context && open->only_reads) {  // The level of writes does not apply to it.
         context->write_level = model::WriteLevel::kKeyspace;
     }
-    Result<time::Hlc> at;
+    Result<Hlc> at;
     if (context) {
         at = co_await open->snapshot->commit(*std::move(context), open->isolation);
     } else {

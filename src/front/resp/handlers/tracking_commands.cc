@@ -1,5 +1,4 @@
 // CLIENT TRACKING, CACHING, FRESH, GETREDIR and TRACKINGINFO.
-#include "base/format.h"
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
@@ -124,7 +123,7 @@ Task<Result<void>> client_tracking(Turn& turn) {
         co_return refuse(kSyntaxError);
     }
     CO_TRY(check_change(turn.client.tracked, wanted));
-    const model::KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
+    const KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
     if (consistency::is_scratch(level_of(turn.client))) {
         co_return consistency::needs_replicas("tracking");
     }

@@ -2,12 +2,6 @@
 // together, or, when a watched key has changed, not at all.
 #include "resp/handlers/transaction.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/check.h"
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "commands/coordination/guard.h"
 #include "commands/source.h"
 #include "consistency/need.h"
@@ -134,7 +128,7 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
 }
 
 // No transaction reaches the keys of children, or the other partitions of an active keyspace.
-bool reaches_all_keys(service::Cluster& cluster, model::KeyspaceId keyspace) {
+bool reaches_all_keys(service::Cluster& cluster, KeyspaceId keyspace) {
     const Result<service::Journal> facts = cluster.journal_of(keyspace);
     return cluster.children(keyspace).empty() &&
            (!facts || rules_of(facts->mode).has_transactions ||
@@ -332,7 +326,7 @@ Task<Result<void>> watch(Turn& turn) {
         // overwrite a change that the client has never seen.
         turn.client.seen = std::max(turn.client.seen, seen[i]->at);
         // An empty partition answers as of stamp 0, which would mean "at any time".
-        const time::Hlc as_of = std::max(seen[i]->at, time::Hlc{1});
+        const Hlc as_of = std::max(seen[i]->at, Hlc{1});
         const model::Version& version = seen[i]->reply.version;
         // A key that is watched already keeps its earlier version.
         turn.client.watched.try_emplace(

@@ -1,7 +1,5 @@
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "resp/conversation_test.h"
 
 namespace distkv::resp {
@@ -151,7 +149,7 @@ TEST(Transaction, MsetSaysHowManyKeysItHasWritten) {
 TEST(Transaction, AnUnknownOutcomeIsSaid) {
     talk([](Stage& stage, Client& client) -> Task<void> {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
-        stage.cluster.fails = base::Error{Errc::kUnknown, "why"};
+        stage.cluster.fails = Error{Errc::kUnknown, "why"};
         co_await speak(client,
                        {{"EXEC",
                          "(error) UNKNOWN whether the write has happened: why; only a harmless "

@@ -1,10 +1,7 @@
 // INDEX name min max [COUNT n] [CURSOR cursor], and VIEW WAIT name.
 #include "service/views.h"
 
-#include <algorithm>
-
 #include "base/digits.h"
-#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
@@ -77,7 +74,7 @@ Result<EntryRange> range_asked(const Turn& turn, const View& view) {
     return range;
 }
 
-void say_position(Turn& turn, time::Hlc mark) {
+void say_position(Turn& turn, Hlc mark) {
     const std::uint64_t now = turn.service.cluster().now().micros();
     const std::uint64_t lag_ms = (now - std::min(now, mark.micros())) / 1000;
     say_values(turn.out, "mark", to_string(mark), "lag_ms", lag_ms);
@@ -93,7 +90,7 @@ Task<Result<void>> index(Turn& turn) {
         count = range.count - 1;
         return range;
     };
-    const time::Hlc stamp = context.level == model::Level::kEventual ? time::Hlc{} : context.seen;
+    const Hlc stamp = context.level == model::Level::kEventual ? Hlc{} : context.seen;
     const ViewState state =
         CO_TRY(co_await service::await_view(turn.service.world(), turn.service.cluster(), context,
                                             Bytes(turn.words[1]), stamp, range_in));

@@ -1,8 +1,5 @@
 #include "resp/scripting/libraries.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "resp/scripting/script_cache.h"
 #include "resp/words.h"
 #include "wire/digest.h"
@@ -51,8 +48,8 @@ Result<Library> examine_library(ByteView code, lua::Interpreter& interpreter) {
 }
 
 void Libraries::follow(const model::SharedSettings& settings, lua::Interpreter& interpreter,
-                       world::World& world) {
-    constexpr time::Duration kPauseMax = std::chrono::minutes(10);
+                       World& world) {
+    constexpr Duration kPauseMax = std::chrono::minutes(10);
     const auto is_due = [&](const auto& one) { return one.second.until <= world.mono_now(); };
     if (std::exchange(version_, settings.version) == settings.version &&
         std::ranges::none_of(parked_, is_due)) {

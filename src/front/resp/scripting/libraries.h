@@ -2,11 +2,6 @@
 // that code once to learn which functions it has.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "lua/interpreter.h"
 #include "model/shared_settings.h"
 #include "world/world.h"
@@ -30,8 +25,7 @@ Result<Library> examine_library(ByteView code, lua::Interpreter& interpreter);
 class Libraries {
 public:
     // Updates the libraries from the settings. Cheap if those have not changed.
-    void follow(const model::SharedSettings& settings, lua::Interpreter& interpreter,
-                world::World& world);
+    void follow(const model::SharedSettings& settings, lua::Interpreter& interpreter, World& world);
 
     [[nodiscard]] const std::map<std::string, Library>& all() const { return libraries_; }
 
@@ -39,8 +33,8 @@ public:
     // may only have stalled. So it is tried again, and each failure doubles the pause.
     struct Parked {
         Bytes code;
-        time::Duration pause = std::chrono::seconds(1);
-        time::MonoTime until{};
+        Duration pause = std::chrono::seconds(1);
+        MonoTime until{};
     };
     [[nodiscard]] const std::map<std::string, Parked>& parked() const { return parked_; }
 

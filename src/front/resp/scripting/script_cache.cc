@@ -1,7 +1,5 @@
 #include "resp/scripting/script_cache.h"
 
-#include <utility>
-
 #include "resp/words.h"
 #include "wire/digest.h"
 #include "wire/resp/inline_words.h"

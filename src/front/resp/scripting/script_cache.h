@@ -2,11 +2,6 @@
 // then get NOSCRIPT, and send the code again.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-#include <vector>
-
 #include "lua/interpreter.h"
 
 namespace distkv::resp {

@@ -1,7 +1,5 @@
 #include "os/peers/inbound.h"
 
-#include <utility>
-
 namespace distkv::os {
 namespace {
 
@@ -168,7 +166,7 @@ Result<void> Inbound::write_hello() {
     return {};
 }
 
-void Inbound::fail(const base::Error& why) {
+void Inbound::fail(const Error& why) {
     const bool damaged = why.code == Errc::kCorrupt;
     if (damaged) {
         peering_.world.mark(world::Mark::kFrameMalformed);

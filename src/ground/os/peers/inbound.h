@@ -7,10 +7,6 @@
 // the decoder and the socket is not read, so TCP slows the sender down.
 #pragma once
 
-#include <cstddef>
-#include <memory>
-#include <optional>
-
 #include "os/peers/peering.h"
 #include "wire/frame.h"
 
@@ -67,7 +63,7 @@ private:
     Result<void> answer(const wire::Hello& theirs);
     Result<void> write_hello();
     std::unique_ptr<Transport> release();
-    void fail(const base::Error& why);
+    void fail(const Error& why);
 
     Peering& peering_;
     Owner& owner_;

@@ -2,19 +2,15 @@
 
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
 namespace {
 
 // Retry delay when out of descriptors. The peers wait in the backlog.
-constexpr time::Duration kPeerAcceptPause = 100ms;
+constexpr Duration kPeerAcceptPause = 100ms;
 
 }  // namespace
 
@@ -87,9 +83,9 @@ void Network::set_peer(const world::Address& peer, Endpoint endpoint) {
 Result<void> Network::introduce(world::Address peer, std::string endpoint) {
     Endpoint at = TRY(parse_endpoint(endpoint));
     if (endpoints_.size() >= base::limits::kPeersMax && !endpoints_.contains(peer.node)) {
-        return base::fail(Errc::kInvalid, std::to_string(endpoints_.size()) +
-                                              " peers are known already; no more are "
-                                              "allowed");
+        return fail(Errc::kInvalid, std::to_string(endpoints_.size()) +
+                                        " peers are known already; no more are "
+                                        "allowed");
     }
     set_peer(peer, std::move(at));
     return {};
@@ -131,9 +127,8 @@ Result<void> Network::send_aside(world::Address to, Bytes payload) {
 
 Result<void> Network::send_by(Outbound* outbound, world::Address to, Bytes payload) {
     if (payload.size() > base::limits::kFrameBytesMax) {
-        return base::fail(Errc::kInvalid,
-                          fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
-                                      base::limits::kFrameBytesMax));
+        return fail(Errc::kInvalid, "a frame of {} bytes; at most {} are allowed", payload.size(),
+                    base::limits::kFrameBytesMax);
     }
     if (to == peering_.me) {
         return send_to_self(std::move(payload));
@@ -142,14 +137,14 @@ Result<void> Network::send_by(Outbound* outbound, world::Address to, Bytes paylo
         return send_within(peering_.world, to.reactor, std::move(payload));
     }
     if (outbound == nullptr) {
-        return base::fail(Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
+        return fail(Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
     }
     if (!outbound->flush_wanted()) {
         to_flush_.push_back(outbound);
     }
     if (!outbound->send(std::move(payload), now_)) {
         peering_.world.mark(world::Mark::kOutboxFull);
-        return base::fail(Errc::kRetry, "the outbox to " + to_string(to) + " is full");
+        return fail(Errc::kRetry, "the outbox to " + to_string(to) + " is full");
     }
     ++peering_.counters.frames_sent;
     return {};
@@ -159,7 +154,7 @@ Result<void> Network::send_to_self(Bytes payload) {
     if (to_self_bytes_ + payload.size() > base::limits::kPeerOutboxBytesMax ||
         to_self_.size() >= base::limits::kInboxFramesMax) {
         peering_.world.mark(world::Mark::kOutboxFull);
-        return base::fail(Errc::kRetry, "too many frames to ourselves");
+        return fail(Errc::kRetry, "too many frames to ourselves");
     }
     to_self_bytes_ += payload.size();
     to_self_.push_back(std::move(payload));
@@ -191,7 +186,7 @@ Task<void> Network::room(world::Address to) {
     }
 }
 
-void Network::begin_pass(time::MonoTime now) {
+void Network::begin_pass(MonoTime now) {
     now_ = now;
     closed_.clear();
     if (!to_self_.empty()) {
@@ -230,7 +225,7 @@ void Network::accepted(Fd socket) {
 }
 
 void Network::pass_on(const wire::Hello& hello, std::unique_ptr<Transport> transport) {
-    auto adopt = [hello, transport = std::move(transport)](world::World& there) mutable {
+    auto adopt = [hello, transport = std::move(transport)](World& there) mutable {
         if (Inbound* const added =
                 static_cast<Network&>(there.network()).add_inbound(std::move(transport))) {
             added->take_over(hello);

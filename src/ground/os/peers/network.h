@@ -3,11 +3,6 @@
 // inbound.h.
 #pragma once
 
-#include <deque>
-#include <map>
-#include <memory>
-#include <vector>
-
 #include "os/peers/inbound.h"
 #include "os/peers/outbound.h"
 #include "os/peers/peering.h"
@@ -30,7 +25,7 @@ public:
 
     // The reactor calls these once a pass: before its tasks run, after they ran, and to learn
     // whether it may sleep.
-    void begin_pass(time::MonoTime now);
+    void begin_pass(MonoTime now);
     void end_pass();
     [[nodiscard]] bool has_more() const;
 
@@ -56,8 +51,8 @@ private:
     void pass_on(const wire::Hello& hello, std::unique_ptr<Transport> transport) override;
 
     Peering peering_;
-    time::MonoTime now_;
-    std::map<base::NodeId, Endpoint> endpoints_;
+    MonoTime now_;
+    std::map<NodeId, Endpoint> endpoints_;
     std::map<world::Address, std::unique_ptr<Outbound>> outbounds_;
     std::map<world::Address, std::unique_ptr<Outbound>> asides_;  // For send_aside().
     Outbound* last_used_ = nullptr;                               // A cache: frames come in runs.

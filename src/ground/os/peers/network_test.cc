@@ -11,7 +11,6 @@ namespace distkv::os::test {
 namespace {
 
 using world::Mark;
-using world::World;
 
 // Sends until a frame gets through. The peer may be down for a while.
 Task<void> send_until_answered(World& world, world::Address to, Bytes payload) {
@@ -64,7 +63,7 @@ TEST(Network, TheWayToAPeerCanBeMadeLonger) {
     far.network.extra_delay = [](const Endpoint&) { return 30ms; };
     const auto talk = [](World& world) -> Task<void> {
         // A frame is as old as the pass of the reactor in which it was sent.
-        const time::MonoTime began = world.pass_began();
+        const MonoTime began = world.pass_began();
         for (int i = 0; i < 100; ++i) {
             EXPECT_TRUE(world.network().send(address(2), std::to_string(i)));
         }
@@ -81,7 +80,7 @@ TEST(Network, TheWayToAPeerCanBeMadeLonger) {
 }
 
 TEST(Network, TheWayToAPeerCanBeCutAndMended) {
-    std::optional<time::Duration> more;
+    std::optional<Duration> more;
     NodeOptions far = quiet_options(1);
     far.network.extra_delay = [&more](const Endpoint&) { return more; };
     const auto talk = [&more](World& world) -> Task<void> {

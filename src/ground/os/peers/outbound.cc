@@ -1,11 +1,5 @@
 #include "os/peers/outbound.h"
 
-#include <algorithm>
-#include <array>
-#include <utility>
-
-#include "base/check.h"
-
 namespace distkv::os {
 
 Outbound::Outbound(Peering& peering, const world::Address& peer, Endpoint endpoint, bool is_aside)
@@ -46,12 +40,12 @@ void Outbound::set_endpoint(Endpoint endpoint) {
     }
 }
 
-bool Outbound::send_far(Bytes&& payload, time::MonoTime now) {
+bool Outbound::send_far(Bytes&& payload, MonoTime now) {
     const auto more = peering_.options.extra_delay(endpoint_);
     if (!more) {
         return true;
     }
-    if (*more == time::Duration::zero() && far_.empty()) {
+    if (*more == Duration::zero() && far_.empty()) {
         return outbox_.push(std::move(payload), now);
     }
     const std::size_t bytes = payload.size() + wire::kFrameHeaderBytes;
@@ -67,7 +61,7 @@ bool Outbound::send_far(Bytes&& payload, time::MonoTime now) {
 }
 
 void Outbound::pass_on_far() {
-    const time::MonoTime now = peering_.world.mono_now();
+    const MonoTime now = peering_.world.mono_now();
     const bool arrives = peering_.options.extra_delay(endpoint_).has_value();
     while (!far_.empty() && far_.front().due <= now) {
         far_bytes_ -= far_.front().payload.size() + wire::kFrameHeaderBytes;
@@ -82,7 +76,7 @@ void Outbound::pass_on_far() {
     wake_if_room();
 }
 
-void Outbound::flush(time::MonoTime now) {
+void Outbound::flush(MonoTime now) {
     flush_wanted_ = false;
     if (state_ == State::kOpen) {
         if (writable_) {
@@ -236,7 +230,7 @@ Result<void> Outbound::write_frames() {
     return {};
 }
 
-void Outbound::fail(const base::Error& why) {
+void Outbound::fail(const Error& why) {
     const bool was_open = state_ == State::kOpen;
     const bool was_greeting = state_ == State::kHello;
     if (transport_) {
@@ -260,13 +254,13 @@ void Outbound::fail(const base::Error& why) {
 
 void Outbound::back_off() {
     const auto jitter = static_cast<std::uint64_t>(backoff_.count() / 2 + 1);
-    const auto wait = backoff_ / 2 + time::Duration(peering_.rng.below(jitter));
+    const auto wait = backoff_ / 2 + Duration(peering_.rng.below(jitter));
     backoff_ = std::min(2 * backoff_, peering_.options.backoff_max);
     state_ = State::kBackingOff;
     alarm_.set(peering_.world.mono_now() + wait);
 }
 
-void Outbound::drop_stale(time::MonoTime now) {
+void Outbound::drop_stale(MonoTime now) {
     peering_.counters.frames_stale += outbox_.drop_older_than(now - peering_.options.frame_age_max);
     wake_if_room();
 }

@@ -9,11 +9,6 @@
 //      └───────────────────────── backing off ──────► resolving, when there is
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <memory>
-#include <vector>
-
 #include "os/peers/outbox.h"
 #include "os/peers/peering.h"
 #include "wire/frame.h"
@@ -36,14 +31,14 @@ public:
     void set_endpoint(Endpoint endpoint);
 
     // Returns false, and queues nothing, if the outbox is full.
-    [[nodiscard]] bool send(Bytes&& payload, time::MonoTime now) {
+    [[nodiscard]] bool send(Bytes&& payload, MonoTime now) {
         flush_wanted_ = true;
         return peering_.options.extra_delay == nullptr ? outbox_.push(std::move(payload), now)
                                                        : send_far(std::move(payload), now);
     }
 
     // Writes what has been queued; connects when there is no connection.
-    void flush(time::MonoTime now);
+    void flush(MonoTime now);
 
     [[nodiscard]] world::Signal& room_signal() { return room_signal_; }
     [[nodiscard]] bool at_most_half_full() const {
@@ -57,10 +52,10 @@ private:
     enum class State : std::uint8_t { kIdle, kResolving, kConnecting, kHello, kOpen, kBackingOff };
 
     struct FarFrame {
-        time::MonoTime due;  // When it may go into the outbox.
+        MonoTime due;  // When it may go into the outbox.
         Bytes payload;
     };
-    bool send_far(Bytes&& payload, time::MonoTime now);
+    bool send_far(Bytes&& payload, MonoTime now);
     void pass_on_far();
 
     void begin();
@@ -70,9 +65,9 @@ private:
     Result<void> read_hello();
     Result<void> write_frames();
     Result<void> expect_silence();
-    void fail(const base::Error& why);
+    void fail(const Error& why);
     void back_off();
-    void drop_stale(time::MonoTime now);
+    void drop_stale(MonoTime now);
     void wake_if_room();
 
     Peering& peering_;
@@ -88,7 +83,7 @@ private:
     Bytes hello_left_;
     wire::FrameDecoder decoder_{wire::kHelloBytes};
     std::size_t attempts_ = 0;
-    time::Duration backoff_;
+    Duration backoff_;
     Alarm alarm_;
     world::Signal room_signal_;
     std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);

@@ -1,17 +1,11 @@
 #include "os/peers/outbox.h"
 
-#include <algorithm>
 #include <cstring>
-#include <utility>
 
-#include "base/check.h"
-#include "base/limits.h"
 #include "wire/frame.h"
 
 namespace distkv::os {
 namespace {
-
-using namespace std::chrono_literals;
 
 // Chunks of this size saturate loopback; larger ones leave the cache before they are sent.
 constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10;
@@ -20,7 +14,7 @@ constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kOwnChunkBytesMin = std::size_t{16} << 10;
 
 // The frames of a chunk expire together, so a chunk is closed when its first frame is this old.
-constexpr time::Duration kChunkSpanMax = 100ms;
+constexpr Duration kChunkSpanMax = 100ms;
 
 }  // namespace
 
@@ -35,7 +29,7 @@ std::size_t Outbox::Chunk::frames() const {
     return count;
 }
 
-bool Outbox::push(Bytes&& payload, time::MonoTime now) {
+bool Outbox::push(Bytes&& payload, MonoTime now) {
     const std::size_t size = wire::kFrameHeaderBytes + payload.size();
     if (bytes_ + size > base::limits::kPeerOutboxBytesMax) {
         return false;
@@ -54,7 +48,7 @@ bool Outbox::push(Bytes&& payload, time::MonoTime now) {
     return true;
 }
 
-void Outbox::push_large(Bytes payload, time::MonoTime now) {
+void Outbox::push_large(Bytes payload, MonoTime now) {
     auto header = std::make_unique<char[]>(wire::kFrameHeaderBytes);
     std::ranges::copy(wire::frame_header(payload), header.get());
     chunks_.push_back({.memory = std::move(header),
@@ -64,7 +58,7 @@ void Outbox::push_large(Bytes payload, time::MonoTime now) {
     open_ = nullptr;
 }
 
-void Outbox::open_chunk(time::MonoTime now) {
+void Outbox::open_chunk(MonoTime now) {
     auto memory =
         spare_ ? std::move(spare_) : std::make_unique_for_overwrite<char[]>(kChunkBytesMax);
     chunks_.push_back({.memory = std::move(memory), .used = 0, .body = {}, .queued = now});
@@ -129,7 +123,7 @@ void Outbox::pop_chunk() {
     chunks_.pop_front();
 }
 
-std::size_t Outbox::drop_older_than(time::MonoTime oldest) {
+std::size_t Outbox::drop_older_than(MonoTime oldest) {
     std::size_t frames = 0;
     while (!chunks_.empty() && sent_ == 0 && chunks_.front().queued < oldest) {
         frames += chunks_.front().frames();

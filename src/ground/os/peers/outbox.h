@@ -3,12 +3,6 @@
 // of its own and is never copied.
 #pragma once
 
-#include <cstddef>
-#include <deque>
-#include <memory>
-#include <span>
-
-#include "base/bytes.h"
 #include "time/instant.h"
 
 namespace distkv::os {
@@ -16,7 +10,7 @@ namespace distkv::os {
 class Outbox {
 public:
     // Returns false, and queues nothing, if the outbox is full.
-    [[nodiscard]] bool push(Bytes&& payload, time::MonoTime now);
+    [[nodiscard]] bool push(Bytes&& payload, MonoTime now);
 
     // Fills `pieces` with what to write next, and returns their number.
     std::size_t gather(std::span<ByteView> pieces) const;
@@ -26,7 +20,7 @@ public:
     void rewind();
 
     // Returns the number of frames dropped. A partly sent frame is never dropped.
-    std::size_t drop_older_than(time::MonoTime oldest);
+    std::size_t drop_older_than(MonoTime oldest);
 
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] bool empty() const { return bytes_ == 0; }
@@ -37,16 +31,16 @@ private:
             memory;  // Whole frames, or the header of one whose payload is body.
         std::size_t used = 0;
         Bytes body;
-        time::MonoTime queued;
+        MonoTime queued;
 
         [[nodiscard]] ByteView head() const { return {memory.get(), used}; }
         [[nodiscard]] std::size_t size() const { return used + body.size(); }
         [[nodiscard]] std::size_t frames() const;
     };
 
-    void open_chunk(time::MonoTime now);
+    void open_chunk(MonoTime now);
     void pop_chunk();
-    void push_large(Bytes payload, time::MonoTime now);
+    void push_large(Bytes payload, MonoTime now);
 
     std::deque<Chunk> chunks_;
     Chunk* open_ = nullptr;          // The last chunk, while it takes small frames.

@@ -2,14 +2,6 @@
 // they use. Owned by Network, which outlives them.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <functional>
-#include <memory>
-#include <optional>
-#include <vector>
-
-#include "base/limits.h"
 #include "base/rng.h"
 #include "os/alarm.h"
 #include "os/endpoint.h"
@@ -24,30 +16,28 @@
 
 namespace distkv::os {
 
-using namespace std::chrono_literals;
-
 struct NetworkOptions {
     // Timeout for the first round trip, which takes at most 0.4 s on earth. The kernel alone would
     // retry after one, three and seven seconds, and a repaired link would have to wait for that.
-    time::Duration connect_limit = 1s;
+    Duration connect_limit = 1s;
 
     // Timeout from then until both hellos are accepted. Two transatlantic round trips (TLS, hello)
     // take 0.2 s; a lost packet costs another second.
-    time::Duration hello_limit = 5s;
+    Duration hello_limit = 5s;
 
     // The pause between attempts to reach a peer. It doubles each time, with jitter, so that the
     // peers of a restarted node do not arrive all at once. With connect_limit, it bounds how long a
     // repaired link waits for its first frame.
-    time::Duration backoff_min = 20ms;
-    time::Duration backoff_max = 500ms;
+    Duration backoff_min = 20ms;
+    Duration backoff_max = 500ms;
 
     // Frames for a peer that cannot be reached are dropped at this age: protocols have given them
     // up by then, and an outbox full of them would delay what is still wanted.
-    time::Duration frame_age_max = 5s;
+    Duration frame_age_max = 5s;
 
     // Extra one-way delay for frames to an endpoint; nullopt drops them. The answer may change at
     // any time. For planets in one process, and for tests.
-    std::function<std::optional<time::Duration>(const Endpoint&)> extra_delay = nullptr;
+    std::function<std::optional<Duration>(const Endpoint&)> extra_delay = nullptr;
 
     // Gets the hellos of nodes of other clusters, on the reactor that refuses them.
     std::function<void(const wire::Hello&)> on_foreign_hello = nullptr;
@@ -77,7 +67,7 @@ class Inbound;
 class Outbound;
 
 struct Peering {
-    world::World& world;
+    World& world;
     Poller& poller;
     Alarms& alarms;
     NetworkOptions options;

@@ -10,7 +10,6 @@ namespace distkv::os::test {
 namespace {
 
 using world::Mark;
-using world::World;
 
 // A node that receives frames. Other threads can read its counters.
 struct Host {

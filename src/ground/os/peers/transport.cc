@@ -3,10 +3,8 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include <array>
 #include <cerrno>
 
-#include "base/check.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -28,8 +26,7 @@ public:
         if (got < 0 && would_block(errno)) {
             return Moved{.bytes = 0, .blocked = true};
         }
-        return base::fail(Errc::kRetry,
-                          got == 0 ? "closed by the peer" : errno_text("recv", errno));
+        return fail(Errc::kRetry, got == 0 ? "closed by the peer" : errno_text("recv", errno));
     }
 
     Result<Moved> write(std::span<const ByteView> pieces) override {
@@ -47,10 +44,10 @@ public:
         if (would_block(errno)) {
             return Moved{.bytes = 0, .blocked = true};
         }
-        return base::fail(Errc::kRetry, errno_text("send", errno));
+        return fail(Errc::kRetry, errno_text("send", errno));
     }
 
-    Result<void> check_peer_is(base::NodeId /*node*/) override { return {}; }
+    Result<void> check_peer_is(NodeId /*node*/) override { return {}; }
 
 private:
     static std::size_t total(std::span<const ByteView> pieces) {

@@ -2,13 +2,6 @@
 // handshake happens inside the first reads and writes, which are "blocked" until it is done.
 #pragma once
 
-#include <cstddef>
-#include <memory>
-#include <span>
-
-#include "base/bytes.h"
-#include "base/id.h"
-#include "base/result.h"
 #include "os/fd.h"
 
 namespace distkv::os {
@@ -33,7 +26,7 @@ public:
     virtual Result<Moved> write(std::span<const ByteView> pieces) = 0;
 
     // Checks that the peer has proved to be this node, if the transport can tell.
-    virtual Result<void> check_peer_is(base::NodeId node) = 0;
+    virtual Result<void> check_peer_is(NodeId node) = 0;
 
     [[nodiscard]] const Fd& socket() const { return socket_; }
 

@@ -1,13 +1,11 @@
 #include "os/tls/certificates.h"
 
-#include <algorithm>
 #include <cctype>
 
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 
-#include "base/check.h"
 #include "base/digits.h"
 #include "os/tls/openssl.h"
 
@@ -54,9 +52,8 @@ Result<std::string> alternative_names(const CertificateWish& wish) {
     std::string names = "DNS:" + wish.name;
     for (const std::string& host : wish.hosts) {
         if (!is_host(host)) {
-            return base::fail(Errc::kInvalid,
-                              "a certificate cannot name the host '" + host +
-                                  "'; use a name like db1.example.com, or an IP address");
+            return fail(Errc::kInvalid, "a certificate cannot name the host '" + host +
+                                            "'; use a name like db1.example.com, or an IP address");
         }
         names += (is_ip_address(host) ? ",IP:" : ",DNS:") + host;
     }
@@ -158,16 +155,16 @@ Result<std::string> certify(const Credentials& authority, const CertificateWish&
     const Certificate issuer = certificate_in(authority.certificate);
     const Key issuer_key = private_key_in(authority.key);
     if (!issuer || !issuer_key) {
-        return base::fail(Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
+        return fail(Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
     }
     if (::X509_check_ca(issuer.get()) == 0 || !belong_together(authority)) {
-        return base::fail(Errc::kInvalid,
-                          "the certificate is not a CA certificate, or the key does not match it");
+        return fail(Errc::kInvalid,
+                    "the certificate is not a CA certificate, or the key does not match it");
     }
     const Key key(
         ::PEM_read_bio_PUBKEY(memory_of(public_key).get(), nullptr, no_password, nullptr));
     if (!key) {
-        return base::fail(Errc::kInvalid, complaint("no public key"));
+        return fail(Errc::kInvalid, complaint("no public key"));
     }
     const Certificate made = begin_certificate(wish, key.get());
     if (wish.is_for_user) {
@@ -195,8 +192,8 @@ Result<CertificateFacts> describe_certificate(const std::string& text) {
     const Certificate read = certificate_in(text);
     if (!read) {
         ::ERR_clear_error();
-        return base::fail(Errc::kInvalid,
-                          "this is no certificate; one begins with -----BEGIN CERTIFICATE-----");
+        return fail(Errc::kInvalid,
+                    "this is no certificate; one begins with -----BEGIN CERTIFICATE-----");
     }
     return CertificateFacts{.name = common_name_of(read.get()),
                             .key = key_of(read.get()),

@@ -1,10 +1,6 @@
 // Makes an authority and the certificates that it signs, for nodes and for users (tls.h).
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::os {
@@ -48,8 +44,8 @@ struct CertificateFacts {
     std::string key;  // A digest of its public key.
     bool is_authority = false;
     bool may_sign_authorities = false;
-    time::WallTime begins;
-    time::WallTime expires;
+    WallTime begins;
+    WallTime expires;
 };
 Result<CertificateFacts> describe_certificate(const std::string& text);
 bool has_signed(const std::string& authority, const std::string& certificate);

@@ -1,10 +1,6 @@
 #include "os/tls/context.h"
 
-#include <algorithm>
 #include <cstring>
-#include <utility>
-
-#include "base/check.h"
 
 namespace distkv::os {
 namespace {
@@ -15,8 +11,8 @@ using Verification = std::unique_ptr<X509_STORE_CTX, Free<X509_STORE_CTX_free>>;
 // A chain of three certificates with RSA keys of 4096 bits has 6 KiB.
 constexpr long kChainBytesMax = 16 << 10;
 
-std::unexpected<base::Error> bad_file(const std::string& what, const std::string& file) {
-    return base::fail(Errc::kInvalid, complaint("TLS " + what + " " + file));
+std::unexpected<Error> bad_file(const std::string& what, const std::string& file) {
+    return fail(Errc::kInvalid, complaint("TLS " + what + " " + file));
 }
 
 template <bool WantsNode>
@@ -90,7 +86,7 @@ int verify_with_exceptions(X509_STORE_CTX* check, void* context) {
 }
 
 // Also refuses, when the node starts, a certificate that its peers would refuse.
-Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext::State& state) {
+Result<WallTime> check_own_chain(SSL_CTX* context, const TlsContext::State& state) {
     X509* const own = ::SSL_CTX_get0_certificate(context);
     STACK_OF(X509)* chain = nullptr;
     SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
@@ -101,15 +97,14 @@ Result<time::WallTime> check_own_chain(SSL_CTX* context, const TlsContext::State
               1);
         CHECK(::X509_STORE_CTX_set_purpose(check.get(), X509_PURPOSE_SSL_SERVER) == 1);
         if (::X509_verify_cert(check.get()) != 1) {
-            return base::fail(
-                Errc::kInvalid,
-                "TLS certificate " + state.options.certificate_file + " is not valid under " +
-                    state.options.ca_file + ": " +
-                    ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check.get())));
+            return fail(Errc::kInvalid, "TLS certificate " + state.options.certificate_file +
+                                            " is not valid under " + state.options.ca_file + ": " +
+                                            ::X509_verify_cert_error_string(
+                                                ::X509_STORE_CTX_get_error(check.get())));
         }
         chain = ::X509_STORE_CTX_get0_chain(check.get());
     }
-    time::WallTime expires = time_in(::X509_get0_notAfter(own));
+    WallTime expires = time_in(::X509_get0_notAfter(own));
     for (int i = 0; i < sk_X509_num(chain); ++i) {
         expires = std::min(expires, time_in(::X509_get0_notAfter(sk_X509_value(chain, i))));
     }
@@ -124,7 +119,7 @@ Result<void> check_for_clients(X509* own, const std::string& file) {
                              : !is_of_node(own) ? "is not valid for servers"
                                                 : nullptr;
     return flaw == nullptr ? Result<void>()
-                           : base::fail(Errc::kInvalid, "TLS certificate " + file + " " + flaw);
+                           : fail(Errc::kInvalid, "TLS certificate " + file + " " + flaw);
 }
 
 Context context_without_files(TlsContext::With with) {
@@ -164,7 +159,7 @@ Result<Loaded> read_files(TlsContext::State& state) {
         return bad_file("authority", options.ca_file);
     }
     if (options.certificate_file.empty() && state.with == TlsContext::With::kClients) {
-        return Loaded{.context = std::move(context), .expires = time::WallTime::max()};
+        return Loaded{.context = std::move(context), .expires = WallTime::max()};
     }
     if (::SSL_CTX_use_certificate_chain_file(raw, options.certificate_file.c_str()) != 1) {
         return bad_file("certificate", options.certificate_file);
@@ -173,7 +168,7 @@ Result<Loaded> read_files(TlsContext::State& state) {
         ::SSL_CTX_check_private_key(raw) != 1) {
         return bad_file("key", options.key_file);
     }
-    const time::WallTime expires = TRY(check_own_chain(raw, state));
+    const WallTime expires = TRY(check_own_chain(raw, state));
     return Loaded{.context = std::move(context), .expires = expires};
 }
 
@@ -216,7 +211,7 @@ Result<void> TlsContext::State::judge_again(SSL* open, std::uint64_t& judged) {
     const Session fresh = session();
     if (::SSL_is_server(open) == 0 &&
         ::X509_cmp(::SSL_get_certificate(open), ::SSL_get_certificate(fresh.get())) != 0) {
-        return base::fail(Errc::kRetry, "this node has a new certificate");
+        return fail(Errc::kRetry, "this node has a new certificate");
     }
     const Verification check(::X509_STORE_CTX_new());
     CHECK(::X509_STORE_CTX_init(check.get(),
@@ -224,10 +219,9 @@ Result<void> TlsContext::State::judge_again(SSL* open, std::uint64_t& judged) {
                                 ::SSL_get_peer_cert_chain(open)) == 1);
     ::X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
     if (verify_with_exceptions(check.get(), this) != 1) {
-        return base::fail(
-            Errc::kRetry,
-            std::string("the other side's certificate is no longer trusted: ") +
-                ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check.get())));
+        return fail(Errc::kRetry,
+                    std::string("the other side's certificate is no longer trusted: ") +
+                        ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check.get())));
     }
     return {};
 }
@@ -262,13 +256,13 @@ Result<std::unique_ptr<TlsContext>> TlsContext::load(const TlsOptions& options, 
     return std::unique_ptr<TlsContext>(new TlsContext(std::move(state)));
 }
 
-Result<void> TlsContext::check_speaks_for(base::NodeId node) const {
+Result<void> TlsContext::check_speaks_for(NodeId node) const {
     const std::lock_guard lock(state_->mutex);
     return check_node_names(::SSL_CTX_get0_certificate(state_->loaded.context.get()), node,
                             "this node's");
 }
 
-Result<void> TlsContext::reload(base::NodeId node) {
+Result<void> TlsContext::reload(NodeId node) {
     Loaded next = TRY(read_files(*state_));
     X509* const own = ::SSL_CTX_get0_certificate(next.context.get());
     if (state_->with == With::kPeers) {
@@ -291,7 +285,7 @@ bool TlsContext::take_revocation() {
     return state_->is_revoked.exchange(false);
 }
 
-time::WallTime TlsContext::expires() const {
+WallTime TlsContext::expires() const {
     const std::lock_guard lock(state_->mutex);
     return state_->loaded.expires;
 }

@@ -2,9 +2,7 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 #include <mutex>
-#include <string>
 
 #include "os/tls/openssl.h"
 #include "os/tls/tls.h"
@@ -21,7 +19,7 @@ inline constexpr const char* kServerNameOfNodes = "node.distkv.invalid";
 struct TlsContext::State {
     struct Loaded {
         Context context;  // A session keeps the context that it began with.
-        time::WallTime expires;
+        WallTime expires;
     };
 
     const TlsOptions options;
@@ -51,7 +49,7 @@ struct TlsContext::State {
 std::string why_tls_failed(const SSL* session, const std::string& other);
 
 // Checks that a certificate names this node, or no node. `whose` begins the error.
-Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose);
+Result<void> check_node_names(const X509* certificate, NodeId node, const char* whose);
 
 // Returns the user that the other side's certificate names; empty if it has none, or a node's.
 std::string user_of(const SSL* session);

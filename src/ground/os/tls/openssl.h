@@ -1,11 +1,7 @@
 // Smart pointers for OpenSSL objects, and its errors as text. Only the TLS files include this.
 #pragma once
 
-#include <algorithm>
-#include <array>
 #include <ctime>
-#include <memory>
-#include <string>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -64,13 +60,12 @@ inline bool is_of_node(X509* certificate) {
     return (::X509_get_extended_key_usage(certificate) & XKU_SSL_SERVER) != 0;
 }
 
-inline time::WallTime time_in(const ASN1_TIME* time) {
+inline WallTime time_in(const ASN1_TIME* time) {
     std::tm parts{};
     ::ASN1_TIME_to_tm(time, &parts);
     // WallTime ends in the year 2262, and certificates may name 9999.
     constexpr std::time_t kLatest = 9'000'000'000;
-    return time::WallTime(
-        std::chrono::seconds(std::clamp<std::time_t>(::timegm(&parts), 0, kLatest)));
+    return WallTime(std::chrono::seconds(std::clamp<std::time_t>(::timegm(&parts), 0, kLatest)));
 }
 
 // Empty unless it has exactly one: of two, the authority may have checked only the other.

@@ -1,12 +1,6 @@
 // TLS between peers, directly on their sockets.
-#include <algorithm>
 #include <cerrno>
-#include <optional>
-#include <string_view>
-#include <utility>
-#include <vector>
 
-#include "base/check.h"
 #include "os/errno_text.h"
 #include "os/tls/context.h"
 
@@ -91,7 +85,7 @@ public:
         return moved;
     }
 
-    Result<void> check_peer_is(base::NodeId node) override {
+    Result<void> check_peer_is(NodeId node) override {
         const Certificate certificate(::SSL_get1_peer_certificate(session_.get()));
         CHECK(certificate != nullptr, "the handshake asks for one");
         return check_node_names(certificate.get(), node, "the peer's");
@@ -110,14 +104,14 @@ private:
         return std::nullopt;
     }
 
-    [[nodiscard]] std::unexpected<base::Error> over(int status) const {
+    [[nodiscard]] std::unexpected<Error> over(int status) const {
         const int error = errno;
         const int why = ::SSL_get_error(session_.get(), status);
         if (why == SSL_ERROR_ZERO_RETURN || (why == SSL_ERROR_SYSCALL && error == 0)) {
-            return base::fail(Errc::kRetry, "closed by the peer");
+            return fail(Errc::kRetry, "closed by the peer");
         }
         if (why == SSL_ERROR_SYSCALL) {
-            return base::fail(Errc::kRetry, errno_text("TLS socket", error));
+            return fail(Errc::kRetry, errno_text("TLS socket", error));
         }
         const int reason = ERR_GET_REASON(::ERR_peek_error());
         // In TLS 1.3 a caller ends its handshake, and writes, before it hears that it is refused.
@@ -135,7 +129,7 @@ private:
                            "`distkv secrets authority` prints to " +
                                state_.options.ca_file + ", and restart"
                          : "";
-        return base::fail(Errc::kRetry, why_tls_failed(session_.get(), "the peer") + advice);
+        return fail(Errc::kRetry, why_tls_failed(session_.get(), "the peer") + advice);
     }
 
     TlsContext::State& state_;
@@ -146,14 +140,14 @@ private:
 
 }  // namespace
 
-Result<void> check_node_names(const X509* certificate, base::NodeId node, const char* whose) {
+Result<void> check_node_names(const X509* certificate, NodeId node, const char* whose) {
     const std::vector<std::string> nodes = nodes_named_in(certificate);
     const std::string wanted = std::string(kNodeName) + to_string(node);
     if (nodes.empty() || std::ranges::find(nodes, wanted) != nodes.end()) {
         return {};
     }
-    return base::fail(Errc::kInvalid, std::string(whose) + " certificate is that of " +
-                                          nodes.front() + ", and not of " + wanted);
+    return fail(Errc::kInvalid, std::string(whose) + " certificate is that of " + nodes.front() +
+                                    ", and not of " + wanted);
 }
 
 std::unique_ptr<Transport> TlsContext::calling(Fd socket) const {

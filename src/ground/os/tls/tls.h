@@ -5,12 +5,6 @@
 // server is a node's, and any other is a user's. Neither is accepted as the other.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <set>
-#include <string>
-
-#include "base/result.h"
 #include "os/peers/transport.h"
 #include "time/instant.h"
 
@@ -49,11 +43,11 @@ public:
 
     // Checks that our certificate is valid for this node. One with DNS names like "node-7" is valid
     // for those nodes only. One without is valid for any, so a thief could pose as any.
-    [[nodiscard]] Result<void> check_speaks_for(base::NodeId node) const;
+    [[nodiscard]] Result<void> check_speaks_for(NodeId node) const;
 
     // Any thread. Reads the files again, for new connections; open ones go on. On an error nothing
     // changes.
-    Result<void> reload(base::NodeId node);
+    Result<void> reload(NodeId node);
 
     // Any thread. Each open connection is judged again before its next read or write, by these and
     // by the files as last read.
@@ -63,7 +57,7 @@ public:
     bool take_revocation();
 
     // Any thread. Returns when our certificate expires, or one of those above it.
-    [[nodiscard]] time::WallTime expires() const;
+    [[nodiscard]] WallTime expires() const;
 
     // Any thread. For peers.
     [[nodiscard]] std::unique_ptr<Transport> calling(Fd socket) const;

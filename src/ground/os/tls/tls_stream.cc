@@ -1,20 +1,13 @@
 #include "os/tls/tls_stream.h"
 
-#include <algorithm>
 #include <cstring>
-#include <deque>
 #include <list>
-#include <utility>
 
-#include "base/check.h"
-#include "base/format.h"
 #include "os/tls/context.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 
 namespace distkv::os {
-
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -23,7 +16,7 @@ constexpr std::size_t kRecordBytes = std::size_t{16} << 10;
 constexpr std::size_t kHandshakeBytesMax = 4 * kRecordBytes;
 constexpr std::size_t kSealedAtOnceMax = 16 * kRecordBytes;
 constexpr std::size_t kUnsentAlertBytesMax = 1024;
-constexpr time::Duration kLookForRoomEvery = 5ms;
+constexpr Duration kLookForRoomEvery = 5ms;
 
 // OpenSSL reads from and writes to this, and never touches the socket.
 struct Ciphertext {
@@ -130,7 +123,7 @@ Task<Result<void>> TlsStream::shake_hands(Session session, Bytes first) {
             static_cast<void>(co_await plain_->write(std::exchange(text_.out, {})));
         }
         if (!broken_.empty()) {
-            co_return base::fail(Errc::kInvalid, broken_);
+            co_return fail(Errc::kInvalid, broken_);
         }
         if (status == 1) {
             is_server_ = ::SSL_is_server(session_.get()) == 1;
@@ -140,10 +133,10 @@ Task<Result<void>> TlsStream::shake_hands(Session session, Bytes first) {
         text_.in = CO_TRY(co_await plain_->read(kRecordBytes));
         text_.taken = 0;
         if (text_.in.empty()) {
-            co_return base::fail(Errc::kRetry, "the connection ended during the TLS handshake");
+            co_return fail(Errc::kRetry, "the connection ended during the TLS handshake");
         }
     }
-    co_return base::fail(Errc::kInvalid, "the TLS handshake is too long");
+    co_return fail(Errc::kInvalid, "the TLS handshake is too long");
 }
 
 // Returns what can be decrypted now. It notes an end or an error behind that for the next read.
@@ -185,7 +178,7 @@ Task<Result<Bytes>> TlsStream::read(std::size_t bytes_max) {
             }
         }
         if (!broken_.empty()) {
-            co_return base::fail(Errc::kUnknown, broken_);
+            co_return fail(Errc::kUnknown, broken_);
         }
         if (ended_) {
             co_return Bytes();
@@ -208,7 +201,7 @@ Task<Result<void>> TlsStream::write(Bytes bytes) {
             left.remove_prefix(put);
         }
         if (!broken_.empty()) {
-            co_return base::fail(Errc::kUnknown, broken_);
+            co_return fail(Errc::kUnknown, broken_);
         }
         if (auto sent = co_await plain_->write(std::exchange(text_.out, {})); !sent) {
             broken_ = sent.error().detail;
@@ -220,7 +213,7 @@ Task<Result<void>> TlsStream::write(Bytes bytes) {
 
 Task<Result<void>> TlsStream::finish() {
     if (!broken_.empty()) {
-        co_return base::fail(Errc::kUnknown, broken_);
+        co_return fail(Errc::kUnknown, broken_);
     }
     ::SSL_shutdown(session_.get());
     CO_TRY(co_await plain_->write(std::exchange(text_.out, {})));
@@ -271,8 +264,8 @@ public:
 
 private:
     struct Handshake {
-        Handshake(world::Scheduler& scheduler, time::MonoTime now) : began(now), scope(scheduler) {}
-        time::MonoTime began;
+        Handshake(world::Scheduler& scheduler, MonoTime now) : began(now), scope(scheduler) {}
+        MonoTime began;
         world::Scope scope;
     };
 
@@ -291,7 +284,7 @@ private:
 };
 
 Task<void> TlsListener::accept_all() {
-    world::World& world = streaming_.world;
+    World& world = streaming_.world;
     for (;;) {
         auto plain = co_await plain_->accept();
         if (!plain) {
@@ -324,8 +317,8 @@ bool TlsListener::make_room() {
 }
 
 Task<void> TlsListener::welcome(std::unique_ptr<world::Stream> plain) {
-    world::World& world = streaming_.world;
-    const time::MonoTime due = world.mono_now() + streaming_.options.handshake_time_max;
+    World& world = streaming_.world;
+    const MonoTime due = world.mono_now() + streaming_.options.handshake_time_max;
     auto stream = std::make_unique<TlsStream>(streaming_, std::move(plain));
     const Result<void> done =
         co_await world::with_deadline(world.scheduler(), due, answer(*stream));
@@ -343,11 +336,11 @@ Task<void> TlsListener::welcome(std::unique_ptr<world::Stream> plain) {
 Task<Result<void>> TlsListener::answer(TlsStream& stream) {
     Bytes first = CO_TRY(co_await stream.plain().read(kRecordBytes));
     if (first.empty()) {
-        co_return base::fail(Errc::kRetry, "closed");
+        co_return fail(Errc::kRetry, "closed");
     }
     if (first.front() != kHandshakeRecord) {
         CO_TRY(co_await stream.plain().write(hint_for_plain_client(first)));
-        co_return base::fail(Errc::kInvalid, "the client does not use TLS");
+        co_return fail(Errc::kInvalid, "the client does not use TLS");
     }
     const TlsContext* const peers = streaming_.peer_tls;
     co_return co_await stream.shake_hands(
@@ -385,7 +378,7 @@ Task<Result<std::unique_ptr<world::Stream>>> call_with_tls(Streaming& streaming,
                    1 &&
                (::SSL_set1_host(session.get(), host.c_str()) != 1 ||
                 SSL_set_tlsext_host_name(session.get(), host.c_str()) != 1)) {
-        co_return base::fail(Errc::kInvalid, complaint("TLS cannot verify the host " + host));
+        co_return fail(Errc::kInvalid, complaint("TLS cannot verify the host " + host));
     }
     ::SSL_set_connect_state(session.get());
     auto stream = std::make_unique<TlsStream>(streaming, std::move(plain));

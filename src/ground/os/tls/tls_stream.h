@@ -2,9 +2,6 @@
 // never has to write, nor writing to read.
 #pragma once
 
-#include <memory>
-#include <string>
-
 #include "os/stream.h"
 
 namespace distkv::os {

@@ -12,8 +12,6 @@
 namespace distkv::os::test {
 namespace {
 
-using world::World;
-
 class TlsStreams : public testing::Test {
 protected:
     void SetUp() override {
@@ -192,7 +190,7 @@ TEST_F(TlsStreams, StalledHandshakesGiveWay) {
 
 TEST_F(TlsStreams, NewFilesAreServedAfterAReload) {
     Greeter server(with(files("public")));
-    const time::WallTime before = server.node->certificates_expire().value();
+    const WallTime before = server.node->certificates_expire().value();
     const Credentials next = make_authority({"next", 9});
     write("next", next);
     write("public", {});

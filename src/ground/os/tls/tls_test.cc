@@ -10,8 +10,6 @@
 namespace distkv::os::test {
 namespace {
 
-using world::World;
-
 class Tls : public testing::Test {
 protected:
     void SetUp() override {

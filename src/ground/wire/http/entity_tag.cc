@@ -1,12 +1,5 @@
 #include "wire/http/entity_tag.h"
 
-#include <algorithm>
-#include <string>
-#include <utility>
-
-#include "base/check.h"
-#include "base/limits.h"
-
 namespace distkv::wire {
 namespace {
 
@@ -15,9 +8,9 @@ bool is_tag_byte(char byte) {
     return value > ' ' && value != 0x7f && byte != '"';
 }
 
-std::unexpected<base::Error> no_list() {
-    return base::fail(Errc::kInvalid,
-                      "expected \"*\" or entity tags in double quotes, with commas between");
+std::unexpected<Error> no_list() {
+    return fail(Errc::kInvalid,
+                "expected \"*\" or entity tags in double quotes, with commas between");
 }
 
 // Takes the first tag off `rest`. A tag may contain commas, so a list cannot be split at them.
@@ -65,9 +58,9 @@ Result<EntityTags> parse_entity_tags(ByteView list) {
             return no_list();
         }
         if (parsed.tags.size() == base::limits::kHttpEntityTagsMax) {
-            return base::fail(Errc::kInvalid, "at most " +
-                                                  std::to_string(base::limits::kHttpEntityTagsMax) +
-                                                  " entity tags are allowed");
+            return fail(Errc::kInvalid, "at most " +
+                                            std::to_string(base::limits::kHttpEntityTagsMax) +
+                                            " entity tags are allowed");
         }
         parsed.tags.push_back(TRY(take_tag(rest)));
         rest = trimmed(rest);

@@ -2,11 +2,6 @@
 //     ETag: "v7"     If-Match: "v7", W/"v8"     If-None-Match: *
 #pragma once
 
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "wire/http.h"
 
 namespace distkv::wire {

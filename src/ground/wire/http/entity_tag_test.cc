@@ -1,7 +1,5 @@
 #include "wire/http/entity_tag.h"
 
-#include <string>
-
 #include <gtest/gtest.h>
 
 namespace distkv::wire {

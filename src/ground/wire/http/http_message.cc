@@ -1,12 +1,8 @@
 #include "wire/http/http_message.h"
 
-#include <algorithm>
 #include <cstring>
-#include <utility>
 
 #include "base/digits.h"
-#include "base/format.h"
-#include "base/mutant.h"
 
 namespace distkv::wire {
 namespace {

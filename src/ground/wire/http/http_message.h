@@ -13,16 +13,6 @@
 // errors. The result depends on the bytes alone, never on how they arrive.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/limits.h"
 #include "wire/http.h"
 #include "wire/receive_buffer.h"
 

@@ -1,8 +1,5 @@
 #include "wire/http/http_request.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/digits.h"
 
 namespace distkv::wire {

@@ -6,11 +6,6 @@
 //     for (;;) switch (decoder.find(request)) { ... }
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <span>
-
-#include "base/bytes.h"
 #include "wire/http.h"
 #include "wire/http/http_message.h"
 

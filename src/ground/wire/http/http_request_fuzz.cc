@@ -2,12 +2,6 @@
 // and tags are parsed too. Each body is framed again on its own, and must decode to the same bytes.
 #include "wire/http/http_request.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <string>
-
-#include "base/check.h"
 #include "wire/http/entity_tag.h"
 #include "wire/http/http_target.h"
 #include "wire/http/http_writer.h"

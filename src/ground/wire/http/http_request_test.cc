@@ -1,13 +1,8 @@
 #include "wire/http/http_request.h"
 
-#include <algorithm>
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "wire/http/http_writer.h"
 

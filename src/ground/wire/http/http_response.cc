@@ -1,8 +1,5 @@
 #include "wire/http/http_response.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "base/digits.h"
 
 namespace distkv::wire {
@@ -43,7 +40,7 @@ Result<std::optional<HttpResponse>> HttpResponseDecoder::next() {
             case HttpMessageReader::Step::kNothingYet:
                 return std::optional<HttpResponse>();
             case HttpMessageReader::Step::kError:
-                return base::fail(Errc::kCorrupt, "a response: " + reader_.error()->what);
+                return fail(Errc::kCorrupt, "a response: " + reader_.error()->what);
         }
     }
 }

@@ -2,12 +2,6 @@
 // joining a cluster, benchmarks, tests. Interim responses (100 Continue) are skipped.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-#include <span>
-
-#include "base/bytes.h"
-#include "base/result.h"
 #include "wire/http.h"
 #include "wire/http/http_message.h"
 

@@ -2,13 +2,6 @@
 // request was a HEAD. Any split must give the same responses.
 #include "wire/http/http_response.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <string>
-
-#include "base/check.h"
-
 namespace {
 
 using distkv::base::ByteView;

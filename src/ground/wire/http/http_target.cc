@@ -1,11 +1,5 @@
 #include "wire/http/http_target.h"
 
-#include <algorithm>
-#include <string>
-#include <string_view>
-
-#include "base/limits.h"
-
 namespace distkv::wire {
 namespace {
 
@@ -30,8 +24,8 @@ Result<Bytes> decoded(ByteView text, bool plus_is_blank) {
         const int high = i + 2 < text.size() ? hex_value(text[i + 1]) : -1;
         const int low = high >= 0 ? hex_value(text[i + 2]) : -1;
         if (low < 0) {
-            return base::fail(Errc::kInvalid,
-                              "a '%' in a target must be followed by two hexadecimal digits");
+            return fail(Errc::kInvalid,
+                        "a '%' in a target must be followed by two hexadecimal digits");
         }
         out += static_cast<char>(high * 16 + low);
         i += 2;
@@ -78,7 +72,7 @@ Result<ByteView> path_and_query(ByteView target) {
         return ByteView("/");
     }
     if (!target.starts_with('/')) {
-        return base::fail(Errc::kInvalid, "a target must begin with '/'");
+        return fail(Errc::kInvalid, "a target must begin with '/'");
     }
     return target;
 }
@@ -98,12 +92,12 @@ std::optional<ByteView> HttpTarget::find(ByteView name) const {
 
 Result<HttpTarget> parse_http_target(ByteView target) {
     if (has_too_many_parts(target)) {
-        return base::fail(
+        return fail(
             Errc::kInvalid,
             "a target has at most " + std::to_string(base::limits::kHttpTargetPartsMax) + " parts");
     }
     if (target.contains('#')) {
-        return base::fail(Errc::kInvalid, "a '#' in a target must be written %23");
+        return fail(Errc::kInvalid, "a '#' in a target must be written %23");
     }
     ByteView query = TRY(path_and_query(target));
     ByteView path = take_until(query, '?');

@@ -3,11 +3,7 @@
 // slash inside a segment is %2F, and "." and ".." have no special meaning.
 #pragma once
 
-#include <optional>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

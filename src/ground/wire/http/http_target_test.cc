@@ -1,7 +1,5 @@
 #include "wire/http/http_target.h"
 
-#include <string>
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"

@@ -1,11 +1,6 @@
 #include "wire/http/http_writer.h"
 
-#include <algorithm>
 #include <charconv>
-#include <string>
-
-#include "base/check.h"
-#include "base/mutant.h"
 
 namespace distkv::wire {
 namespace {

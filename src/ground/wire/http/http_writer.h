@@ -2,7 +2,6 @@
 // (Content-Length, Transfer-Encoding, Connection) itself; callers must not supply them.
 #pragma once
 
-#include "base/bytes.h"
 #include "wire/http.h"
 
 namespace distkv::wire {

@@ -1,7 +1,5 @@
 #include "wire/resp/inline_words.h"
 
-#include <optional>
-
 namespace distkv::wire {
 namespace {
 

@@ -3,11 +3,7 @@
 // escape \'. A blank must follow a closing quote.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <span>
-
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

@@ -4,13 +4,9 @@
 // is complete.
 #pragma once
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
 #include <cstring>
-#include <optional>
 
-#include "base/bytes.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

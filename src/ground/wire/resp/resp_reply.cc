@@ -1,10 +1,8 @@
 #include "wire/resp/resp_reply.h"
 
 #include <charconv>
-#include <utility>
 
 #include "base/digits.h"
-#include "base/format.h"
 #include "wire/resp/resp_line.h"
 
 namespace distkv::wire {
@@ -14,11 +12,11 @@ using Kind = RespValue::Kind;
 
 constexpr std::size_t kVerbatimFormatBytes = 4;  // "txt:"
 
-std::unexpected<base::Error> corrupt(std::string what) {
-    return base::fail(Errc::kCorrupt, "a reply with " + std::move(what));
+std::unexpected<Error> corrupt(std::string what) {
+    return fail(Errc::kCorrupt, "a reply with " + std::move(what));
 }
 
-std::unexpected<base::Error> too_many(std::size_t bound, std::string_view what) {
+std::unexpected<Error> too_many(std::size_t bound, std::string_view what) {
     return corrupt(fmt::format("more than {} {}", bound, what));
 }
 

@@ -2,17 +2,6 @@
 // of any size. For a client's side: the cli, benchmarks, simulated clients, tests.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "base/result.h"
 #include "wire/receive_buffer.h"
 
 namespace distkv::wire {
@@ -94,7 +83,7 @@ private:
     std::size_t taken_ = 0;              // Bytes of the reply that is being read.
     std::size_t items_ = 0;
     std::size_t searched_ = 0;  // Bytes at the front that hold no CR.
-    std::optional<base::Error> error_;
+    std::optional<Error> error_;
 };
 
 }  // namespace distkv::wire

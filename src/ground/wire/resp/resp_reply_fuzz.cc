@@ -1,13 +1,6 @@
 // The first byte says how the rest is split; whatever the split, the same values must come out.
 #include "wire/resp/resp_reply.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <string>
-
-#include "base/check.h"
-
 namespace {
 
 using distkv::base::ByteView;

@@ -1,8 +1,6 @@
 #include "wire/resp/resp_reply.h"
 
 #include <limits>
-#include <string>
-#include <vector>
 
 #include <gtest/gtest.h>
 

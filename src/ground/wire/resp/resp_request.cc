@@ -1,12 +1,8 @@
 #include "wire/resp/resp_request.h"
 
-#include <algorithm>
 #include <cstring>
-#include <utility>
 
-#include "base/check.h"
 #include "base/digits.h"
-#include "base/mutant.h"
 #include "wire/resp.h"
 #include "wire/resp/inline_words.h"
 #include "wire/resp/resp_line.h"

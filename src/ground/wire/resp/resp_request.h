@@ -15,17 +15,6 @@
 //     while (decoder.find(request) == Found::kRequest) { ... }
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <vector>
-
-#include "base/bytes.h"
-#include "base/limits.h"
-#include "base/result.h"
 #include "wire/receive_buffer.h"
 
 namespace distkv::wire {
@@ -62,7 +51,7 @@ public:
     // of no more use.
     enum class Found : std::uint8_t { kRequest, kNothingYet, kError };
     Found find(RespArguments& request);
-    [[nodiscard]] const base::Error& error() const { return *error_; }
+    [[nodiscard]] const Error& error() const { return *error_; }
 
     // Bytes held that belong to no request handed out yet.
     [[nodiscard]] std::size_t pending() const { return buffer_.size(); }
@@ -98,7 +87,7 @@ private:
     std::vector<Place> places_;
 
     std::vector<ByteView> views_;  // Of the request handed out.
-    std::optional<base::Error> error_;
+    std::optional<Error> error_;
 };
 
 }  // namespace distkv::wire

@@ -2,12 +2,6 @@
 // the same requests. Each request must also survive being encoded and decoded again.
 #include "wire/resp/resp_request.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <string>
-
-#include "base/check.h"
 #include "wire/resp.h"
 
 namespace {

@@ -1,14 +1,8 @@
 #include "wire/resp/resp_skim.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "base/limits.h"
 #include "wire/resp/resp_line.h"
 
 namespace distkv::wire {
-
-using base::fail;
 
 namespace {
 

@@ -5,11 +5,7 @@
 // Nothing is copied but a line that arrives in pieces, however large a reply is.
 #pragma once
 
-#include <cstddef>
-#include <optional>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::wire {
 

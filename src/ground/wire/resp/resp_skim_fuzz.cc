@@ -2,12 +2,6 @@
 // is stricter, and must agree with the skimmer until it stops.
 #include "wire/resp/resp_skim.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
-#include <string>
-
-#include "base/check.h"
 #include "wire/resp/resp_reply.h"
 
 namespace {

@@ -1,11 +1,6 @@
 #include "wire/resp/resp_skim.h"
 
-#include <string>
-#include <vector>
-
 #include <gtest/gtest.h>
-
-#include "base/limits.h"
 
 namespace distkv::wire {
 namespace {

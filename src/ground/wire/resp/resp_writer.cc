@@ -3,8 +3,6 @@
 #include <charconv>
 #include <cmath>
 
-#include "base/check.h"
-
 namespace distkv::wire {
 namespace {
 

@@ -15,11 +15,6 @@
 // writer does not count them.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <vector>
-
-#include "base/bytes.h"
 #include "wire/resp.h"
 
 namespace distkv::wire {

@@ -1,7 +1,5 @@
 #include "play/stories/checkouts.h"
 
-#include <algorithm>
-
 #include "play/stories/shop.h"
 
 namespace distkv::play {

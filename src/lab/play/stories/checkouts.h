@@ -3,8 +3,6 @@
 // with an idempotency key until it has a receipt. One receipt in eight gets lost on its way.
 #pragma once
 
-#include <set>
-
 #include "play/client.h"
 
 namespace distkv::play {

@@ -1,6 +1,5 @@
 // Clocks jump under the load of a shop. A node that believed its clock would expire carts and
 // leases early, and spread stamps from the future.
-#include <algorithm>
 
 #include "admin/api/cluster.h"
 #include "play/stories/shop.h"
@@ -9,7 +8,7 @@
 namespace distkv::play {
 namespace {
 
-constexpr time::Duration kLifetime = 4min;  // Shorter than each jump.
+constexpr Duration kLifetime = 4min;  // Shorter than each jump.
 
 // Succeeds if the cluster finds the clocks of that region off, and no others.
 Task<Result<void>> are_clocks_off_in(Director& director, std::string region) {
@@ -22,24 +21,24 @@ Task<Result<void>> are_clocks_off_in(Director& director, std::string region) {
 }
 
 // The key was given kLifetime just after `since`. Nodes may differ by the lease limit of 500 ms.
-Task<void> check_lifetime(Director& director, Client& client, std::string key, time::Duration since,
+Task<void> check_lifetime(Director& director, Client& client, std::string key, Duration since,
                           std::string claim) {
     const Reply reply = co_await client.ask("PTTL " + key);
-    const time::Duration left = 1ms * (reply ? reply->integer : 0);
+    const Duration left = 1ms * (reply ? reply->integer : 0);
     director.check(left >= kLifetime - (director.now() - since) - 1s && left <= kLifetime + 1s,
                    claim, reply ? fmt::format("PTTL answers {}", *reply) : reply.error().detail);
 }
 
-Task<Result<void>> jump(Director& director, std::string region, time::Duration by) {
+Task<Result<void>> jump(Director& director, std::string region, Duration by) {
     const std::string name = fmt::format("{}:{}", region, by / 1min);
     const std::string lifetime = std::to_string(kLifetime / 1ms);
     Client client(director, region, kShop);
-    const time::Duration before = director.now();
+    const Duration before = director.now();
     CO_TRY(co_await client.ask("SET before:" + name + " 1 PX " + lifetime));
     CO_TRY(co_await client.ask("LOCK lock:" + name + " " + lifetime));
 
     CO_TRY(co_await director.cause({Fault::Kind::kSkew, {region}, by}));
-    const time::Duration during = director.now();
+    const Duration during = director.now();
     CO_TRY(co_await client.ask("SET during:" + name + " 1 PX " + lifetime));
     director.check(co_await director.until([&] { return are_clocks_off_in(director, region); }),
                    "`distkv cluster status` names the clocks of " + region + ", and no others");

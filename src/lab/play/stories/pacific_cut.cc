@@ -6,9 +6,9 @@
 namespace distkv::play {
 namespace {
 
-constexpr time::Duration kRealHour = 20s;  // For a person who watches.
+constexpr Duration kRealHour = 20s;  // For a person who watches.
 
-Task<Result<void>> by_the_detour(Director& director, time::Duration hour) {
+Task<Result<void>> by_the_detour(Director& director, Duration hour) {
     director.act("The Pacific cable is cut");
     CO_TRY(co_await director.cause({Fault::Kind::kCut, {director.virginia, director.tokyo}}));
     co_await director.world.sleep_for(hour);
@@ -25,7 +25,7 @@ Task<Result<void>> by_the_detour(Director& director, time::Duration hour) {
     co_return Result<void>();
 }
 
-Task<Result<void>> without_a_detour(Director& director, time::Duration hour) {
+Task<Result<void>> without_a_detour(Director& director, Duration hour) {
     director.act("The detour fails too");
     CO_TRY(co_await director.cause({Fault::Kind::kCut, {director.ireland, director.tokyo}}));
     Client virginia(director, director.virginia, kShop);
@@ -39,12 +39,12 @@ Task<Result<void>> without_a_detour(Director& director, time::Duration hour) {
     co_return Result<void>();
 }
 
-Task<Result<void>> cut_and_repair(Director& director, time::Duration hour) {
+Task<Result<void>> cut_and_repair(Director& director, Duration hour) {
     CO_TRY(co_await by_the_detour(director, hour));
     CO_TRY(co_await without_a_detour(director, hour));
 
     director.act("The cable is repaired");
-    const time::Duration repaired = director.now();
+    const Duration repaired = director.now();
     CO_TRY(co_await director.heal());
     const auto caught_up = co_await until_all_agree(director, kShop, "GET price", Between{80});
     director.check(caught_up,
@@ -56,11 +56,11 @@ Task<Result<void>> cut_and_repair(Director& director, time::Duration hour) {
 
 Task<Result<void>> play_pacific_cut(Director& director) {
     CO_TRY(co_await open_shop(director));
-    const time::Duration hour = director.stage.takes_real_time() ? kRealHour : 1h;
+    const Duration hour = director.stage.takes_real_time() ? kRealHour : 1h;
     if (hour != 1h && director.stage.has_faults()) {
         director.note("On this planet each hour lasts " + span_text(hour));
     }
-    const time::Duration pause = hour / 100;
+    const Duration pause = hour / 100;
     Counters orders{director, kShop, "sold"};
     Counters carts{.director = director, .keyspace = kCarts, .prefix = "cart", .is_active = true};
     Crowd west(

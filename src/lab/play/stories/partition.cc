@@ -1,6 +1,4 @@
 // A network partition. The expected answers are the rows of docs/operate/availability.md.
-#include <array>
-#include <deque>
 
 #include "play/crowd.h"
 #include "play/stories/stories.h"
@@ -8,8 +6,8 @@
 namespace distkv::play {
 namespace {
 
-constexpr time::Duration kCutSettlesIn = 10s;  // The permission of a home lapses after 8 s.
-constexpr time::Duration kProbeWaits = 2500ms;
+constexpr Duration kCutSettlesIn = 10s;  // The permission of a home lapses after 8 s.
+constexpr Duration kProbeWaits = 2500ms;
 
 struct Column {
     const char* name;
@@ -47,7 +45,7 @@ constexpr MatrixRow kMatrix[] = {{kFar, kHome, {kAll, kAll, kAll}},
                                  {kHome, kHome, {kNoSnapshots, kNoSnapshots, kNoSnapshots}},
                                  {kHome, kFar, {kAll, kOwnCopy, kAll}}};
 
-Task<std::string> probe(Client& client, const Column& column, time::Duration patience) {
+Task<std::string> probe(Client& client, const Column& column, Duration patience) {
     if (column.level == nullptr) {
         co_return co_await client.ask("SET beside 1", patience) ? "yes" : "no";
     }

@@ -1,6 +1,4 @@
 // Prime Day: everything goes wrong in one day, while the ordinary customers keep shopping.
-#include <algorithm>
-#include <deque>
 
 #include "admin/api/cluster.h"
 #include "admin/api/hot.h"
@@ -144,7 +142,7 @@ private:
             });
         });
         CO_TRY(holds_if(leader != servers.end(), "node " + old.node + " is not on this stage"));
-        const time::Duration died = director_.now();
+        const Duration died = director_.now();
         CO_TRY(co_await director_.cause(
             {.kind = Fault::Kind::kCrash,
              .server = static_cast<std::size_t>(leader - servers.begin())}));
@@ -213,7 +211,7 @@ private:
         Checkouts checkouts(director_, 6);
         co_await count_views(home, 10);
         CO_TRY(co_await until_all_agree(director_, kViews, "GET views", views_));
-        const time::Duration failed = director_.now();
+        const Duration failed = director_.now();
         CO_TRY(co_await director_.cause({Fault::Kind::kCut, {home}}));
         co_await count_views(home, 5);
         CO_TRY(co_await director_.cause({Fault::Kind::kKill, {home}}));

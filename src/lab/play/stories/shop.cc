@@ -1,15 +1,11 @@
 #include "play/stories/shop.h"
 
-#include <algorithm>
-#include <array>
-#include <memory>
-
 #include "play/stories/stories.h"
 
 namespace distkv::play {
 namespace {
 
-constexpr time::Duration kShopDay = 30s;
+constexpr Duration kShopDay = 30s;
 
 }  // namespace
 

@@ -1,6 +1,5 @@
 // Split brain: Virginia is cut off and goes on selling, while Ireland takes over and sells too. The
 // same happens in three keyspaces. docs/operate/orphans.md tells what each mode makes of it.
-#include <algorithm>
 
 #include "admin/api/orphans.h"
 #include "play/client.h"
@@ -13,7 +12,7 @@ constexpr const char* kRisky = "scenario-async";
 constexpr const char* kSafe = "scenario-semi-sync";
 constexpr const char* kMerged = "scenario-active";
 constexpr std::int64_t kSeats = 12;
-constexpr time::Duration kTillWaits = 3s;  // For an answer that is not expected to come.
+constexpr Duration kTillWaits = 3s;  // For an answer that is not expected to come.
 
 // What a till does. It charges the card if it can claim the order, and sells if the stock allows.
 struct Till {
@@ -23,7 +22,7 @@ struct Till {
 };
 
 Task<Till> work_till(Director& director, std::string region, const char* keyspace,
-                     time::Duration patience) {
+                     Duration patience) {
     Client client(director, region, keyspace);
     const std::vector<Reply> replies = co_await client.ask_all(
         {words_of("SET {till}order " + region + " NX"), words_of("DECR {till}stock"),

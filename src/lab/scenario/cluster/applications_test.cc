@@ -1,17 +1,13 @@
 // Whole nodes with clients who use all types, scripts, blocking commands, channels and tracking.
-#include <set>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "node/assembly.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
 namespace {
-
-using namespace std::chrono_literals;
 
 ClusterRun applications_run(std::uint64_t seed) {
     return {.seed = seed, .nodes = cluster_nodes(seed), .applications = true};

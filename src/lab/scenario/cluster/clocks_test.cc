@@ -2,7 +2,6 @@
 // and no key may expire early or late.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/seeds_test.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
@@ -10,25 +9,23 @@
 namespace distkv::scenario {
 namespace {
 
-using base::NodeId;
 using sim::Planet;
-using namespace std::chrono_literals;
 
 constexpr NodeId kOne{1};
 constexpr NodeId kTwo{2};
 constexpr NodeId kThree{3};
 
-void at(Planet& planet, time::Duration when, std::function<void()> what) {
+void at(Planet& planet, Duration when, std::function<void()> what) {
     planet.stage().events.schedule(sim::TrueTime(when), std::move(what));
 }
 
-void jump(Planet& planet, NodeId node, time::Duration by) {
+void jump(Planet& planet, NodeId node, Duration by) {
     planet.stage().fired(sim::Fault::kClockOffset);
     planet.node(node).clock().jump(by);
 }
 
 // Kills the node. It restarts a second later, with its clock shifted by `by`.
-void restart(Planet& planet, NodeId node, time::Duration when, time::Duration by) {
+void restart(Planet& planet, NodeId node, Duration when, Duration by) {
     at(planet, when, [&planet, node] { planet.node(node).kill(); });
     at(planet, when + 1s, [&planet, node, by] {
         jump(planet, node, by);
@@ -36,7 +33,7 @@ void restart(Planet& planet, NodeId node, time::Duration when, time::Duration by
     });
 }
 
-void cut(Planet& planet, NodeId node, time::Duration from, time::Duration until) {
+void cut(Planet& planet, NodeId node, Duration from, Duration until) {
     at(planet, from, [=, &planet] { isolate(planet, node, 3, until - from); });
 }
 
@@ -54,7 +51,7 @@ std::string violations_of(std::function<void(Planet&)> plan, std::uint64_t answe
 }
 
 // Only the node that restarts last has a correct clock.
-void come_back_one_by_one(Planet& planet, time::Duration by) {
+void come_back_one_by_one(Planet& planet, Duration by) {
     restart(planet, kTwo, 8s, by);
     restart(planet, kThree, 12s, by);
     restart(planet, kOne, 16s, 0s);
@@ -76,7 +73,7 @@ TEST(ClusterClocks, AllComeBackTogetherAndOneIsWrong) {
 
 // The node has heard no peer, or only briefly, and is elected as soon as possible.
 TEST(ClusterClocksLong, OneThatIsWrongLosesItsPeersRightAfterTheStart) {
-    for (const time::Duration heard_for : {0ms, 2ms, 60ms}) {
+    for (const Duration heard_for : {0ms, 2ms, 60ms}) {
         EXPECT_EQ(violations_of([heard_for](Planet& planet) {
                       restart(planet, kThree, 8s, 1h);
                       cut(planet, kThree, 9s + heard_for, 16s);
@@ -131,7 +128,7 @@ TEST(ClusterClocksLong, AMajorityOfAPartitionNeedsNobodyElseToKnowTheTime) {
 // Each restart and each new leader starts above all earlier stamps. These leads must not add up.
 TEST(ClusterClocks, NodesThatStartAgainAndAgainDoNotRunAhead) {
     EXPECT_EQ(violations_of([](Planet& planet) {
-                  for (time::Duration when = 8s; when < 26s; when += 3s) {
+                  for (Duration when = 8s; when < 26s; when += 3s) {
                       restart(planet, kOne, when, 0s);
                       restart(planet, kTwo, when + 1s, 0s);
                       restart(planet, kThree, when + 2s, 0s);
@@ -142,7 +139,7 @@ TEST(ClusterClocks, NodesThatStartAgainAndAgainDoNotRunAhead) {
 
 void jump_ahead_and_back(Planet& planet) {
     for (const NodeId node : {kOne, kTwo, kThree}) {
-        const time::Duration when = 4s + 6s * static_cast<int>(node.value);
+        const Duration when = 4s + 6s * static_cast<int>(node.value);
         at(planet, when, [&planet, node] { jump(planet, node, 1h); });
         at(planet, when + 3s, [&planet, node] { jump(planet, node, -1h); });
     }

@@ -1,14 +1,11 @@
 // Whole nodes with clients who follow a feed, append events, or let fields expire.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
 namespace {
-
-using namespace std::chrono_literals;
 
 #if DISTKV_MUTANTS
 ClusterReport follow_in_one_region(std::uint64_t seed) {

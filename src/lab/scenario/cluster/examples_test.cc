@@ -1,14 +1,11 @@
 // Whole nodes with clients who play the applications of examples/.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
 namespace {
-
-using namespace std::chrono_literals;
 
 TEST(ExamplesLong, KeepTheirPromisesAndAreChecked) {
     ClusterReport report = run_cluster({.seed = 3, .example = "all"});

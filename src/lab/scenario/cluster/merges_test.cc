@@ -1,7 +1,6 @@
 // Whole nodes with clients who write to an active keyspace.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 

@@ -1,10 +1,8 @@
 #include "scenario/cluster/run.h"
 
-#include <algorithm>
 #include <bit>
 #include <ranges>
 
-#include "base/check.h"
 #include "node/settings/settings.h"
 #include "scenario/simulated_node.h"
 #include "scenario/spared_disks.h"
@@ -12,17 +10,13 @@
 
 namespace distkv::scenario {
 
-using base::NodeId;
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::uint64_t kPartitions = 8;
 constexpr std::size_t kClientMachines = 2;
-constexpr time::Duration kRestartServerAfter = 200ms;
-constexpr time::Duration kJoinPoll = 100ms;
-constexpr time::Duration kAfterwardsMax = 10min;
+constexpr Duration kRestartServerAfter = 200ms;
+constexpr Duration kJoinPoll = 100ms;
+constexpr Duration kAfterwardsMax = 10min;
 
 template <class List, class... Arguments>
 void notify(const List& watchers, Arguments&... arguments) {
@@ -166,7 +160,7 @@ private:
     // An election that never ends leaves no line in any log.
     void log_replicas_without_leader() const {
         for (const auto& [address, running] : bed_.reactors) {
-            for (const base::GroupId group : running->host.groups()) {
+            for (const GroupId group : running->host.groups()) {
                 raft::Status status = running->host.find(group)->core.status();
                 status.terms.clear();
                 if (status.leader == raft::kNobody) {

@@ -4,10 +4,6 @@
 // clients, the operators and the checkers are workloads (workloads/workload.h).
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <vector>
-
 #include "scenario/places.h"
 #include "sim/report.h"
 #include "workloads/cluster_run.h"

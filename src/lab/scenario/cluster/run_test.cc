@@ -1,23 +1,16 @@
 // Whole nodes with clients who speak RESP, in calm and in swarm weather.
 #include "scenario/cluster/run.h"
 
-#include <algorithm>
-#include <optional>
 #include <ranges>
-#include <string>
-#include <utility>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/seeds_test.h"
 #include "directory/duty.h"
 #include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
 namespace {
-
-using namespace std::chrono_literals;
 
 std::string lines(const std::vector<std::string>& all) {
     std::string text;
@@ -195,9 +188,9 @@ TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
 #if DISTKV_MUTANTS
 
 // Cuts the node off at once, and restarts it on that disk well before its links are mended.
-void restart_alone(sim::Planet& planet, base::NodeId node, const sim::DiskImage::Backup& disk) {
+void restart_alone(sim::Planet& planet, NodeId node, const sim::DiskImage::Backup& disk) {
     sim::EventQueue& events = planet.stage().events;
-    for (base::NodeId other{1}; other.value <= planet.nodes().size(); ++other.value) {
+    for (NodeId other{1}; other.value <= planet.nodes().size(); ++other.value) {
         if (other != node) {
             planet.fabric().cut(other, node);
             events.schedule_in(15s, [&planet, other, node] { planet.fabric().mend(other, node); });
@@ -300,8 +293,8 @@ bool is_noticed(const char* name, void (*plan)(sim::Planet&), std::string_view w
 // The home repeatedly loses what it sends to the next region, whichever node leads it. Each cut is
 // shorter than its timeout, so the next parcel arrives after a gap.
 void lose_parcels(sim::Planet& planet) {
-    for (time::Duration at = 10s; at < 40s; at += 1s) {
-        for (const base::NodeId home : {base::NodeId{1}, base::NodeId{4}}) {
+    for (Duration at = 10s; at < 40s; at += 1s) {
+        for (const NodeId home : {NodeId{1}, NodeId{4}}) {
             sim::EventQueue& events = planet.stage().events;
             events.schedule_in(at, [&planet, home] { planet.fabric().cut(home, {2}); });
             events.schedule_in(at + 200ms, [&planet, home] { planet.fabric().mend(home, {2}); });

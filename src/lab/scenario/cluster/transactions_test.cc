@@ -1,9 +1,7 @@
 // Whole nodes with clients who run transactions across partitions.
-#include <set>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/cluster/run.h"
 #include "scenario/swarm_test.h"
 

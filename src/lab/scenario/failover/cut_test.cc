@@ -1,7 +1,6 @@
 // A failover with loss leaves a keyspace as it was at one moment.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/failover/split_brain_test.h"
 
 namespace distkv::scenario::test {
@@ -36,7 +35,7 @@ public:
         EXPECT_EQ(std::ranges::count_if(shop.failovers, has_loss), 1)
             << "what a cut takes back is no loss to an old disk";
         const auto kept =
-            std::ranges::count_if(stamps_, [&](time::Hlc at) { return at <= failover.kept_until; });
+            std::ranges::count_if(stamps_, [&](Hlc at) { return at <= failover.kept_until; });
         model::Context context = clerk.context();
         context.level = model::Level::kEventual;
         const std::vector<model::Op> gets{
@@ -84,7 +83,7 @@ private:
         model::Context context = one.context();
         context.write_level = level;
         if (number >= kSales / 2) {
-            context.seen = time::Hlc::at(one.node.clock.stamping_wall() + 300ms);
+            context.seen = Hlc::at(one.node.clock.stamping_wall() + 300ms);
         }
         const model::Set hold{.value = "held",
                               .lifetime = {model::Lifetime::Kind::kFor, 3'600'000}};
@@ -104,7 +103,7 @@ private:
             co_await one.node.coordinator.execute({.context = one.context(), .ops = ops}));
     }
 
-    std::vector<time::Hlc> stamps_;
+    std::vector<Hlc> stamps_;
 };
 
 TEST(Cut, SurvivorsTakeBackWhatTheyHaveAboveIt) {
@@ -169,10 +168,10 @@ TEST(Cut, AStrongWriteThatChangesNothingMakesEarlierOnesFirm) {
         model::Context strong = one.context();
         strong.write_level = model::WriteLevel::kStrong;
         const std::vector<model::Op> again{{"k", model::Remove{}}};
-        const time::Hlc at =
+        const Hlc at =
             (co_await one.node.coordinator.execute({.context = strong, .ops = again})).value().at;
         const directory::State& state = one.node.directory.state();
-        const base::GroupId branch =
+        const GroupId branch =
             *state.followers_of(state.branches_in(strong.keyspace).front()).begin();
         EXPECT_GE(shop.running(SplitBrain::kNewHome)->store.find(branch)->now().cuts.firm, at);
     });

@@ -4,7 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "directory/branch.h"
 #include "orphans/search.h"
 
@@ -34,7 +33,7 @@ TEST(OldDiskLong, ABranchThatIsAheadDeposesItsHome) {
 
 // It may return before it is deposed for its silence, just after that, or after the failover.
 TEST(OldDiskLong, TheHomeMayReturnAtAnyMoment) {
-    for (time::Duration down = 500ms; down < 6s; down += 500ms) {
+    for (Duration down = 500ms; down < 6s; down += 500ms) {
         Disks planet(1, 24s);
         planet.go_back({1}, down);
         EXPECT_EQ(planet.run_with_ledger(), kNothingWrong) << down / 1ms;
@@ -56,7 +55,7 @@ TEST(OldDiskLong, ALoneReplicaThatRemembersDestroyedVotersIsRebuilt) {
     sim::DiskImage::Backup backup;
     planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = last.disk().back_up(); });
     for (const std::uint64_t node : {5, 6}) {
-        const time::Duration when = kDiskFailsAt + 15s * (node - 5);
+        const Duration when = kDiskFailsAt + 15s * (node - 5);
         planet.order(when, [node] { return directory::Drain{{node}}; });
     }
     planet.at(kDiskFailsAt + 35s, [&](ThreeNodes&) {
@@ -122,7 +121,7 @@ TEST(OldDisk, AStandbyThatTakesOverAfterARestartIsUnverified) {
 Task<void> hand_branches_over(node::Running& running) {
     const directory::State& state = running.directory.state();
     std::size_t handed = 0;
-    for (const base::GroupId group : running.host.groups()) {
+    for (const GroupId group : running.host.groups()) {
         if (running.partitions.replicas.age_of(group)) {
             const raft::ReplicaId next =
                 directory::wanted_on(*state.find(group), {running.world.node().value + 1});
@@ -155,7 +154,7 @@ TEST(OldDiskLong, APausedHomeLeavesDoubtOnlyIfItsStandbyChangesALeader) {
 // position in the home's first log lies beyond the end of the second.
 TEST(OldDisk, ARelayDoesNotVouchForAPositionOfAnEarlierReign) {
     Disks planet(1, 20s);
-    for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 1s; when += 5ms) {
+    for (Duration when = kBackedUpAt; when < kDiskFailsAt - 1s; when += 5ms) {
         planet.spawn_at(when, planet.far(),
                         [&planet](node::Running& running) { return planet.write(running); });
     }
@@ -185,14 +184,14 @@ TEST(OldDisk, ARelayDoesNotVouchForAPositionOfAnEarlierReign) {
             }
         }
     };
-    for (time::Duration when = 16s; when < 19s; when += 50ms) {
+    for (Duration when = 16s; when < 19s; when += 50ms) {
         planet.at(kDiskFailsAt + when, compare);
     }
     planet.run();
     EXPECT_GT(compared, 0U);
 }
 
-void hang(Disks& planet, const std::vector<std::uint64_t>& nodes, time::Duration length) {
+void hang(Disks& planet, const std::vector<std::uint64_t>& nodes, Duration length) {
     for (const std::uint64_t node : nodes) {
         planet.at(kDiskFailsAt,
                   [=](ThreeNodes& its) { its.planet().node({node}).disk().hang_for(length); });

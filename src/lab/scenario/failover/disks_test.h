@@ -3,21 +3,20 @@
 
 #include <gtest/gtest.h>
 
-#include "base/check.h"
 #include "directory/branch.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "workloads/support/ledger.h"
 
 namespace distkv::scenario::test {
 
-inline constexpr time::Duration kBackedUpAt = 36s;  // Nine nodes have settled by then.
-inline constexpr time::Duration kDiskFailsAt = 40s;
-inline constexpr time::Duration kTakesOverWithin = 15s;
+inline constexpr Duration kBackedUpAt = 36s;  // Nine nodes have settled by then.
+inline constexpr Duration kDiskFailsAt = 40s;
+inline constexpr Duration kTakesOverWithin = 15s;
 
 // Virginia has the first nodes, and is the home. The last node is in Tokyo, and stays well.
 class Disks : public ThreeNodes {
 public:
-    Disks(std::uint64_t each, time::Duration after)
+    Disks(std::uint64_t each, Duration after)
         : ThreeNodes(1, kDiskFailsAt + after, regions_of(each), true),
           each_(each),
           ends_(kDiskFailsAt + after) {
@@ -36,7 +35,7 @@ public:
     [[nodiscard]] const directory::State& state() { return running(far())->directory.state(); }
     [[nodiscard]] const directory::Keyspace& keyspace() { return *state().find(kDefault); }
 
-    void order(time::Duration when, std::function<directory::Command()> command) {
+    void order(Duration when, std::function<directory::Command()> command) {
         spawn_at(when, far(), [command = std::move(command)](node::Running& running) {
             return submit(running, command(), 5s);
         });
@@ -48,7 +47,7 @@ public:
                 {.acknowledge = directory::Acknowledge::kAsync, .failover = rule});
         });
     }
-    void pause_the_others(time::Duration when, bool paused) {
+    void pause_the_others(Duration when, bool paused) {
         for (const char* const name : {"eu-west", "asia-pac"}) {
             order(when, [=, this] {
                 return directory::PauseRegion{kDefault, *state().region_named(name), paused};
@@ -56,11 +55,11 @@ public:
         }
     }
 
-    void move_home(time::Duration when, const char* region) {
+    void move_home(Duration when, const char* region) {
         order(when, [=, this] {
             directory::FailOver move{.cause = directory::FailoverCause::kPlanned,
                                      .to = *state().region_named(region)};
-            for (const base::GroupId home : state().branches_in(kDefault)) {
+            for (const GroupId home : state().branches_in(kDefault)) {
                 move.homes[home] = state().find(home)->epoch;
             }
             return move;
@@ -68,8 +67,8 @@ public:
     }
 
     // The nodes lose their power, and start on their disks as of kBackedUpAt.
-    void go_back(const std::vector<std::uint64_t>& nodes, time::Duration down,
-                 time::Duration when = kDiskFailsAt) {
+    void go_back(const std::vector<std::uint64_t>& nodes, Duration down,
+                 Duration when = kDiskFailsAt) {
         for (const std::uint64_t node : nodes) {
             sim::Node& its = planet().node({node});
             sim::DiskImage::Backup& backup = backups_[node];
@@ -86,11 +85,11 @@ public:
 
     // Writes between the backup and the failure, and reads each key once, as soon as it can.
     // Returns what is wrong with the answers.
-    std::vector<std::string> run_with_ledger(time::Duration reads_from = kDiskFailsAt) {
-        for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 2s; when += 100ms) {
+    std::vector<std::string> run_with_ledger(Duration reads_from = kDiskFailsAt) {
+        for (Duration when = kBackedUpAt; when < kDiskFailsAt - 2s; when += 100ms) {
             spawn_at(when, far(), [this](node::Running& running) { return write(running); });
         }
-        for (time::Duration when = reads_from; when < ends_; when += 1s) {
+        for (Duration when = reads_from; when < ends_; when += 1s) {
             spawn_at(when, far(),
                      [this](node::Running& running) { return ledger_.read_back(running); });
         }
@@ -133,9 +132,9 @@ public:
     }
 
 private:
-    static constexpr model::KeyspaceId kDefault{1};
+    static constexpr KeyspaceId kDefault{1};
 
-    using Partition = std::pair<model::KeyspaceId, model::SlotId>;
+    using Partition = std::pair<KeyspaceId, SlotId>;
     static Partition partition_of(const partition::Record& record) {
         return {record.state.keyspace, record.state.slots.from};
     }
@@ -145,15 +144,15 @@ private:
                 continue;
             }
             for (const auto& [group, machine] : running(node)->store.machines()) {
-                time::Hlc& newest = newest_[partition_of(machine->now())];
+                Hlc& newest = newest_[partition_of(machine->now())];
                 newest = std::max(newest, machine->now().seen.newest());
             }
         }
     }
 
     std::uint64_t each_;
-    std::map<Partition, time::Hlc> newest_;
-    time::Duration ends_;
+    std::map<Partition, Hlc> newest_;
+    Duration ends_;
     workloads::Ledger ledger_{kDefault, [] { return 0; }};
     std::map<std::uint64_t, sim::DiskImage::Backup> backups_;
 };

@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/cluster/run.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "scenario/swarm_test.h"
@@ -16,12 +15,12 @@ namespace {
 
 using directory::Acknowledge;
 
-constexpr time::Duration kStruckAt = 16s;
+constexpr Duration kStruckAt = 16s;
 
 // Virginia (node 1) is the home, Ireland (2) the nearest to it, Tokyo (3) far away.
 class Protected : public ThreeNodes {
 public:
-    Protected(std::uint64_t seed, Acknowledge acknowledge, time::Duration after)
+    Protected(std::uint64_t seed, Acknowledge acknowledge, Duration after)
         : ThreeNodes(seed, kStruckAt + after, three_continents(), true) {
         at(kStruckAt - 5s, [=, this](ThreeNodes&) { spawn(3, protect(*running(3), acknowledge)); });
     }
@@ -68,8 +67,8 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
     planet.run();
     EXPECT_LE(planet.pause_ms(), 4500);
     const directory::State& state = planet.running(3)->directory.state();
-    for (const base::GroupId home : state.branches_in({1})) {
-        const std::vector<base::GroupId>& standbys = state.find(home)->standbys.confirmed;
+    for (const GroupId home : state.branches_in({1})) {
+        const std::vector<GroupId>& standbys = state.find(home)->standbys.confirmed;
         ASSERT_EQ(standbys.size(), 1);
         EXPECT_EQ(state.find(standbys.front())->region, state.region_named("asia-pac"));
     }
@@ -119,7 +118,7 @@ TEST(FailoverLong, PermissionOutlastsAnElectionOfTheDirectory) {
 }
 
 TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
-    for (const time::Duration off : {-1h, 1h}) {
+    for (const Duration off : {-1h, 1h}) {
         workloads::Ledger ledger({1}, [] { return 0; });
         Protected planet(1, Acknowledge::kSemiSync, 12s);
         const auto write = [&](ThreeNodes&) { planet.spawn(3, ledger.write(*planet.running(3))); };
@@ -130,7 +129,7 @@ TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
         planet.at(kStruckAt + 9s, write);
         planet.run();
         EXPECT_LE(planet.pause_ms(), 10'000);
-        const time::Duration apart =
+        const Duration apart =
             ledger.writes().at(1).stamp.physical() - ledger.writes().at(0).stamp.physical();
         EXPECT_LT(std::chrono::abs(apart - 10s), 1s);
     }
@@ -153,7 +152,7 @@ bool shows_what_vanishes(model::Level level) {
     bool before = false;
     bool after = false;
     Protected planet(1, Acknowledge::kSemiSync, 10s);
-    const auto ask = [&](time::Duration at, std::uint64_t node, const model::Action& action,
+    const auto ask = [&](Duration at, std::uint64_t node, const model::Action& action,
                          bool& shown) {
         planet.at(kStruckAt + at, [=, &planet, &shown](ThreeNodes&) {
             planet.spawn(node, ask_for_k(*planet.running(node), action, level, shown));
@@ -212,8 +211,8 @@ TEST(Failover, AStandbyCountsOnlyOnceItHasEverything) {
 // Deposes a living home. Then a parcel of its former epoch arrives late.
 Task<void> send_late(node::Running& running, bool& taken) {
     const directory::State& state = running.directory.state();
-    const base::GroupId home = state.branches_in({1}).front();
-    const base::GroupId here = state.branches_in({1}, *state.region_named("eu-west")).front();
+    const GroupId home = state.branches_in({1}).front();
+    const GroupId here = state.branches_in({1}, *state.region_named("eu-west")).front();
     const std::uint64_t epoch = state.find(home)->epoch;
     co_await ThreeNodes::submit(running, directory::FailOver{.homes = {{home, epoch}}});
     while (running.store.find(here)->now().state.epoch == epoch) {
@@ -281,14 +280,14 @@ Task<void> write_beside_the_probe(node::Running& running) {
 using Arrange = void (*)(directory::Policy& policy, const std::vector<model::RegionId>& regions);
 
 Task<void> rearrange(node::Running& running, Arrange arrange) {
-    const directory::Keyspace& keyspace = *running.directory.state().find(model::KeyspaceId{1});
+    const directory::Keyspace& keyspace = *running.directory.state().find(KeyspaceId{1});
     directory::SetPolicy command{{1}, keyspace.policy_version, keyspace};
     arrange(command.policy, keyspace.regions);
     co_await ThreeNodes::submit(running, std::move(command));
 }
 
 std::string matrix_of(Acknowledge acknowledge, Arrange arrange = nullptr) {
-    const time::Duration struck_at = kStruckAt + (arrange == nullptr ? 0s : 15s);
+    const Duration struck_at = kStruckAt + (arrange == nullptr ? 0s : 15s);
     const std::pair<std::string, void (*)(Protected&)> faults[] = {
         {"home dead", [](Protected& its) { its.planet().node({1}).crash(); }},
         {"home cut off", [](Protected& its) { its.cut_off(1); }},
@@ -414,7 +413,7 @@ INSTANTIATE_TEST_SUITE_P(
 // A successor has writes above the cut only if its partitions have come unequally far. Regions of
 // one node seldom have that. With three nodes, of which one stalls first, two of four seeds had it.
 ClusterReport with_a_home_that_dies_in_turn(std::uint64_t number) {
-    const auto plan = [first = base::NodeId{1 + (number % 3 * 3)}](sim::Planet& planet) {
+    const auto plan = [first = NodeId{1 + (number % 3 * 3)}](sim::Planet& planet) {
         auto& events = planet.stage().events;
         events.schedule_in(25s, [&planet, first] { planet.node(first).pause(); });
         for (const std::uint64_t node : {1, 4, 7}) {

@@ -27,7 +27,7 @@ public:
         : ThreeNodes(1, 400s, regions_of(how.each), true), how_(how) {
         keep_defaults();
         if (how.forgets_order) {
-            on_failure = [this](const base::Error& why) { refusals_.push_back(why.detail); };
+            on_failure = [this](const Error& why) { refusals_.push_back(why.detail); };
         }
         set_reactors(std::vector(3 * how.each, how.reactors));
         configure = [this](node::AssemblyOptions& options) {
@@ -71,7 +71,7 @@ private:
             }
         });
     }
-    raft::Log leaders_log(base::GroupId group) {
+    raft::Log leaders_log(GroupId group) {
         for (std::uint64_t node = 1; node <= 3 * how_.each; ++node) {
             const auto* const its =
                 running(node) == nullptr ? nullptr : running(node)->host.find(group);
@@ -90,7 +90,7 @@ private:
     }
 
     Task<void> lose_writes(Globetrotter& here) {
-        world::World& world = here.node.world;
+        World& world = here.node.world;
         EXPECT_EQ(co_await here.create(
                       fmt::format(R"("name":"x","regions":[{}],{})",
                                   how_.forgets_failover ? R"("asia-pac","us-east","eu-west")"
@@ -123,7 +123,7 @@ private:
     }
 
     Task<void> go_on_without_the_witness(Globetrotter& here) {
-        const base::GroupId group =
+        const GroupId group =
             *here.state().branch_of(*here.state().keyspace_named("x"), model::slot_of("t"));
         const std::uint64_t old_end = leaders_log(group).last_index();
         if (how_.witness_dies) {
@@ -208,7 +208,7 @@ private:
     std::vector<std::string> refusals_;
     std::uint64_t forgetter_ = how_.is_global || how_.forgets_failover ? 1 : 0;
     std::uint64_t witness_ = 1 - forgetter_;
-    std::map<base::NodeId, sim::DiskImage::Backup> backups_;
+    std::map<NodeId, sim::DiskImage::Backup> backups_;
 };
 
 TEST(ForgottenLong, AGlobalVoterListsWhatTheLeadersLogLacks) {
@@ -260,7 +260,7 @@ public:
     OutgrownPlanet(const std::string& settings, bool is_cut_off)
         : ThreeNodes(1, 200s, regions_of(1), true), is_cut_off_(is_cut_off) {
         keep_defaults();
-        on_failure = [this](const base::Error& why) { refusal = why.detail; };
+        on_failure = [this](const Error& why) { refusal = why.detail; };
         act(12s, 1, [=, this](node::Running& running) -> Task<void> {
             Globetrotter here{running};
             EXPECT_EQ(co_await here.create(R"("name":"x",)" + settings), "OK");
@@ -368,10 +368,10 @@ public:
     std::string first_read;
 
 private:
-    static Task<void> move_to(Globetrotter& here, base::NodeId to) {
+    static Task<void> move_to(Globetrotter& here, NodeId to) {
         co_await here.node.world.sleep_for(3s);
         const auto group = here.state().branch_of(*here.state().keyspace_named("x"), {});
-        const base::NodeId from = here.state().find(*group)->replicas.begin()->second.node;
+        const NodeId from = here.state().find(*group)->replicas.begin()->second.node;
         if (from != to) {
             const std::string move =
                 fmt::format(R"({{"keyspace":"x","partition":0,"from":{},"to":{}}})", from, to);
@@ -381,7 +381,7 @@ private:
     }
 
     Task<void> go_back(Globetrotter& here) {
-        world::World& world = here.node.world;
+        World& world = here.node.world;
         at(0s, [this](ThreeNodes&) {
             planet().node({3}).crash();
             planet().node({3}).disk().restore(backup_);

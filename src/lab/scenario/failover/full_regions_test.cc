@@ -7,36 +7,36 @@
 namespace distkv::scenario::test {
 namespace {
 
-constexpr time::Duration kTroubleAt = 25s;
+constexpr Duration kTroubleAt = 25s;
 constexpr const char* kAvailability = "/v1/bdbs/1/availability";
 constexpr const char* kLeaveHome = "/v1/regions/us-east/failover";
 
 // All times count from kTroubleAt.
 class TroubledRegions : public ThreeNodes {
 public:
-    explicit TroubledRegions(time::Duration length)
+    explicit TroubledRegions(Duration length)
         : ThreeNodes(1, kTroubleAt + length, three_continents(), true) {
         keep_defaults();
     }
 
     // The simulated disk has a quarter of this reserve free.
-    void fall_below_half(time::Duration when, std::uint64_t node) {
+    void fall_below_half(Duration when, std::uint64_t node) {
         at(kTroubleAt + when, [node](ThreeNodes& its) {
             its.running(node)->room.set_reserve(std::uint64_t{4} << 40U);
         });
     }
-    void to_node(time::Duration when, std::uint64_t node, std::function<void(sim::Node&)> what) {
+    void to_node(Duration when, std::uint64_t node, std::function<void(sim::Node&)> what) {
         at(kTroubleAt + when, [=](ThreeNodes& its) { what(its.planet().node({node})); });
     }
 
     // Asks node 3. The answer is there after run().
-    const admin::HttpCallResult& ask(time::Duration when, const char* method, const char* target) {
+    const admin::HttpCallResult& ask(Duration when, const char* method, const char* target) {
         return ask_at(kTroubleAt + when, 3, {.method = method, .target = target});
     }
 
     void expect_home(const char* region) {
         const directory::State& state = running(3)->directory.state();
-        for (const base::GroupId home : state.branches_in({1})) {
+        for (const GroupId home : state.branches_in({1})) {
             EXPECT_EQ(state.find(home)->region, *state.region_named(region)) << home.value;
             EXPECT_EQ(state.find(home)->deposed, directory::Deposed::kNo) << home.value;
         }
@@ -53,7 +53,7 @@ void hang_for_good(sim::Node& node) {
 
 // With a delay, the home is deposed in favour of a standby that is about to be full.
 TEST(FullRegions, TheThirdTakesOverFromAFullHomeAndStandby) {
-    for (const time::Duration delay : {0ms, 300ms}) {
+    for (const Duration delay : {0ms, 300ms}) {
         TroubledRegions planet(16s);
         planet.fall_below_half(0s, 1);
         planet.fall_below_half(delay, 2);

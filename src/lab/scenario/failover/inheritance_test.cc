@@ -26,10 +26,10 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
     std::optional<sim::DiskImage::Backup> backup;
     planet.at(kBackedUpAt, [&](ThreeNodes&) { backup = next.disk().back_up(); });
     planet.move_home(kDiskFailsAt, "eu-west");
-    for (time::Duration when = kDiskFailsAt; when < kDiskFailsAt + 4s; when += 5ms) {
+    for (Duration when = kDiskFailsAt; when < kDiskFailsAt + 4s; when += 5ms) {
         planet.at(when, [&](ThreeNodes&) {
             const directory::State& state = planet.running(1)->directory.state();
-            const auto& moves = state.find(model::KeyspaceId{1})->failovers;
+            const auto& moves = state.find(KeyspaceId{1})->failovers;
             if (backup && !moves.empty() && moves.front().settled > 0) {
                 next.crash();
                 next.disk().restore(*std::exchange(backup, std::nullopt));
@@ -48,13 +48,13 @@ TEST(OldDisk, ASuccessorThatHasLostWritesResigns) {
 TEST(OldDiskLong, ADeposedHomeComparesWithABranchThatHasOrphans) {
     Disks planet(1, 44s);
     planet.make_async(directory::FailoverRule::kManual);
-    const auto depose = [&](time::Duration when, FailoverCause cause) {
+    const auto depose = [&](Duration when, FailoverCause cause) {
         planet.order(when, [&planet, cause] {
             directory::FailOver order{.cause = cause};
             if (cause == FailoverCause::kForced) {
                 order.to = *planet.state().region_named("eu-west");
             }
-            for (const base::GroupId home : planet.state().branches_in(model::KeyspaceId{1})) {
+            for (const GroupId home : planet.state().branches_in(KeyspaceId{1})) {
                 order.homes[home] = planet.state().find(home)->epoch;
             }
             return order;
@@ -142,7 +142,7 @@ TEST(OldDiskLong, AnOnlySurvivorReportsWhatItHadTakenOver) {
     planet.expect_writes(planet.far(), 4, kDiskFailsAt + 34s);
     const directory::Failover takeover = planet.takeover();
     EXPECT_EQ(takeover.lossy, 0U);
-    const time::Hlc kept_until = forgotten_in(planet).kept_until;
+    const Hlc kept_until = forgotten_in(planet).kept_until;
     EXPECT_GT(kept_until.ahead_by(10s), takeover.decided);
     EXPECT_LT(kept_until.ahead_by(2s), takeover.decided);
     EXPECT_TRUE(orphans::may_have_lost(planet.keyspace().failovers, kept_until.ahead_by(1s)));
@@ -170,7 +170,7 @@ TEST(OldDiskLong, TheReportCoversWritesThatAnOldDiskRevives) {
     Disks planet(1, 64s);
     planet.set_regions_at(kBackedUpAt - 6s, 1, {"us-east", "eu-west"});
     planet.make_async(directory::FailoverRule::kAlways);
-    const auto pause_ireland = [&](time::Duration when, bool paused) {
+    const auto pause_ireland = [&](Duration when, bool paused) {
         planet.order(when, [&planet, paused] {
             return directory::PauseRegion{{1}, *planet.state().region_named("eu-west"), paused};
         });

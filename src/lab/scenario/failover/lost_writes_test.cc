@@ -11,9 +11,9 @@ namespace {
 using directory::Acknowledge;
 using Commands = std::vector<std::vector<std::string>>;
 
-constexpr time::Duration kOutlastsTheSplit = 35s;
+constexpr Duration kOutlastsTheSplit = 35s;
 // By then the old home has lost its permission, so it refuses what it is asked.
-constexpr time::Duration kUntilRefused = 10s;
+constexpr Duration kUntilRefused = 10s;
 
 // Returns the replies, with only the code of an error.
 Task<std::string> replies_to(RespClient& client, Commands commands) {
@@ -35,13 +35,13 @@ struct Story {
     std::string value = "old";  // Of `key` afterwards.
     std::string key = "{a}";
     std::string keyspace = "shop";
-    time::Duration pause = kUntilRefused;  // From the split until `waits` are sent.
+    Duration pause = kUntilRefused;  // From the split until `waits` are sent.
 };
 
 void tell(SplitBrain& shop, const Story& story) {
     shop.act(SplitBrain::kBefore, SplitBrain::kOldHome, [story](Shopper here) -> Task<void> {
-        world::World& world = here.node.world;
-        const time::MonoTime split = world.mono_now() + SplitBrain::kSplit - SplitBrain::kBefore;
+        World& world = here.node.world;
+        const MonoTime split = world.mono_now() + SplitBrain::kSplit - SplitBrain::kBefore;
         RespClient client(world);
         EXPECT_TRUE((co_await client.connect("node-1:6379", 1s)).has_value());
         Commands commands = {
@@ -207,7 +207,7 @@ TEST(LostWrites, AtTheLevelQuorumAreToldAndReported) {
 TEST(LostWrites, ANodeThatHasNotHeardOfTheFailoverDoesNotAnswerASession) {
     SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview);
     Bytes before;
-    time::Hlc lost;
+    Hlc lost;
     shop.act(SplitBrain::kBefore, SplitBrain::kOldHome, [&](Shopper here) -> Task<void> {
         EXPECT_EQ(co_await here.set("a", "old"), "ok");
         co_await here.node.world.sleep_for(SplitBrain::kSplit - SplitBrain::kBefore + 500ms);

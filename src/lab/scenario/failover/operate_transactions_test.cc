@@ -21,7 +21,7 @@ public:
         : SplitBrain(acknowledge, directory::OrphanRule::kSum, regions, 2) {}
 
     // For stories that need more time than there is before the split.
-    static constexpr time::Duration kMended = kSplit + 3s;
+    static constexpr Duration kMended = kSplit + 3s;
     void mend_the_split() {
         at(kSplit + 301ms, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
     }
@@ -35,7 +35,7 @@ public:
     }
 
     // Takes step 1 for an attempt of node 7, which has no driver. Returns its call for step 3.
-    static Task<partition::TxnCall> lock(Shopper one, Bytes key, time::Hlc began) {
+    static Task<partition::TxnCall> lock(Shopper one, Bytes key, Hlc began) {
         partition::Fetch fetch{.age = began};
         fetch.keys.try_emplace(key);
         const model::Context context = one.context();
@@ -49,8 +49,8 @@ public:
     }
 
     // Takes step 3 too. A lock at the primary keeps the attempt alive. Returns the intent's stamp.
-    static Task<std::pair<partition::TxnCall, time::Hlc>> prepare(Shopper one, Bytes key) {
-        const time::Hlc began = one.node.clock.stamp_now().value();
+    static Task<std::pair<partition::TxnCall, Hlc>> prepare(Shopper one, Bytes key) {
+        const Hlc began = one.node.clock.stamp_now().value();
         co_await lock(one, "{a}" + key, began);
         partition::TxnCall call = co_await lock(one, key, began);
         partition::Outcome changes{.request = call.attempt};
@@ -157,7 +157,7 @@ TEST(HeldKeys, AnyNodeTellsWhoHoldsAndWhoWaits) {
 TEST(HttpTransactionsOfNodes, AnotherNodeNamesTheRightOne) {
     TwoAccounts shop(Acknowledge::kAsync);
     shop.act(TwoAccounts::kBefore, TwoAccounts::kThird, [](Shopper one) -> Task<void> {
-        world::World& world = one.node.world;
+        World& world = one.node.world;
         admin::HttpQuestion question{.method = "POST", .target = "/v1/txn/shop/begin"};
         admin::HttpCallResult said = co_await ask_http(world, 1, question, 1s);
         question.target =
@@ -175,7 +175,7 @@ TEST(HttpTransactionsOfNodes, ServeOneRequestAtATime) {
     TwoAccounts shop(Acknowledge::kAsync);
     admin::HttpQuestion question{.method = "POST", .target = "/v1/txn/shop/begin"};
     shop.act(TwoAccounts::kBefore, TwoAccounts::kThird, [&](Shopper one) -> Task<void> {
-        world::World& world = one.node.world;
+        World& world = one.node.world;
         const admin::HttpCallResult said = co_await ask_http(world, 3, question, 1s);
         question.target = "/v1/txn/shop/" + *wire::parse_json(said.body)->find("id")->text();
         admin::HttpQuestion write = question;
@@ -210,10 +210,10 @@ TEST(StepsOfTransactions, WaitForTheStandbysEvenAtQuorum) {
     using Shop = TwoAccounts;
     Shop shop(Acknowledge::kSync, 2);
     shop.act(Shop::kBefore, Shop::kOldHome, [](Shopper one) -> Task<void> {
-        world::World& world = one.node.world;
-        const time::MonoTime began = world.mono_now();
+        World& world = one.node.world;
+        const MonoTime began = world.mono_now();
         EXPECT_EQ(co_await one.add("c", 1), "1");
-        const time::Duration round_trip = world.mono_now() - began;
+        const Duration round_trip = world.mono_now() - began;
         EXPECT_TRUE(co_await Shop::transfer(one, model::WriteLevel::kQuorum));
         EXPECT_GT(world.mono_now() - began - round_trip, round_trip * 3 / 2);
     });
@@ -243,11 +243,11 @@ TEST(StepsOfTransactions, AReadAtABranchWaitsForNoLaterIntent) {
     using Shop = TwoAccounts;
     Shop shop(Acknowledge::kAsync);
     shop.act(Shop::kBefore, Shop::kNewHome, [](Shopper one) -> Task<void> {
-        world::World& world = one.node.world;
+        World& world = one.node.world;
         auto [found, at] = co_await Shop::prepare(one, "{b}1");
         co_await world.sleep_for(100ms);
         int answered = 0;
-        const auto read = [&](model::Level level, time::Hlc seen) -> Task<void> {
+        const auto read = [&](model::Level level, Hlc seen) -> Task<void> {
             model::Request request{.context = one.context(),
                                    .ops = {{"{b}1", model::Get()}, {"{b}2", model::Get()}}};
             request.context.level = level;
@@ -304,8 +304,8 @@ TEST(StepsOfTransactions, GoOnWhenTheHomeMoves) {
     planet.set_regions_at(22s, 3, {"eu-west", "us-east", "asia-pac"});
     planet.act(20s, 3, [](node::Running& node) -> Task<void> {
         const directory::State& state = node.directory.state();
-        const model::KeyspaceId keyspace = state.keyspace_named("default").value();
-        const time::MonoTime until = node.world.mono_now() + 10s;
+        const KeyspaceId keyspace = state.keyspace_named("default").value();
+        const MonoTime until = node.world.mono_now() + 10s;
         const auto count = [&](std::string own) -> Task<void> {
             const std::vector<model::Op> ops{{"{a}" + own, model::Increment{1}},
                                              {"{b}" + own, model::Increment{1}}};

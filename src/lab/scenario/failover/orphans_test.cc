@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "admin/keyspaces/new_keyspace.h"
-#include "base/mutant.h"
 #include "node/orphan_parts.h"
 #include "orphans/resolve.h"
 #include "scenario/failover/split_brain_test.h"
@@ -14,14 +13,14 @@ namespace {
 using directory::Acknowledge;
 using directory::OrphanRule;
 using Split = SplitBrain;
-constexpr time::Duration kResolved = Split::kSettled + 20s;
+constexpr Duration kResolved = Split::kSettled + 20s;
 
 void lose_five(SplitBrain& shop) {
     shop.expect(Split::kSplit, Split::kOldHome, {"n", model::Increment{5}}, "5");
 }
 
 // Plays, and returns the counter and the list.
-std::string ending_of(SplitBrain& shop, time::Duration when = Split::kSettled) {
+std::string ending_of(SplitBrain& shop, Duration when = Split::kSettled) {
     std::string ending;
     shop.act(when, Split::kThird, [&](Shopper clerk) -> Task<void> {
         ending = co_await clerk.get("n");
@@ -58,18 +57,18 @@ std::string retried_after_the_listing() {
 }
 
 // Attempts overlap, and each is cancelled at a different step, as by a crash. The last one is not.
-Task<void> interrupt_resolving(Shopper clerk, time::Duration longest, bool& has_finished) {
+Task<void> interrupt_resolving(Shopper clerk, Duration longest, bool& has_finished) {
     const orphans::Parts parts = node::orphan_parts(clerk.node);
     const auto lists = orphans::List::all(parts);
     const auto list = std::ranges::find(lists, clerk.context().keyspace, &orphans::List::keyspace);
-    const auto attempt = [&](time::Duration lasts) -> Task<void> {
+    const auto attempt = [&](Duration lasts) -> Task<void> {
         const auto resolved = co_await world::with_deadline(
             parts.world.scheduler(), parts.world.mono_now() + lasts,
             orphans::resolve(parts, *list, {.rule = OrphanRule::kSum}));
         has_finished = has_finished || (resolved && resolved->applied > 0);
     };
     world::Scope all(parts.world.scheduler());
-    for (time::Duration lasts = longest; lasts > 0s; lasts -= 50ms) {
+    for (Duration lasts = longest; lasts > 0s; lasts -= 50ms) {
         all.spawn("attempt", attempt(lasts));
         co_await parts.world.sleep_for(30ms);
     }
@@ -81,7 +80,7 @@ Task<void> interrupt_resolving(Shopper clerk, time::Duration longest, bool& has_
 std::set<std::string> endings_with_interruptions(const std::function<void(SplitBrain&)>& lose) {
     std::set<std::string> endings;
     bool has_finished = false;
-    for (time::Duration longest = 100ms; !has_finished && longest <= 10s; longest += 100ms) {
+    for (Duration longest = 100ms; !has_finished && longest <= 10s; longest += 100ms) {
         SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
         lose(shop);
         shop.act(Split::kSettled, Split::kThird,
@@ -311,7 +310,7 @@ TEST(Orphans, ASagaCompensatesALostWriteOfAChild) {
 }
 
 TEST(OrphansLong, CrashesLoseNothingAndRepeatNothing) {
-    for (time::Duration later = 4s; later < 9s; later += 1s) {
+    for (Duration later = 4s; later < 9s; later += 1s) {
         SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
         lose_five(shop);
         shop.crash(Split::kReturns + later, Split::kOldHome);
@@ -473,7 +472,7 @@ std::string read_after_a_move() {
     shop.act(14s, Split::kOldHome, [&shop](Shopper one) -> Task<void> {
         shop.planet().fabric().cut({Split::kOldHome}, {Split::kNewHome});
         EXPECT_EQ(co_await one.add("n", 5), "5");
-        const model::KeyspaceId id = one.context().keyspace;
+        const KeyspaceId id = one.context().keyspace;
         const directory::Keyspace& now = *one.node.directory.state().find(id);
         const directory::SetRegions move{id, now.policy_version, {now.regions[1], now.regions[0]}};
         co_await ThreeNodes::submit(one.node, move, 1s);

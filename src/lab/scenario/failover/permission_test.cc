@@ -9,7 +9,7 @@ namespace {
 TEST(Permission, AHomeThatWaitsForItSaysSo) {
     ThreeNodes planet(1, 45s, three_continents(), true);
     planet.keep_defaults();
-    const auto expect_at = [&planet](time::Duration when, bool waits) {
+    const auto expect_at = [&planet](Duration when, bool waits) {
         planet.at(when, [waits](ThreeNodes& its) {
             const node::Running& home = *its.running(1);
             const auto status = admin::gather_status(home.directory.state(), home.probes);
@@ -45,7 +45,7 @@ TEST(PermissionLong, ANodeThatCannotReachTheDirectorysLeaderHandsItsHomesOver) {
     ThreeNodes planet(1, 70s, regions_of(3), true);
     planet.keep_defaults();
     planet.at(45s, [](ThreeNodes& its) {
-        const base::NodeId leader = its.running(1)->probes.leader_of(directory::kDirectoryGroup);
+        const NodeId leader = its.running(1)->probes.leader_of(directory::kDirectoryGroup);
         const std::uint64_t victim = leader.value == 1 ? 2 : 1;
         EXPECT_GT(its.led_by(victim), 0U);
         its.cut({victim}, leader);

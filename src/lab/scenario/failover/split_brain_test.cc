@@ -12,14 +12,13 @@ namespace distkv::scenario::test {
 using directory::Acknowledge;
 using directory::OrphanRule;
 
-model::Context Shopper::context(time::Duration timeout) const {
+model::Context Shopper::context(Duration timeout) const {
     return {.keyspace = node.directory.state().keyspace_named("shop").value(),
             .client = {.name = "till-" + to_string(node.world.node())},
             .budget = time::Budget::starting(node.world.mono_now(), timeout)};
 }
 
-Task<std::string> Shopper::ask(std::string key, model::Action action,
-                               time::Duration timeout) const {
+Task<std::string> Shopper::ask(std::string key, model::Action action, Duration timeout) const {
     const bool sets = std::holds_alternative<model::Set>(action);
     std::vector<model::Op> ops{{std::move(key), std::move(action)}};
     const auto reply =
@@ -98,20 +97,19 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
     at(kReturns, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
 }
 
-void SplitBrain::act(time::Duration when, std::uint64_t node,
-                     std::function<Task<void>(Shopper)> what) {
+void SplitBrain::act(Duration when, std::uint64_t node, std::function<Task<void>(Shopper)> what) {
     ThreeNodes::act(when, node,
                     [what = std::move(what)](node::Running& here) { return what({here}); });
 }
 
-void SplitBrain::expect(time::Duration when, std::uint64_t node, const model::Op& op,
+void SplitBrain::expect(Duration when, std::uint64_t node, const model::Op& op,
                         const std::string& answer) {
     act(when, node, [=](Shopper one) -> Task<void> {
         EXPECT_EQ(co_await one.ask(op.key, op.action), answer) << op.key << " at " << when / 1ms;
     });
 }
 
-void SplitBrain::crash(time::Duration when, std::uint64_t node) {
+void SplitBrain::crash(Duration when, std::uint64_t node) {
     at(when, [this, node](ThreeNodes&) { planet().node({node}).crash(); });
     at(when + 200ms, [this, node](ThreeNodes&) { planet().node({node}).start(); });
 }
@@ -231,7 +229,7 @@ TEST(Successors, ABranchThatMissesOneRoundIsNotPassedOver) {
         Split shop(Acknowledge::kAsync, OrphanRule::kReview);
         shop.act(Split::kBefore - 2s, Split::kThird, [&](Shopper here) -> Task<void> {
             const directory::State& state = here.node.directory.state();
-            const model::KeyspaceId keyspace = here.context().keyspace;
+            const KeyspaceId keyspace = here.context().keyspace;
             co_await Split::submit(
                 here.node, directory::PauseRegion{keyspace, *state.region_named(lagging), true});
             while (state.find(*state.branch_of(keyspace, {}))->deposed == directory::Deposed::kNo) {
@@ -251,11 +249,11 @@ TEST(Successors, ABranchThatMissesOneRoundIsNotPassedOver) {
 // The foremost branch is away from when the home is deposed until the old permission has ended.
 // Then it answers, but its disk is slow to log the new epoch.
 TEST(Successors, ABranchThatHasJustComeBackIsNotPassedOver) {
-    for (const time::Duration away : {9000ms, 9300ms, 9600ms, 9900ms}) {
+    for (const Duration away : {9000ms, 9300ms, 9600ms, 9900ms}) {
         Split shop(Acknowledge::kAsync, OrphanRule::kReview);
         shop.act(Split::kBefore - 2s, Split::kNewHome, [&](Shopper here) -> Task<void> {
             const directory::State& state = here.node.directory.state();
-            const model::KeyspaceId keyspace = here.context().keyspace;
+            const KeyspaceId keyspace = here.context().keyspace;
             co_await Split::submit(
                 here.node, directory::PauseRegion{keyspace, *state.region_named("eu-west"), true});
             while (state.find(*state.branch_of(keyspace, {}))->deposed == directory::Deposed::kNo) {

@@ -9,9 +9,9 @@ namespace distkv::scenario::test {
 struct Shopper {
     node::Running& node;
 
-    [[nodiscard]] model::Context context(time::Duration timeout = 3s) const;
+    [[nodiscard]] model::Context context(Duration timeout = 3s) const;
     // Returns the answer as text: a value, a number, "ok", "nil", or "unknown" or "failed".
-    Task<std::string> ask(std::string key, model::Action action, time::Duration timeout = 3s) const;
+    Task<std::string> ask(std::string key, model::Action action, Duration timeout = 3s) const;
     Task<std::string> get(std::string key) const { return ask(std::move(key), model::Get()); }
     Task<std::string> add(std::string key, std::int64_t by) const {
         return ask(std::move(key), model::Increment{by});
@@ -30,11 +30,11 @@ public:
     static constexpr std::uint64_t kNewHome = 2;
     static constexpr std::uint64_t kThird = 3;
 
-    static constexpr time::Duration kBefore = 17s;
-    static constexpr time::Duration kSplit = 20s;
-    static constexpr time::Duration kTakenOver = 38s;
-    static constexpr time::Duration kReturns = 42s;
-    static constexpr time::Duration kSettled = 62s;
+    static constexpr Duration kBefore = 17s;
+    static constexpr Duration kSplit = 20s;
+    static constexpr Duration kTakenOver = 38s;
+    static constexpr Duration kReturns = 42s;
+    static constexpr Duration kSettled = 62s;
 
     // The shop is in the first `regions` of three. It fails over even with loss. With a
     // `prefix`, it is a child of the default keyspace.
@@ -42,12 +42,11 @@ public:
                std::uint64_t regions = 3, std::uint64_t partitions = 1,
                const std::string& prefix = "");
 
-    void act(time::Duration when, std::uint64_t node, std::function<Task<void>(Shopper)> what);
+    void act(Duration when, std::uint64_t node, std::function<Task<void>(Shopper)> what);
     // An act of one request, which must get that answer.
-    void expect(time::Duration when, std::uint64_t node, const model::Op& op,
-                const std::string& answer);
+    void expect(Duration when, std::uint64_t node, const model::Op& op, const std::string& answer);
     // The node loses its power, and starts again a moment later.
-    void crash(time::Duration when, std::uint64_t node);
+    void crash(Duration when, std::uint64_t node);
 };
 
 }  // namespace distkv::scenario::test

@@ -18,7 +18,7 @@ public:
     Task<partition::TxnReply> unlock(Bytes key) { return ask(key, partition::Abort()); }
 
     // Moves the stamps of the key's partition ahead, and the time by which keys expire there.
-    Task<void> move_time(Bytes key, time::Duration by) {
+    Task<void> move_time(Bytes key, Duration by) {
         const partition::Fetched fetched = (co_await lock(key)).fetched;
         co_await ask(key, partition::Prepare{.hold = fetched.hold,
                                              .expired_until = fetched.now.ahead_by(by)});
@@ -175,7 +175,7 @@ TEST(Attempts, ACommitStampFarAheadIsRefused) {
 TEST(Attempts, RunOnANodeWhoseStampsAreAheadOfItsWall) {
     ThreeNodes planet(1, 60s, first_regions(1));
     planet.act(5s, 1, [&planet](node::Running& node) -> Task<void> {
-        for (const time::Duration leap : {1h, -1h}) {
+        for (const Duration leap : {1h, -1h}) {
             planet.planet().node({1}).clock().jump(leap);
             node.clock.read_clocks();
             node.clock.go_by_wall(time::Standing::kAlone);
@@ -203,7 +203,7 @@ TEST(Attempts, AReadersSessionGetsTheStampOfTheDecision) {
 TEST(Attempts, ADecisionStandsAlthoughItsDriverTimesOut) {
     ThreeNodes planet(1, 60s, three_continents(), true);
     planet.act(20s, 1, [&](node::Running& node) -> Task<void> {
-        const base::GroupId primary = *node.directory.state().branch_of({1}, model::slot_of("a"));
+        const GroupId primary = *node.directory.state().branch_of({1}, model::slot_of("a"));
         while (node.store.find(primary)->now().transactions.decisions().empty()) {
             co_await node.world.sleep_for(1ms);
         }
@@ -224,13 +224,13 @@ TEST(Attempts, ALeaderWithoutItsLeaseCallsNoAttemptAborted) {
     planet.act(12s, 1, [&](node::Running& node) -> Task<void> {
         const directory::State& state = node.directory.state();
         partition::TxnCall call{.keyspace = {1},
-                                .policy_version = state.find(model::KeyspaceId{1})->policy_version,
+                                .policy_version = state.find(KeyspaceId{1})->policy_version,
                                 .attempt = {9, 9, 9},
                                 .step = partition::Inquire()};
         while (!node.host.is_current(*state.branch_of({1}, call.slot))) {
             ++call.slot.value;
         }
-        const base::GroupId group = *state.branch_of({1}, call.slot);
+        const GroupId group = *state.branch_of({1}, call.slot);
         EXPECT_TRUE(co_await node.partitions.participant.serve(group, call));
         isolate(planet.planet(), {1}, kServers, 1h);
         while (node.world.mono_now() < node.host.find(group)->core.lease_until()) {

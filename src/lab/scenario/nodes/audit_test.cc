@@ -187,7 +187,7 @@ TEST(Audit, ReportsWhatAFailoverHasLostAsLost) {
         talk.planet.at(0s, [](ThreeNodes& its) { its.planet().node({1}).start(); });
         co_await talk.world.sleep_for(30s);
         const audit::Anchor next = co_await audit.anchor();
-        EXPECT_GT(std::ranges::count(next.statements, base::NodeId{1}, &audit::Statement::node), 0);
+        EXPECT_GT(std::ranges::count(next.statements, NodeId{1}, &audit::Statement::node), 0);
         EXPECT_SAYS(co_await audit.verify(next), R"("verdict":"intact")");
         audit.replace(2, "new", "old");
         EXPECT_SAYS(co_await audit.verify(next), R"("verdict":"tampered")") << "no loss excuses it";

@@ -2,15 +2,14 @@
 // 100 ms.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "model/slot.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
 namespace {
 
-constexpr time::Duration kClockBound = 100ms;
-constexpr time::Duration kClockSkew = 80ms;
+constexpr Duration kClockBound = 100ms;
+constexpr Duration kClockSkew = 80ms;
 
 class SkewedNodes {
 public:
@@ -27,8 +26,8 @@ public:
     }
 
     node::Running& node(std::uint64_t number) { return *planet.running(number); }
-    time::WallTime true_time() { return sim::true_wall(planet.planet().stage().now()); }
-    world::World::Sleep let_pass(time::Duration span) { return node(3).world.sleep_for(span); }
+    WallTime true_time() { return sim::true_wall(planet.planet().stage().now()); }
+    World::Sleep let_pass(Duration span) { return node(3).world.sleep_for(span); }
 
     Task<admin::HttpCallResult> set_commit_wait(bool is_on) {
         const auto said = co_await ask_http(
@@ -78,11 +77,11 @@ private:
         planet.planet().node({1}).clock().jump(kClockSkew);
         planet.planet().node({2}).clock().jump(-kClockSkew);
         planet.configure = [this](node::AssemblyOptions& options) {
-            options.read_clock_bound = [this](world::World& world) { return read_bound(world); };
+            options.read_clock_bound = [this](World& world) { return read_bound(world); };
         };
     }
 
-    Task<Result<time::Epsilon>> read_bound(world::World& world) {
+    Task<Result<time::Epsilon>> read_bound(World& world) {
         co_return time::Epsilon{
             .bound = has_bounds ? kClockBound : 1s, .as_of = world.mono_now(), .limit = 250ms};
     }
@@ -102,7 +101,7 @@ bool stamps_follow_true_time() {
         const std::vector<std::vector<model::Op>> requests{{fast}, {slow},       {fast},
                                                            {slow}, {fast, slow}, {slow, fast}};
         for (const std::vector<model::Op>& ops : requests) {
-            const time::WallTime began = nodes.true_time();
+            const WallTime began = nodes.true_time();
             const model::Reply reply = (co_await nodes.run(ops)).value();
             follow = follow && began < reply.answers.at(0).version.hlc.physical() &&
                      reply.at.physical() < nodes.true_time();
@@ -134,7 +133,7 @@ TEST(CommitWait, EveryAnswerThatShowsAWriteWaits) {
             {{"BEGIN", "READONLY"}, {"GET", key}},
             {{"WITH", "eventual", "GET", key}}};
         for (const auto& read : reads) {
-            time::WallTime stamp;
+            WallTime stamp;
             const auto write = [&]() -> Task<void> {
                 stamp = (co_await nodes.run({set_of(key)})).value().at.physical();
             };
@@ -142,7 +141,7 @@ TEST(CommitWait, EveryAnswerThatShowsAWriteWaits) {
             writer.spawn("write", write());
             co_await nodes.let_pass(50ms);  // It is committed, and not answered.
             const std::string said = co_await nodes.say(1, read);
-            const time::WallTime answered = nodes.true_time();
+            const WallTime answered = nodes.true_time();
             co_await writer.join();
             EXPECT_EQ(answered > stamp, read[0][0] != "WITH") << read[0][0] << ": " << said;
         }
@@ -155,7 +154,7 @@ TEST(CommitWait, ARetryAtAnotherLeaderWaits) {
         const std::string key = nodes.key_led_by(1);
         model::Request request{.context = nodes.context(), .ops = {{key, model::Increment{1}}}};
         // The session pushes the stamp beyond the time that an election takes.
-        request.context.seen = time::Hlc::at(nodes.true_time() + 2s);
+        request.context.seen = Hlc::at(nodes.true_time() + 2s);
         nodes.planet.at(50ms, [](ThreeNodes& its) { its.planet().node({1}).stop(); });
         const model::Reply reply = (co_await nodes.node(3).coordinator.execute(request)).value();
         EXPECT_EQ(std::get<std::int64_t>(reply.answers.at(0).answer), 1);

@@ -280,7 +280,7 @@ TEST(Copies, ABackupHasWritesThatAreStampedAhead) {
                 const auto group =
                     state.branch_of(*state.keyspace_named("from"), model::slot_of("a"));
                 if (const auto leading = its.partitions.replicas.lead_now(*group)) {
-                    (*leading)->promises.raise_floor(time::Hlc::at(talk.world.wall_now() + 1h));
+                    (*leading)->promises.raise_floor(Hlc::at(talk.world.wall_now() + 1h));
                 }
             }
             EXPECT_EQ(co_await talk.say(0, "SET a new"), "OK");
@@ -412,7 +412,7 @@ TEST(Fills, TheRequestsToOnePartitionKeepTheirOrder) {
     planet.configure = [](node::AssemblyOptions& options) {
         options.pool_bytes = 8 << 20;
         using Opened = Task<Result<std::unique_ptr<storage::Engine>>>;
-        options.open_engine = [](world::World& world) -> Opened {
+        options.open_engine = [](World& world) -> Opened {
             co_return CO_TRY(
                 co_await memory_engine::MemoryEngine::open(world, {.would_block_ppm = 1'000'000}));
         };

@@ -11,7 +11,7 @@
 namespace distkv::scenario::test {
 namespace {
 
-constexpr base::GroupId kDamagedGroup{2};
+constexpr GroupId kDamagedGroup{2};
 
 // Plants a key that no entry of the log has written.
 Task<void> plant_a_key(node::Running& running) {

@@ -1,6 +1,4 @@
 // Tests when Redis databases are created on a cluster of three nodes, and who sees them.
-#include <array>
-#include <functional>
 
 #include <gtest/gtest.h>
 
@@ -13,11 +11,9 @@ namespace distkv::scenario {
 namespace {
 
 using workloads::RespClient;
-using world::World;
-using namespace std::chrono_literals;
 
 constexpr std::size_t kServers = 3;
-constexpr time::Duration kTimeout = 40s;  // Longer than a node's budget for a request.
+constexpr Duration kTimeout = 40s;  // Longer than a node's budget for a request.
 
 node::AssemblyOptions database_node(const World& world) {
     return simulated_node(
@@ -54,7 +50,7 @@ bool is_complete(const std::array<node::Running*, kServers>& servers) {
         const directory::Contents& contents = each->directory.state().contents();
         return std::ranges::all_of(contents.branches, [&](const auto& partition) {
             return partition.second.replicas.size() == kServers &&
-                   each->probes.leader_of(partition.first) != base::NodeId{};
+                   each->probes.leader_of(partition.first) != NodeId{};
         });
     });
 }
@@ -169,7 +165,7 @@ TEST(Databases, FirstWritesOnAllNodesMakeOneKeyspace) {
         EXPECT_EQ(directory.contents().keyspaces.size(), 2U);
         const auto made = directory.keyspace_named("db1");
         EXPECT_TRUE(made.has_value());
-        EXPECT_EQ(directory.branches_in(made.value_or(model::KeyspaceId())).size(), 1U);
+        EXPECT_EQ(directory.branches_in(made.value_or(KeyspaceId())).size(), 1U);
         EXPECT_EQ(directory.find(*made)->replication_factor, 3U);
     });
 }
@@ -250,7 +246,7 @@ TEST(Databases, WithoutADirectoryNothingHappensAndTheClientMayTryAgain) {
         stage.servers[1]->world.ask_to_stop();
         stage.servers[2]->world.ask_to_stop();
         co_await stage.world.sleep_for(10s);
-        const time::MonoTime began = stage.world.mono_now();
+        const MonoTime began = stage.world.mono_now();
         const std::string refused = co_await Stage::say(client, {"SET", "a", "1"});
         EXPECT_GE(stage.world.mono_now() - began, 20s) << "somebody might have come to lead it";
         EXPECT_TRUE(refused.starts_with("TRYAGAIN nothing happened, try again later: ")) << refused;

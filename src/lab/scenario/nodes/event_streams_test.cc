@@ -118,7 +118,7 @@ TEST(EventStreams, AKeyspaceThatBecomesActiveRefusesThemAndKeepsThem) {
 // a lost element; orphans/search_test.cc tries all rules.
 TEST(EventStreams, ALostEventIsAnOrphanThatWaitsForReview) {
     SplitBrain shop(directory::Acknowledge::kAsync, directory::OrphanRule::kSaga);
-    const auto expect = [&shop](time::Duration when, std::uint64_t node, std::string line,
+    const auto expect = [&shop](Duration when, std::uint64_t node, std::string line,
                                 std::string answer) {
         shop.act(when, node, [=, &shop](Shopper here) -> Task<void> {
             Talk talk(shop, here.node.world);

@@ -1,7 +1,6 @@
 // What a feed shows (decision 43), story by story.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/nodes/talk_test.h"
 #include "workloads/support/application.h"
 
@@ -56,14 +55,14 @@ struct FeedReader {
         return text + (pairs[15].kind == kNull ? "" : " ttl");
     }
 
-    world::World& world;
+    World& world;
     std::uint64_t node = 2;
     std::string cursor = "now";
     std::string mark = {};
     std::vector<std::string> stamps = {};
 };
 
-Task<void> set_journal(world::World& world, std::string reach, std::string keyspace = "default") {
+Task<void> set_journal(World& world, std::string reach, std::string keyspace = "default") {
     admin::HttpQuestion question{.method = "PUT",
                                  .target = "/v1/keyspaces/" + keyspace + "/journal",
                                  .body = fmt::format(R"({{"journal":"{}"}})", reach),
@@ -307,7 +306,7 @@ TEST(FeedsLong, ASnapshotFromAFarHomeAnswersSoon) {
         }
         talk.planet.act(0s, 3, [](node::Running& far) -> Task<void> {
             FeedReader feed{.world = far.world, .node = 3, .cursor = "snapshot"};
-            const time::MonoTime began = far.world.mono_now();
+            const MonoTime began = far.world.mono_now();
             EXPECT_TRUE((co_await feed.read("COUNT 1000")).starts_with("snapshot"));
             EXPECT_LT((far.world.mono_now() - began) / 1ms, 2500);
         });

@@ -16,7 +16,7 @@ public:
         : below_(std::move(below)), stalls_(stalls) {}
 
     Result<storage::Sequence> apply(const storage::Batch& batch) override {
-        return stalls_ ? base::fail(Errc::kRetry, "writes are stalled") : below_->apply(batch);
+        return stalls_ ? fail(Errc::kRetry, "writes are stalled") : below_->apply(batch);
     }
 
     Result<storage::Lookup> get(ByteView key, const Snapshot* at) override {
@@ -74,7 +74,7 @@ public:
     void fill() { spawn(kFull, stay_full(*running(kFull))); }
 
     // A leader that is removed from its group does this too, and knows nothing of disks.
-    Task<void> hand_to_full(base::GroupId group) {
+    Task<void> hand_to_full(GroupId group) {
         const multiraft::GroupView& there = *running(kFull)->host.find(group);
         for (std::uint64_t node = 1; node < kFull; ++node) {
             if (multiraft::Host& host = running(node)->host; host.find(group)->is_leader()) {
@@ -88,7 +88,7 @@ public:
     }
 
 private:
-    static Task<void> transfer(multiraft::Host& host, base::GroupId group, raft::ReplicaId to) {
+    static Task<void> transfer(multiraft::Host& host, GroupId group, raft::ReplicaId to) {
         EXPECT_TRUE(co_await host.transfer(group, to));
     }
 
@@ -122,8 +122,7 @@ TEST(FullDisk, ALeaderThatCannotReadTheDirectoryHandsOver) {
         EXPECT_TRUE(planet.running(1)->directory.state().keyspace_named("new"));
         EXPECT_FALSE(here.state().keyspace_named("new"));
 
-        for (const base::GroupId group :
-             here.state().branches_in(*here.state().keyspace_named("idle"))) {
+        for (const GroupId group : here.state().branches_in(*here.state().keyspace_named("idle"))) {
             co_await planet.hand_to_full(group);
         }
         EXPECT_FALSE(planet.verdict_at(1).healthy);
@@ -152,7 +151,7 @@ TEST(FullDisk, AReplicaThatCannotBeDestroyedDelaysNoHandOver) {
     bool stalls = false;
     FullThird planet;
     planet.configure = [&stalls](node::AssemblyOptions& options) {
-        options.open_engine = [&stalls, open = options.open_engine](world::World& world) {
+        options.open_engine = [&stalls, open = options.open_engine](World& world) {
             return world.node().value == FullThird::kFull ? open_stalling(open(world), stalls)
                                                           : open(world);
         };

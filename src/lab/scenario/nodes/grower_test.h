@@ -15,9 +15,9 @@ struct Grower : Globetrotter {
                   "OK");
         co_await settle();
     }
-    [[nodiscard]] model::KeyspaceId id() const { return *state().keyspace_named("shop"); }
+    [[nodiscard]] KeyspaceId id() const { return *state().keyspace_named("shop"); }
     [[nodiscard]] const directory::Keyspace& shop() const { return *state().find(id()); }
-    [[nodiscard]] base::GroupId first_home() const { return state().branches_in(id()).front(); }
+    [[nodiscard]] GroupId first_home() const { return state().branches_in(id()).front(); }
     [[nodiscard]] bool is_growing() const { return shop().partitions < shop().partitions_wanted; }
 
     Task<void> raise(std::uint64_t number) {

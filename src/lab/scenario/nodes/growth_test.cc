@@ -18,7 +18,7 @@ std::string after_a_load(const char* command) {
         EXPECT_TRUE(here.shop().is_atomic);
         EXPECT_SAYS(co_await here.get("/v1/keyspaces/shop"),
                     "no partition is busy or large enough");
-        const time::MonoTime due = here.node.world.mono_now() + 20s;
+        const MonoTime due = here.node.world.mono_now() + 20s;
         const auto load = [&](int n) -> Task<void> {
             RespClient client(here.node.world);
             co_await here.connect(client, 1);
@@ -78,7 +78,7 @@ TEST(Splits, LeaveAnMsetAtomicInAParentAndInItsChild) {
 
         co_await here.raise(4);
         EXPECT_EQ(co_await here.try_set("partitions", "4", "eu"), "OK");
-        const model::KeyspaceId child = *here.state().keyspace_named("eu");
+        const KeyspaceId child = *here.state().keyspace_named("eu");
         co_await here.until([&] { return here.state().find(child)->partitions == 4; });
         co_await here.grown();
         co_await here.settle();
@@ -144,12 +144,12 @@ TEST(Growth, ANodeThatHasGivenAwayItsReplicasDoesNotGoOnAskingItself) {
         world::Scope scope(here.node.world.scheduler());
         scope.spawn("open", here.open(R"(,"regions":["us-east"])", "16"));
         co_await here.until([&] { return here.state().keyspace_named("shop").has_value(); });
-        for (const base::GroupId group : here.state().branches_in(here.id())) {
+        for (const GroupId group : here.state().branches_in(here.id())) {
             static_cast<void>(co_await here.node.coordinator.count_keys_of(group, budget()));
         }
         co_await scope.join();
         EXPECT_EQ(co_await here.call("POST", "/v1/cluster/nodes/1/drain", ""), "OK");
-        for (const base::GroupId group : here.state().branches_in(here.id())) {
+        for (const GroupId group : here.state().branches_in(here.id())) {
             co_await here.until([&] { return here.node.host.find(group) == nullptr; });
         }
         const auto counted =

@@ -43,7 +43,7 @@ public:
             at(0s, [node](ThreeNodes& its) { its.planet().node({node}).start(); });
         }
     }
-    [[nodiscard]] time::Duration now() { return planet().stage().now().time_since_epoch(); }
+    [[nodiscard]] Duration now() { return planet().stage().now().time_since_epoch(); }
     [[nodiscard]] const directory::State& state() { return running(last_)->directory.state(); }
 
     // Counts the groups in which the node votes.
@@ -88,7 +88,7 @@ Task<void> set_healing(Globetrotter& here, std::string json) {
     EXPECT_EQ(co_await here.call("PUT", "/v1/cluster/healing", std::move(json)), "OK");
 }
 
-Task<void> wait_for(Globetrotter& here, time::Duration length) {
+Task<void> wait_for(Globetrotter& here, Duration length) {
     co_await here.node.world.sleep_for(length);
 }
 
@@ -179,7 +179,7 @@ TEST(Healing, ADeadNodeIsReplacedAfterItsTimeAndServesAgain) {
         EXPECT_NE(ward.running(dead)->directory.leads_in_term(), 0U);
         const std::size_t had = ward.votes_of(dead);
         const auto alone = here.state().branches_in(*here.state().keyspace_named("alone"));
-        const std::size_t only_copies = std::ranges::count_if(alone, [&](base::GroupId group) {
+        const std::size_t only_copies = std::ranges::count_if(alone, [&](GroupId group) {
             return directory::holds_any(*here.state().find(group), {dead});
         });
         EXPECT_EQ(only_copies, 1U);
@@ -187,7 +187,7 @@ TEST(Healing, ADeadNodeIsReplacedAfterItsTimeAndServesAgain) {
         co_await wait_for(here, 12s);
         EXPECT_EQ(ward.votes_of(dead), had);
         EXPECT_SAYS(co_await here.get("/v1/cluster"), "if it stays silent for 10s");
-        const time::Duration began = ward.now();
+        const Duration began = ward.now();
         co_await wait_for(here, 12s);
         EXPECT_EQ(ward.votes_of(dead), only_copies);
         EXPECT_SAYS(co_await here.get("/v1/cluster"), "have no majority that is up");
@@ -241,7 +241,7 @@ TEST(Healing, WaitsWhilePausedAndWithoutRoomAndMakesNoGroupOfTwo) {
 
         ward.crash({3});
         co_await wait_for(here, 12s);
-        EXPECT_TRUE(here.state().find(base::NodeId{3})->is_dead);
+        EXPECT_TRUE(here.state().find(NodeId{3})->is_dead);
         EXPECT_EQ(ward.votes_of(3), 8U);
         ward.expect_whole();
         EXPECT_SAYS(co_await here.get("/v1/cluster"), "no other node of its region");
@@ -305,7 +305,7 @@ TEST(Healing, TakesBackAMoveWhoseTargetHasDied) {
     });
 }
 
-void expect_writes_while_lowering(base::NodeId cut_from_second) {
+void expect_writes_while_lowering(NodeId cut_from_second) {
     Ward ward(in_one_region(3));
     ward.tell([&](Globetrotter& here) -> Task<void> {
         ward.cut(cut_from_second, {2});
@@ -370,7 +370,7 @@ TEST(HealingLong, AGlobalVoterIsReplacedInItsRegionButASilentRegionIsLeftAlone) 
             ward.cut({4}, {other});
         }
         co_await wait_for(here, 15s);
-        EXPECT_FALSE(here.state().find(base::NodeId{3})->is_dead);
+        EXPECT_FALSE(here.state().find(NodeId{3})->is_dead);
         EXPECT_SAYS(co_await here.get("/v1/cluster"), "its whole region is silent");
         for (const std::uint64_t other : {1, 2, 5, 6}) {
             ward.mend({3}, {other});
@@ -399,7 +399,7 @@ TEST(Healing, ACutLinkKillsNobody) {
 TEST(Racks, AnOperatorCannotMoveTwoReplicasIntoOneRack) {
     Ward ward(in_one_region(4), "abca");
     ward.tell([&](Globetrotter& here) -> Task<void> {
-        const base::GroupId group = here.state().branches_in(kDefaultKeyspace).front();
+        const GroupId group = here.state().branches_in(kDefaultKeyspace).front();
         const std::uint64_t holder = directory::holds_any(*here.state().find(group), {1}) ? 1 : 4;
         const auto move = [&](std::uint64_t from) {
             return here.call(
@@ -414,13 +414,13 @@ TEST(Racks, AnOperatorCannotMoveTwoReplicasIntoOneRack) {
 }
 
 // The first nine nodes are in three racks, and the directory's leader is in the one that dies.
-void expect_to_outlast_a_rack(const Regions& regions, time::Duration election_of_directory) {
+void expect_to_outlast_a_rack(const Regions& regions, Duration election_of_directory) {
     Ward ward(regions, "abcabcabc");
     ward.tell([&](Globetrotter& here) -> Task<void> {
         co_await set_healing(here, R"({"after_s":10})");
         EXPECT_EQ(ward.racks_of_groups(), std::set<std::string>{"abc"});
         EXPECT_NE(ward.running(1)->directory.leads_in_term(), 0U);
-        const time::Duration died = ward.now();
+        const Duration died = ward.now();
         ward.crash({1, 4, 7});
         const auto leads = [&ward](std::uint64_t node) {
             return ward.running(node) != nullptr &&
@@ -429,7 +429,7 @@ void expect_to_outlast_a_rack(const Regions& regions, time::Duration election_of
         do {
             co_await wait_for(here, 50ms);
         } while (std::ranges::none_of(std::views::iota(2UZ, regions.size() + 1), leads));
-        const time::Duration for_directory = ward.now() - died;
+        const Duration for_directory = ward.now() - died;
         EXPECT_EQ(co_await here.try_set("history", R"("1h")"), "OK");
         co_await wait_for(here, 30s);
         std::int64_t longest_ms = 0;

@@ -1,5 +1,4 @@
 // Large requests (txn/large.cc). Here a few commands already count as large.
-#include "base/mutant.h"
 #include "scenario/nodes/talk_test.h"
 
 namespace distkv::scenario::test {
@@ -101,7 +100,7 @@ std::string doubled_and_incremented() {
         co_await talk.say(0, "SET a 10");
         const auto interfere = [&]() -> Task<void> {
             co_await talk.world.sleep_for(100ms);
-            const time::MonoTime began = talk.world.mono_now();
+            const MonoTime began = talk.world.mono_now();
             co_await talk.say(1, "SET {a}neighbour 1");
             EXPECT_LT(talk.world.mono_now() - began, 50ms);
             co_await talk.say(1, "INCR a");

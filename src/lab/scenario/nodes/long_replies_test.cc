@@ -10,7 +10,7 @@ TEST(LongReplies, ARetryGetsALongReplyUntilLaterOnesDisplaceIt) {
         node::Running& node = *talk.planet.running(1);
         for (const std::string large : {"{a}2", "b"}) {  // In one partition, and in two.
             co_await talk.say(0, "DEL a, SETRANGE " + large + " 5000 x");
-            time::MonoTime began = talk.world.mono_now();
+            MonoTime began = talk.world.mono_now();
             model::Request request{
                 .context = {.keyspace = node.directory.state().keyspace_named("default").value(),
                             .budget = time::Budget::starting(began, 5s)},
@@ -55,7 +55,7 @@ TEST(LongReplies, APopThatIsRetriedAtTheNextLeaderGetsItsElement) {
         planet.keep_defaults();
         planet.act(12s, 3, [&](node::Running& node) -> Task<void> {
             const directory::State& state = node.directory.state();
-            const model::KeyspaceId keyspace = state.keyspace_named("default").value();
+            const KeyspaceId keyspace = state.keyspace_named("default").value();
             std::string key;
             do {
                 key += 'k';

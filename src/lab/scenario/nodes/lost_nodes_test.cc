@@ -1,7 +1,6 @@
 // Tests what operators and clients notice when nodes are lost for good.
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "scenario/cluster/run.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "scenario/swarm_test.h"
@@ -10,7 +9,7 @@ namespace distkv::scenario::test {
 namespace {
 
 // Nodes join one after the other.
-time::Duration formed_after(std::size_t nodes) {
+Duration formed_after(std::size_t nodes) {
     return 2s + 4s * nodes;
 }
 
@@ -18,18 +17,18 @@ time::Duration formed_after(std::size_t nodes) {
 // has formed.
 class Operated : public ThreeNodes {
 public:
-    Operated(time::Duration length, const Regions& regions)
+    Operated(Duration length, const Regions& regions)
         : ThreeNodes(1, formed_after(regions.size()) + length, regions, true),
           last_(regions.size()) {}
 
-    void then(time::Duration after, std::function<void(ThreeNodes&)> what) {
+    void then(Duration after, std::function<void(ThreeNodes&)> what) {
         at(formed_after(last_) + after, std::move(what));
     }
-    void crash_at(time::Duration after, std::uint64_t node) {
+    void crash_at(Duration after, std::uint64_t node) {
         then(after, [node](ThreeNodes& its) { its.planet().node({node}).crash(); });
     }
 
-    const admin::HttpCallResult& ask(time::Duration after, const char* method, const char* target,
+    const admin::HttpCallResult& ask(Duration after, const char* method, const char* target,
                                      const char* body = "") {
         return ask_at(formed_after(last_) + after, last_,
                       {.method = method, .target = target, .body = body, .is_json = true}, 10s);
@@ -57,9 +56,9 @@ private:
 
 // Nodes 1 to 3 are in the first region. Nodes 1, 2, 4, 5 and 7 vote.
 // The second region fails, so the directory keeps its leader and notices each node in turn.
-void expect_to_outlast(const std::function<void(Operated&, time::Duration, std::uint64_t)>& fail,
-                       time::Duration gap) {
-    const time::Duration settled = 2 * gap + 7s;
+void expect_to_outlast(const std::function<void(Operated&, Duration, std::uint64_t)>& fail,
+                       Duration gap) {
+    const Duration settled = 2 * gap + 7s;
     Operated planet(settled + 3s, regions_of(3));
     planet.then(0s, [&](ThreeNodes&) {
         EXPECT_EQ(planet.voters(), (std::vector<std::uint64_t>{1, 2, 4, 5, 7}));
@@ -90,7 +89,7 @@ TEST(LostNodesLong, TheDirectoryOutlastsARegionThatDiesNodeByNode) {
 
 // Their probes still arrive, so they seem to be up.
 TEST(LostNodesLong, TheDirectoryOutlastsARegionThatGoesDeafNodeByNode) {
-    const auto deafen = [](Operated& planet, time::Duration after, std::uint64_t node) {
+    const auto deafen = [](Operated& planet, Duration after, std::uint64_t node) {
         planet.then(after, [node](ThreeNodes& its) {
             for (std::uint64_t other = 1; other <= 9; ++other) {
                 if (other != node) {

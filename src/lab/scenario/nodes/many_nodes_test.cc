@@ -10,9 +10,6 @@
 namespace distkv::scenario::test {
 namespace {
 
-using base::GroupId;
-using base::NodeId;
-
 // A calm cluster without clients. A test runs it piece by piece, and looks at it in between.
 class Crowd {
 public:
@@ -25,12 +22,12 @@ public:
                    .heal_percent = 99,
                    .weather = sim::Weather::calm(),
                    .reactors_per_node = 1},
-                  [this](world::World& world) { return serve(world); }) {
+                  [this](World& world) { return serve(world); }) {
         planet_.run([this] { return joined_ == nodes_; });
         pass(10s);
     }
 
-    void pass(time::Duration time) {
+    void pass(Duration time) {
         bool is_over = false;
         planet_.stage().events.schedule_in(time, [&is_over] { is_over = true; });
         while (!is_over && planet_.stage().events.run_next(planet_.ends_at())) {
@@ -82,7 +79,7 @@ public:
     sim::Planet& planet() { return planet_; }
 
 private:
-    Task<void> serve(world::World& world) {
+    Task<void> serve(World& world) {
         const std::uint64_t id = world.node().value;
         // The directory gives ids in the order of joining.
         while (id > 1 && id > joined_ && (up_.empty() || state().cluster().next_node.value < id)) {
@@ -281,7 +278,7 @@ TEST(ManyNodes, BeyondItsPanelANodeKnowsTheDistanceAndFindsADetour) {
     const NodeId here = crowd.any();
     const NodeId far{here.value - 1};
     ASSERT_TRUE(crowd[here].probes.is_hearsay(far));
-    const time::Duration trip = 2 * crowd.planet().fabric().link(here, far).delay;
+    const Duration trip = 2 * crowd.planet().fabric().link(here, far).delay;
     const auto measured = crowd[here].host.measured_round_trip(world::control_address(far));
     EXPECT_GE(measured, trip);
     EXPECT_LE(measured, trip * 5 / 4);

@@ -6,7 +6,7 @@ namespace distkv::scenario::test {
 namespace {
 
 // Sends commands that are separated by commas at once. Returns the first word of each reply.
-Task<std::string> pipelined(world::World& world, std::uint64_t node, std::string lines) {
+Task<std::string> pipelined(World& world, std::uint64_t node, std::string lines) {
     RespClient client(world);
     EXPECT_TRUE(co_await client.connect(fmt::format("node-{}:6379", node), 1s));
     // The network cuts a stream anywhere. While the first command blocks, all the others arrive.
@@ -23,7 +23,7 @@ Task<std::string> pipelined(world::World& world, std::uint64_t node, std::string
     co_return said;
 }
 
-std::string key_led_by(Talk& talk, std::uint64_t node, model::KeyspaceId keyspace = {1}) {
+std::string key_led_by(Talk& talk, std::uint64_t node, KeyspaceId keyspace = {1}) {
     for (int n = 0;; ++n) {
         std::string key = fmt::format("key{}", n);
         CHECK(n < 1000, "the node leads no partition");
@@ -33,7 +33,7 @@ std::string key_led_by(Talk& talk, std::uint64_t node, model::KeyspaceId keyspac
     }
 }
 
-Task<time::Hlc> version_after(Talk& talk, model::Op op, time::Hlc seen = {}) {
+Task<Hlc> version_after(Talk& talk, model::Op op, Hlc seen = {}) {
     const auto budget = time::Budget::starting(talk.world.mono_now(), 5s);
     const auto reply = co_await talk.planet.running(1)->coordinator.execute(
         {.context = {.keyspace = {1}, .seen = seen, .budget = budget}, .ops = {std::move(op)}});
@@ -43,10 +43,10 @@ Task<time::Hlc> version_after(Talk& talk, model::Op op, time::Hlc seen = {}) {
 // The partition of the job stamps a second ahead of that of the queue.
 TEST(PipelineOrder, AStageIsStampedAboveTheOneBefore) {
     talk([](Talk& talk) -> Task<void> {
-        const time::Hlc now = talk.planet.running(1)->clock.stamp_now().value();
+        const Hlc now = talk.planet.running(1)->clock.stamp_now().value();
         co_await version_after(talk, {"{a}ahead", model::Set{}}, now.ahead_by(1s));
         EXPECT_EQ(co_await pipelined(talk.world, 2, "HSET a f v,LPUSH b a"), "1 1");
-        const time::Hlc job = co_await version_after(talk, {"a", model::Look{}});
+        const Hlc job = co_await version_after(talk, {"a", model::Look{}});
         EXPECT_GT(co_await version_after(talk, {"b", model::Look{}}), job);
         EXPECT_EQ(sum_of(talk.planet, &txn::Counts::requests), 0U);
     });
@@ -77,7 +77,7 @@ TEST(PipelineOrder, ATransactionThatIsRefusedGoesOnInStages) {
     talk([](Talk& talk) -> Task<void> {
         node::Running& first = *talk.planet.running(1);
         co_await ThreeNodes::submit(
-            first, directory::set_policy({1}, *first.directory.state().find(model::KeyspaceId{1}),
+            first, directory::set_policy({1}, *first.directory.state().find(KeyspaceId{1}),
                                          &directory::Policy::is_atomic, true));
         co_await talk.world.sleep_for(3s);
         EXPECT_EQ(

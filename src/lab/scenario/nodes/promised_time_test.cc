@@ -8,12 +8,12 @@ namespace {
 
 // A read that finds a key expired makes the leader promise half a second of the future. Returns the
 // most by which a key's time has run fast, from before the change until ten seconds after it began.
-time::Duration early_around(ThreeNodes& planet, const std::function<Task<void>(Grower&)>& change) {
-    time::Duration most{};
+Duration early_around(ThreeNodes& planet, const std::function<Task<void>(Grower&)>& change) {
+    Duration most{};
     tell_grower(planet, [&](Grower& here) -> Task<void> {
-        world::World& own = here.node.world;
+        World& own = here.node.world;
         co_await here.open(R"(,"regions":["us-east","eu-west"],"home":"us-east")");
-        const time::MonoTime began = own.mono_now();
+        const MonoTime began = own.mono_now();
         EXPECT_EQ(co_await here.in_shop(1, "SET a v PX 60000"), "OK");
         world::Scope scope(own.scheduler());
         for (int round = 0; own.mono_now() < began + 12s; ++round) {
@@ -46,7 +46,7 @@ TEST(PromisedTime, PassesBeforeAHomeMoves) {
     const auto move = [](Grower& here) -> Task<void> {
         EXPECT_EQ(co_await here.try_set("home", R"("eu-west")", "shop"), "OK");
     };
-    for (const time::Duration delay : {2ms, 40ms, 90ms}) {
+    for (const Duration delay : {2ms, 40ms, 90ms}) {
         Globe planet(1);
         planet.at(1s, [delay](ThreeNodes& it) { it.set_delay({1}, {2}, delay); });
         EXPECT_LT(early_around(planet, move), 50ms) << delay / 1ms;
@@ -67,7 +67,7 @@ TEST(PromisedTime, PassesBeforeLeadersAreBalanced) {
 
 // Replaces the replica that leads the home by one on the first node that has none.
 Task<void> move_replica_of_leader(ThreeNodes& planet, Grower& here) {
-    const base::GroupId group = here.first_home();
+    const GroupId group = here.first_home();
     const auto home = [&]() -> const directory::Branch& { return *here.state().find(group); };
     const auto leads = [&](const auto& one) {
         const auto* const there = planet.running(one.second.node.value)->host.find(group);
@@ -77,7 +77,7 @@ Task<void> move_replica_of_leader(ThreeNodes& planet, Grower& here) {
         return !directory::is_changing(home()) && std::ranges::any_of(home().replicas, leads);
     });
     const raft::ReplicaId leader = std::ranges::find_if(home().replicas, leads)->first;
-    base::NodeId spare{1};
+    NodeId spare{1};
     while (directory::holds_any(home(), spare)) {
         ++spare.value;
     }

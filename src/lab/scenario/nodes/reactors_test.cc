@@ -43,7 +43,7 @@ TEST(Reactors, ShareThePartitionsAndServeAllClients) {
 TEST(Reactors, TheIdOfARequestNamesItsReactor) {
     const model::ProposalId second{model::ProposalId::coordinator_at({7}, {1}), 1, 1};
     EXPECT_NE(second.coordinator, model::ProposalId::coordinator_at({7}, {0}));
-    EXPECT_EQ(second.node(), base::NodeId{7});
+    EXPECT_EQ(second.node(), NodeId{7});
 }
 
 // The reactor hears of the last renewal three seconds late.
@@ -51,8 +51,8 @@ TEST(Reactors, ALateReactorGainsNoPermission) {
     ThreeNodes planet(1, 60s, regions_of(1), true);
     planet.set_reactors({2, 2, 2});
     planet.act(30s, 1, [&](Running& node) -> Task<void> {
-        const time::MonoTime began = node.world.mono_now();
-        const auto since = [&](time::Duration after) {
+        const MonoTime began = node.world.mono_now();
+        const auto since = [&](Duration after) {
             return on_reactor(node, 1, [at = began + after](Running& there) {
                 return there.directory.copy().was_current_since(at);
             });
@@ -81,9 +81,9 @@ TEST(Reactors, AWriteThatWaitsInALaneCountsOnceAndKeepsItsOrder) {
             for (std::uint64_t other = 0; other < 8; ++other) {
                 planet.planet().node({1}).stall({other}, other == own ? 0s : 3s);
             }
-            const time::MonoTime began = node.world.mono_now();
+            const MonoTime began = node.world.mono_now();
             co_await talk.say(0, fmt::format("APPEND {0} 1, APPEND {0} 2", key));
-            const time::Duration took = node.world.mono_now() - began;
+            const Duration took = node.world.mono_now() - began;
             waited += took >= 1s && took < 3s ? 1 : 0;
             co_await node.world.sleep_for(6s);
             EXPECT_TRUE((co_await talk.say(1, fmt::format("GET {}", key))).contains("012"));
@@ -101,7 +101,7 @@ TEST(Reactors, ARevocationHoldsOnAllOnceItIsAnswered) {
         Talk talk(planet, node.world);
         const bool is_last = co_await id_of_client(talk) % 3 == 2;
         planet.planet().node({1}).stall({is_last ? 1U : 2U}, 300ms);
-        const time::MonoTime began = node.world.mono_now();
+        const MonoTime began = node.world.mono_now();
         EXPECT_TRUE((co_await talk.say(0, "ACL SETUSER app off")).contains("OK"));
         EXPECT_GT(node.world.mono_now() - began, 250ms);
     });

@@ -1,7 +1,6 @@
 // A revocation reaches a node whose disk is in trouble, and outlasts a restart.
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -9,7 +8,7 @@ namespace {
 
 constexpr std::uint64_t kTroubledNode = 3;
 
-Task<std::string> ask_own_node(world::World& world, std::vector<std::string> words) {
+Task<std::string> ask_own_node(World& world, std::vector<std::string> words) {
     RespClient client(world);
     EXPECT_TRUE(co_await client.connect(fmt::format("node-{}:6379", world.node()), 1s));
     const auto reply = co_await client.ask(std::move(words), 5s);
@@ -25,11 +24,11 @@ public:
         expect(30s, 1, {"ACL", "SETUSER", "default", "-echo"}, "OK");
     }
 
-    void expect_denied(time::Duration when) {
+    void expect_denied(Duration when) {
         expect(when, kTroubledNode, {"ECHO", "allowed"}, "NOPERM");
     }
     // Shows that the revocation has not come through the directory.
-    void expect_directory_behind(time::Duration when) {
+    void expect_directory_behind(Duration when) {
         at(when, [this](ThreeNodes&) {
             EXPECT_LT(running(kTroubledNode)->directory.state().contents().settings.version,
                       running(1)->directory.state().contents().settings.version);
@@ -38,7 +37,7 @@ public:
     sim::Node& troubled() { return planet().node({kTroubledNode}); }
 
 private:
-    void expect(time::Duration when, std::uint64_t node, const std::vector<std::string>& words,
+    void expect(Duration when, std::uint64_t node, const std::vector<std::string>& words,
                 const std::string& start) {
         act(when, node, [=](node::Running& running) -> Task<void> {
             const std::string said = co_await ask_own_node(running.world, words);

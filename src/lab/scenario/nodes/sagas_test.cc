@@ -1,10 +1,8 @@
 // Sagas on three nodes. Keys a, b and c are in three partitions.
 #include <ranges>
-#include <set>
 
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "commands/scripts.h"
 #include "model/slot.h"
 #include "scenario/nodes/talk_test.h"
@@ -15,7 +13,7 @@ namespace {
 using commands::Saga;
 namespace saga_move = commands::saga_move;
 
-Task<std::string> ask_about_sagas(world::World& world, std::uint64_t node, std::string line) {
+Task<std::string> ask_about_sagas(World& world, std::uint64_t node, std::string line) {
     std::vector<std::string> words;
     for (const auto word : std::views::split(line, ' ')) {
         words.emplace_back(word.begin(), word.end());
@@ -26,7 +24,7 @@ Task<std::string> ask_about_sagas(world::World& world, std::uint64_t node, std::
     co_return reply ? to_string(*reply) : reply.error().detail;
 }
 
-model::Context context_for_sagas(node::Running& node, time::Duration timeout = 5s) {
+model::Context context_for_sagas(node::Running& node, Duration timeout = 5s) {
     return {.keyspace = node.service.cluster().find_keyspace("default").value().id,
             .budget = time::Budget::starting(node.world.mono_now(), timeout)};
 }

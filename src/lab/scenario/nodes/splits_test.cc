@@ -2,7 +2,6 @@
 // partition. After its first split the key b is in the lower half, and the key a in the upper one.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "crdt/merge.h"
 #include "scenario/cluster/run.h"
 #include "scenario/nodes/grower_test.h"
@@ -22,7 +21,7 @@ Task<void> fill_shop(Grower& here) {
 }
 
 // Returns how many rows the replicas of `shop` on that reactor have of slots that are not theirs.
-std::size_t rows_of_other_halves(node::Running& running, model::KeyspaceId id) {
+std::size_t rows_of_other_halves(node::Running& running, KeyspaceId id) {
     std::size_t found = 0;
     for (const auto& [group, machine] : running.store.machines()) {
         const partition::GroupState& state = machine->now().state;
@@ -294,7 +293,7 @@ TEST(Splits, ReachNoBranchThatHasAllItsSlotsStill) {
     Globe globe(1);
     const auto story = [&](Grower& here) -> Task<void> {
         co_await here.open(R"(,"home":"us-east")");
-        const base::GroupId branch = *here.state().branch_of(
+        const GroupId branch = *here.state().branch_of(
             here.id(), {0}, here.state().find(here.node.world.node())->region);
         const partition::Record record = here.node.store.find(branch)->now();
         partition::GroupState half = record.state;
@@ -348,7 +347,7 @@ TEST(Splits, TakeNoCountFromADamagedLeader) {
     tell_grower(planet, [&](Grower& here) -> Task<void> {
         co_await here.open();
         co_await here.in_shop(1, "MSET a 1 b 2");
-        const base::GroupId home = here.first_home();
+        const GroupId home = here.first_home();
         partition::Store& store = planet.running(here.node.probes.leader_of(home).value)->store;
         co_await here.raise(2);
         co_await here.until([&] { return store.find(home)->now().state.sealed; });

@@ -1,12 +1,10 @@
 // Clients that talk to three nodes. Keys a, b, c and d are in four partitions.
 #pragma once
 
-#include <array>
 #include <ranges>
 
 #include <gtest/gtest.h>
 
-#include "base/format.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -16,7 +14,7 @@ using TxnWords = std::vector<std::string>;
 // Three clients, each at a node of its own.
 class Talk {
 public:
-    Talk(ThreeNodes& its_planet, world::World& its_world)
+    Talk(ThreeNodes& its_planet, World& its_world)
         : planet(its_planet),
           world(its_world),
           clients_{RespClient(world), RespClient(world), RespClient(world)} {}
@@ -47,7 +45,7 @@ public:
     }
 
     ThreeNodes& planet;
-    world::World& world;
+    World& world;
 
 private:
     std::array<RespClient, kServers> clients_;

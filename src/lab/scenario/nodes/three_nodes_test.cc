@@ -2,7 +2,6 @@
 // client stays with one node, whatever happens.
 #include "scenario/nodes/three_nodes_test.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <iostream>
 
@@ -12,16 +11,14 @@
 
 namespace distkv::scenario::test {
 
-using base::NodeId;
 using sim::TrueTime;
-using world::World;
 
 namespace {
 
 constexpr std::uint64_t kWritersEach = 2;  // Per node.
-constexpr time::Duration kPause = 15ms;
-constexpr time::Duration kBegins = 8s;  // The cluster has formed by then.
-constexpr time::Duration kRequestTimeout = 35s;
+constexpr Duration kPause = 15ms;
+constexpr Duration kBegins = 8s;  // The cluster has formed by then.
+constexpr Duration kRequestTimeout = 35s;
 constexpr std::size_t kFlushEntries = 100;
 
 std::string host_of(std::uint64_t node) {
@@ -29,7 +26,7 @@ std::string host_of(std::uint64_t node) {
 }
 
 // Clients of each node stand beside it.
-sim::PlanetOptions planet_options(std::uint64_t seed, time::Duration length, const Regions& regions,
+sim::PlanetOptions planet_options(std::uint64_t seed, Duration length, const Regions& regions,
                                   std::uint64_t servers) {
     return {.seed = seed,
             .sites = sites_in(regions, 2 * servers),
@@ -64,14 +61,14 @@ Regions regions_of(std::uint64_t each) {
 }
 
 Task<admin::HttpCallResult> ask_http(World& world, std::uint64_t node, admin::HttpQuestion question,
-                                     time::Duration timeout) {
+                                     Duration timeout) {
     question.endpoint = host_of(node) + ":8009";
     const auto said = co_await admin::http_call(world, std::move(question),
                                                 time::Budget::starting(world.mono_now(), timeout));
     co_return said ? *said : admin::HttpCallResult{.body = said.error().detail};
 }
 
-ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions regions, bool branches)
+ThreeNodes::ThreeNodes(std::uint64_t seed, Duration length, Regions regions, bool branches)
     : seed_(seed),
       regions_(std::move(regions)),
       servers_(regions_.empty() ? kServers : regions_.size()),
@@ -100,14 +97,14 @@ void ThreeNodes::play() {
     EXPECT_EQ(acts_left_, 0U);
 }
 
-void ThreeNodes::spawn_at(time::Duration when, std::uint64_t node, Act what) {
+void ThreeNodes::spawn_at(Duration when, std::uint64_t node, Act what) {
     at(when, [this, node, &kept = acts_.emplace_back(std::move(what))](ThreeNodes&) {
         ASSERT_NE(running(node), nullptr);
         spawn(node, kept(*running(node)));
     });
 }
 
-void ThreeNodes::act(time::Duration when, std::uint64_t node, Act what) {
+void ThreeNodes::act(Duration when, std::uint64_t node, Act what) {
     ++acts_left_;
     spawn_at(when, node, [this, what = std::move(what)](node::Running& here) -> Task<void> {
         co_await what(here);
@@ -115,9 +112,8 @@ void ThreeNodes::act(time::Duration when, std::uint64_t node, Act what) {
     });
 }
 
-const admin::HttpCallResult& ThreeNodes::ask_at(time::Duration when, std::uint64_t node,
-                                                admin::HttpQuestion question,
-                                                time::Duration timeout) {
+const admin::HttpCallResult& ThreeNodes::ask_at(Duration when, std::uint64_t node,
+                                                admin::HttpQuestion question, Duration timeout) {
     admin::HttpCallResult& answer = answers_.emplace_back();
     spawn_at(when, node, [=, &answer](node::Running& here) -> Task<void> {
         answer = co_await ask_http(here.world, node, question, timeout);
@@ -125,7 +121,7 @@ const admin::HttpCallResult& ThreeNodes::ask_at(time::Duration when, std::uint64
     return answer;
 }
 
-void ThreeNodes::set_regions_at(time::Duration when, std::uint64_t node, Regions regions) {
+void ThreeNodes::set_regions_at(Duration when, std::uint64_t node, Regions regions) {
     spawn_at(when, node, [=](node::Running& here) { return set_regions(here, regions); });
 }
 
@@ -139,7 +135,7 @@ void ThreeNodes::mend(NodeId one, NodeId other) {
     planet_.fabric().mend(other, one);
 }
 
-void ThreeNodes::set_delay(NodeId one, NodeId other, time::Duration delay) {
+void ThreeNodes::set_delay(NodeId one, NodeId other, Duration delay) {
     planet_.fabric().set_link(one, other, {.delay = delay});
     planet_.fabric().set_link(other, one, {.delay = delay});
 }
@@ -217,13 +213,13 @@ Task<void> ThreeNodes::set_regions(node::Running& running, Regions regions) {
 }
 
 Task<void> ThreeNodes::submit(node::Running& running, directory::Command command,
-                              time::Duration timeout) {
+                              Duration timeout) {
     EXPECT_TRUE(co_await running.directory.submit(
         std::move(command), time::Budget::starting(running.world.mono_now(), timeout)));
 }
 
 Task<void> ThreeNodes::protect(node::Running& running, directory::Acknowledge acknowledge,
-                               time::Duration timeout) {
+                               Duration timeout) {
     const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
     co_await submit(running,
                     directory::set_policy(id, keyspace, &directory::Policy::protection,
@@ -276,7 +272,7 @@ Task<void> ThreeNodes::ask_health(World& world, std::uint64_t node) {
 std::size_t ThreeNodes::led_by(std::uint64_t node) {
     std::size_t led = 0;
     if (const node::Running* its = running(node)) {
-        for (const base::GroupId group : its->host.groups()) {
+        for (const GroupId group : its->host.groups()) {
             led += its->host.find(group)->is_leader() ? 1 : 0;
         }
     }
@@ -291,8 +287,7 @@ std::uint64_t ThreeNodes::busiest() {
     return busiest;
 }
 
-ThreeNodes::Noticed ThreeNodes::noticed(std::uint64_t node, time::Duration from,
-                                        time::Duration until) const {
+ThreeNodes::Noticed ThreeNodes::noticed(std::uint64_t node, Duration from, Duration until) const {
     Noticed noticed;
     for (const Write& write : writes_) {
         if (write.through != NodeId{node} || write.ended < TrueTime(from) ||
@@ -309,16 +304,16 @@ ThreeNodes::Noticed ThreeNodes::noticed(std::uint64_t node, time::Duration from,
     return noticed;
 }
 
-std::int64_t ThreeNodes::expect_writes(std::uint64_t node, std::size_t more_than,
-                                       time::Duration from, time::Duration until) const {
+std::int64_t ThreeNodes::expect_writes(std::uint64_t node, std::size_t more_than, Duration from,
+                                       Duration until) const {
     const Noticed seen = noticed(node, from, until);
     EXPECT_GT(seen.writes, more_than) << "seed " << seed_ << ", node " << node;
     EXPECT_EQ(seen.failed, 0U) << "seed " << seed_ << ", node " << node << ": " << seen.problem;
     return seen.longest / 1ms;
 }
 
-std::int64_t ThreeNodes::expect_all_write(std::size_t more_than, time::Duration from,
-                                          time::Duration until, std::uint64_t but) const {
+std::int64_t ThreeNodes::expect_all_write(std::size_t more_than, Duration from, Duration until,
+                                          std::uint64_t but) const {
     std::int64_t longest = 0;
     for (std::uint64_t node = 1; node <= servers_; ++node) {
         if (node != but) {
@@ -333,14 +328,14 @@ admin::Verdict ThreeNodes::verdict_at(std::uint64_t node) {
         admin::gather_status(running(node)->directory.state(), running(node)->probes));
 }
 
-int ThreeNodes::health_of(std::uint64_t node, time::Duration when) const {
+int ThreeNodes::health_of(std::uint64_t node, Duration when) const {
     const auto is_it = [&](const Health& one) {
         return one.node.value == node && one.at >= TrueTime(when);
     };
     return std::ranges::find_if(healths_, is_it)->status;
 }
 
-void ThreeNodes::expect_healthy_from(time::Duration when) const {
+void ThreeNodes::expect_healthy_from(Duration when) const {
     for (const Health& health : healths_) {
         EXPECT_TRUE(health.at < TrueTime(when) || health.status == 200)
             << "seed " << seed_ << ", node " << to_string(health.node) << ": " << health.status
@@ -350,7 +345,7 @@ void ThreeNodes::expect_healthy_from(time::Duration when) const {
 
 namespace {
 
-constexpr time::Duration kTrouble = 10s;  // When it begins.
+constexpr Duration kTrouble = 10s;  // When it begins.
 
 TEST(ThreeNodes, ClientsOfOthersHardlyNoticeThatANodeIsAskedToStop) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
@@ -387,8 +382,8 @@ TEST(ThreeNodes, WhereALinkIsCutQuestionsGoRoundByTheThird) {
 // The free space of the simulated disk is constant, so the test changes the reserve instead.
 TEST(ThreeNodes, AFullDiskKeepsNobodyFromWriting) {
     constexpr std::uint64_t kFree = std::uint64_t{1} << 40U;
-    constexpr time::Duration kFullFrom = kTrouble + 2s;
-    constexpr time::Duration kRoomAgain = kTrouble + 5s;
+    constexpr Duration kFullFrom = kTrouble + 2s;
+    constexpr Duration kRoomAgain = kTrouble + 5s;
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         ThreeNodes cluster(seed, kRoomAgain + 5s);
         std::uint64_t victim = 0;
@@ -436,7 +431,7 @@ TEST(ThreeNodes, WritesGoOnHoweverFarNodesAreApart) {
 TEST(ThreeNodes, AStartAppliesAgainWhatIsNewAndNoMore) {
     const auto applied_until = [](const multiraft::Host& host) {
         std::uint64_t sum = 0;
-        for (const base::GroupId group : host.groups()) {
+        for (const GroupId group : host.groups()) {
             sum += host.find(group)->applied.at.index;
         }
         return sum;

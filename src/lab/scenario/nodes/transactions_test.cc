@@ -1,8 +1,6 @@
 // Transactions as clients see them, on three nodes. Keys a, b, c and d are in four partitions.
 #include <gtest/gtest.h>
 
-#include "base/format.h"
-#include "base/mutant.h"
 #include "model/slot.h"
 #include "partition/write/ticks.h"
 #include "scenario/nodes/talk_test.h"
@@ -236,13 +234,13 @@ TEST(Snapshots, ARequestOfManyWritesStaysInOneTick) {
         for (const char* const second : {"{a}2", "b"}) {
             std::vector<model::Op> ops(5000, {"a", model::Increment{1}});
             ops.push_back({second, model::Increment{1}});
-            const time::Hlc end = partition::end_of_tick(node.clock.stamp_now()->ahead_by(1s));
+            const Hlc end = partition::end_of_tick(node.clock.stamp_now()->ahead_by(1s));
             const model::Context context{
                 .keyspace = node.directory.state().keyspace_named("default").value(),
-                .seen = {end.word - time::Hlc::kCounterMax - 1},
+                .seen = {end.word - Hlc::kCounterMax - 1},
                 .budget = time::Budget::starting(talk.world.mono_now(), 5s)};
             const auto reply = co_await node.coordinator.execute({.context = context, .ops = ops});
-            EXPECT_EQ(reply.value().answers.front().version.hlc, time::Hlc{end.word + 1}) << second;
+            EXPECT_EQ(reply.value().answers.front().version.hlc, Hlc{end.word + 1}) << second;
             co_await talk.world.sleep_for(2s);
         }
     });
@@ -376,15 +374,15 @@ TEST(Driver, ReadersOfTheSameKeysNeverConflict) {
 TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
     talk([](Talk& talk) -> Task<void> {
         const directory::State& state = talk.planet.running(1)->directory.state();
-        const model::KeyspaceId keyspace = state.keyspace_named("default").value();
-        const base::GroupId group = state.branch_of(keyspace, model::slot_of("a")).value();
+        const KeyspaceId keyspace = state.keyspace_named("default").value();
+        const GroupId group = state.branch_of(keyspace, model::slot_of("a")).value();
         const model::Request request{
             .context = {.keyspace = keyspace},
             .policy_version = state.find(keyspace)->policy_version,
             .id = {9, 9, talk.planet.running(1)->clock.stamp_now()->word},
             .ops = {{"a", model::Increment{1}}, {"b", model::SetRange{9'000'000, "x"}}}};
         const auto call = [&, group](node::Running& node) -> Task<void> {
-            const auto ask = [&](time::Duration within) {
+            const auto ask = [&](Duration within) {
                 return world::with_deadline(node.world.scheduler(), node.world.mono_now() + within,
                                             node.partitions.writes.submit(group, request));
             };
@@ -399,9 +397,9 @@ TEST(Driver, ARetryGetsTheErrorThatItsFirstCallHasMissed) {
     });
 }
 
-base::NodeId leader_of_key(node::Running& node, ByteView key) {
+NodeId leader_of_key(node::Running& node, ByteView key) {
     const directory::State& state = node.directory.state();
-    const model::KeyspaceId keyspace = state.keyspace_named("thin").value();
+    const KeyspaceId keyspace = state.keyspace_named("thin").value();
     return node.probes.leader_of(state.branch_of(keyspace, model::slot_of(key)).value());
 }
 
@@ -443,11 +441,11 @@ TEST(Driver, ASilentOwnerDoesNotKeepTheHotKeyLocked) {
         // This one waits in the same line, and needs only owners that answer.
         const std::string beside = fmt::format("MULTI, GET {}, INCR {}, EXEC", hot, near);
         co_await talk.world.sleep_for(100ms);
-        const time::MonoTime joined = talk.world.mono_now();
+        const MonoTime joined = talk.world.mono_now();
         EXPECT_EQ(co_await talk.say(0, beside), "[(nil), 1]");
         EXPECT_LT(talk.world.mono_now() - joined, 2s);
         for (int n = 1; n <= 20; ++n, co_await talk.world.sleep_for(50ms)) {
-            const time::MonoTime began = talk.world.mono_now();
+            const MonoTime began = talk.world.mono_now();
             EXPECT_EQ(co_await talk.say(0, "INCR " + hot), std::to_string(n));
             EXPECT_LT(talk.world.mono_now() - began, 200ms);
         }

@@ -180,7 +180,7 @@ TEST(ViewsLong, HostileStoredCodeIsParkedAndKeepsNoNodeFromStarting) {
               "'endless' has stopped", "it does not load"}) {
             EXPECT_SAYS(status, part);
         }
-        const time::MonoTime due = node.service.libraries().parked().at("endless").until;
+        const MonoTime due = node.service.libraries().parked().at("endless").until;
         EXPECT_SAYS(co_await talk.say(1, "FCALL none 0"), "not found");
         EXPECT_EQ(node.service.libraries().parked().at("endless").until, due) << "it ran again";
         EXPECT_EQ(co_await talk.say(1, "FUNCTION DELETE endless, FUNCTION DELETE junk"), "OK");
@@ -224,7 +224,7 @@ TEST(Views, AViewGoesOnWhenItsRunnerDies) {
                     "true");
         for (int n = 0; n < 60; ++n) {
             if (n % 20 == 10) {  // The story runs on node 2, so the others die in turn.
-                const base::NodeId victim{n == 30 ? 3U : 1U};
+                const NodeId victim{n == 30 ? 3U : 1U};
                 talk.planet.at(0s,
                                [victim](ThreeNodes& its) { its.planet().node(victim).crash(); });
                 talk.planet.at(4s,
@@ -300,7 +300,7 @@ TEST(Views, AViewWhoseHomeIsDeadCanBeRebuilt) {
 
 // The region of the successor dies at each step of a rebuild, in turn.
 TEST(ViewsLong, AnIndexGoesOnWhenItsRegionDiesDuringARebuild) {
-    for (time::Duration after = 0ms; after < 4s; after += 250ms) {
+    for (Duration after = 0ms; after < 4s; after += 250ms) {
         ThreeNodes planet(1, 300s, three_continents(), true);
         planet.keep_defaults();
         with_views(std::move(planet), [after](Talk& talk, ViewKeeper& views) -> Task<void> {
@@ -335,7 +335,7 @@ TEST(Views, ARebuildNeverDropsTheViewItself) {
     with_views([](Talk& talk, ViewKeeper& views) -> Task<void> {
         co_await talk.say(1, "EAPPEND a 0 1 in 5");
         co_await views.create_sums();
-        for (time::Duration pause = 300ms; pause < 1500ms; pause += 30ms) {
+        for (Duration pause = 300ms; pause < 1500ms; pause += 30ms) {
             co_await views.call("POST", "/v1/views/sums/rebuild");
             co_await talk.world.sleep_for(pause);
             EXPECT_EQ(co_await views.sum_of("all"), R"("5")") << pause / 1ms;

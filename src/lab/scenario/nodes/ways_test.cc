@@ -70,7 +70,7 @@ struct WayClient {
         co_return access::parse_token(observer.served.signer(), reply.value().text).value();
     }
     // Returns the stamp of the key's last write, without touching the session.
-    Task<time::Hlc> version_of(std::string key) {
+    Task<Hlc> version_of(std::string key) {
         const auto budget = time::Budget::starting(observer.world.mono_now(), 5s);
         const auto reply = co_await observer.served.run({.keyspace = {1}, .budget = budget},
                                                         {{prefix + key, model::Look{}}}, {});
@@ -208,7 +208,7 @@ TEST(Ways, GiveEquivalentSessionTokens) {
                           {"session", "HSET @k f v"},
                           {"strong", "HGET @k f"}};
     in_all_ways([&](WayClient& client, const WayForm& form) -> Task<void> {
-        time::Hlc last;
+        Hlc last;
         for (const Case& each : cases) {
             const std::string where =
                 fmt::format("{} at {}, {}", each.line, each.level, client.way);
@@ -217,10 +217,10 @@ TEST(Ways, GiveEquivalentSessionTokens) {
             co_await client.say({each.line, each.line}, form);
             const model::SessionToken token = co_await client.token();
             // A removal leaves no version, but it is later than what it has removed.
-            const time::Hlc version = co_await client.version_of("k");
-            last = version == time::Hlc{} ? time::Hlc{last.word + 1} : version;
+            const Hlc version = co_await client.version_of("k");
+            last = version == Hlc{} ? Hlc{last.word + 1} : version;
             EXPECT_GE(token.seen, last) << where;
-            EXPECT_EQ(token.unprotected, each.is_unprotected ? token.seen : time::Hlc{}) << where;
+            EXPECT_EQ(token.unprotected, each.is_unprotected ? token.seen : Hlc{}) << where;
             EXPECT_TRUE(token.regions.empty()) << where;
         }
     });
@@ -228,10 +228,10 @@ TEST(Ways, GiveEquivalentSessionTokens) {
 
 // A new session may be shown an older state, so this key is written long before it is read.
 TEST(Ways, GiveEquivalentSessionTokensAtWeakerLevels) {
-    time::Hlc version;
+    Hlc version;
     in_all_ways([&](WayClient& client, const WayForm& form) -> Task<void> {
         client.prefix = "{a}";
-        if (version == time::Hlc{}) {
+        if (version == Hlc{}) {
             co_await client.say({"SET @k 1"});
             version = co_await client.version_of("k");
             co_await client.observer.world.sleep_for(2s);

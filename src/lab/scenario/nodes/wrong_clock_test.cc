@@ -1,16 +1,12 @@
 // One of three nodes has a wrong clock. All three must name it, and the skew guard must keep its
 // stamps out.
-#include <set>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
 namespace {
-
-using base::NodeId;
 
 constexpr NodeId kWrongNode{3};
 
@@ -54,13 +50,13 @@ TEST(WrongClock, AllNodesNameItUntilItIsCorrectedAndNoWriteFails) {
 ThreeNodes::Noticed stamp_an_hour_ahead() {
     ThreeNodes cluster(1, 25s);
     cluster.at(10s, jump_an_hour);
-    for (time::Duration when = 20s; when < 21s; when += 10ms) {
+    for (Duration when = 20s; when < 21s; when += 10ms) {
         cluster.at(when, [](ThreeNodes& its) {
             its.running(kWrongNode.value)->clock.go_by_wall(time::Standing::kAlone);
         });
     }
     cluster.at(24s, [](ThreeNodes& its) {
-        const time::WallTime truth = sim::true_wall(its.planet().stage().now());
+        const WallTime truth = sim::true_wall(its.planet().stage().now());
         EXPECT_GT(its.running(kWrongNode.value)->clock.last().physical(), truth + 59min);
         for (const std::uint64_t node : {1, 2}) {
             EXPECT_LT(its.running(node)->clock.last().physical(), truth + 1s) << "contaminated";

@@ -1,8 +1,5 @@
 // The clients of a run of partitions. Each calls the coordinator of its own node.
-#include <algorithm>
-#include <utility>
 
-#include "base/format.h"
 #include "model/slot.h"
 #include "scenario/partition/cluster.h"
 
@@ -11,16 +8,13 @@ namespace distkv::scenario {
 using history::Op;
 using history::OpKind;
 using model::Reply;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kClientPause =
-    80ms;                               // The longest pause between two operations of a client.
-constexpr time::Duration kBeat = 80ms;  // Clients that send on this beat share log entries.
-constexpr time::Duration kClientTimeout = 4s;
-constexpr time::Duration kStarts = 500ms;
+constexpr Duration kClientPause = 80ms;  // The longest pause between two operations of a client.
+constexpr Duration kBeat = 80ms;         // Clients that send on this beat share log entries.
+constexpr Duration kClientTimeout = 4s;
+constexpr Duration kStarts = 500ms;
 
 // Clients move to new registers this often, to keep the search for a linearization short.
 constexpr std::int64_t kEpoch = 4'000'000'000;
@@ -38,7 +32,7 @@ std::optional<std::uint64_t> number_in(const model::OpReply& reply) {
     return std::stoull(**bytes);
 }
 
-std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::KeyspaceId keyspace,
+std::optional<Reply> get_now(coordinator::Coordinator& coordinator, KeyspaceId keyspace,
                              ByteView key) {
     const auto value = coordinator.get_now({.keyspace = keyspace}, model::slot_of(key), key);
     if (!value) {
@@ -68,10 +62,10 @@ Task<Result<Reply>> execute_in_pipeline(coordinator::Coordinator& coordinator,
 Task<void> PartitionCluster::client(Node& node, std::uint64_t number) {
     Client client{node, number};
     base::Rng& rng = node.world.rng();
-    const time::MonoTime began = node.world.mono_now();
+    const MonoTime began = node.world.mono_now();
     for (;;) {
-        const time::Duration pause(rng.between(0, std::chrono::nanoseconds(kClientPause).count()));
-        const time::Duration to_beat = kBeat - node.world.mono_now().time_since_epoch() % kBeat;
+        const Duration pause(rng.between(0, std::chrono::nanoseconds(kClientPause).count()));
+        const Duration to_beat = kBeat - node.world.mono_now().time_since_epoch() % kBeat;
         co_await node.world.sleep_for(rng.below(2) == 0 ? pause : to_beat);
         if (is_quiet()) {
             continue;
@@ -203,7 +197,7 @@ Task<void> PartitionCluster::look_back(Client& client) {
     const std::int64_t ago = rng.below(2) == 0 ? rng.between(0, std::min(now(), 2 * kEpoch)) : 0;
     std::uint64_t key =
         static_cast<std::uint64_t>((now() - ago) / kEpoch) * kKeysAtATime + rng.below(kKeysAtATime);
-    time::Hlc at = time::Hlc::at(world.wall_now() - time::Duration(ago));
+    Hlc at = Hlc::at(world.wall_now() - Duration(ago));
     if (!history_.glances.empty() && rng.below(2) == 0) {
         key = history_.glances.back().key;
         at = history_.glances.back().at;
@@ -266,9 +260,9 @@ Task<void> PartitionCluster::use_lifetime(Client& client) {
     }
 }
 
-base::GroupId PartitionCluster::group_of(ByteView key) const {
-    const model::SlotId slot = model::slot_of(key);
-    return *std::ranges::find_if(groups_, [&](base::GroupId group) {
+GroupId PartitionCluster::group_of(ByteView key) const {
+    const SlotId slot = model::slot_of(key);
+    return *std::ranges::find_if(groups_, [&](GroupId group) {
         const model::SlotRange slots = directory_.find(group)->slots;
         return slots.from <= slot && slot < slots.until;
     });
@@ -276,8 +270,7 @@ base::GroupId PartitionCluster::group_of(ByteView key) const {
 
 // Checks that a partition's stamps never go back and that no two writes share one, whatever the
 // leaders' clocks say. `before` was the newest stamp when the request began.
-void PartitionCluster::check_stamp(base::GroupId group, time::Hlc before, bool writes,
-                                   const Reply& reply) {
+void PartitionCluster::check_stamp(GroupId group, Hlc before, bool writes, const Reply& reply) {
     const bool changed = writes && !reply.answers.at(0).did_nothing;
     if (reply.at < before || (changed && reply.at == before)) {
         report_.violations.push_back(
@@ -290,8 +283,8 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
     World& world = client.node.world;
     coordinator::Coordinator& coordinator = *client.node.coordinator;
     const bool reads = !model::writes(ops.at(0).action);
-    const base::GroupId group = group_of(ops.at(0).key);
-    const time::Hlc newest = newest_[group];
+    const GroupId group = group_of(ops.at(0).key);
+    const Hlc newest = newest_[group];
     const std::uint64_t before = coordinator.counts().retries;
     const model::Context context{
         .keyspace = keyspace_,

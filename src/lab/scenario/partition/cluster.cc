@@ -1,8 +1,5 @@
 #include "scenario/partition/cluster.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "clock/ceiling_file.h"
 #include "clock/durable_clock.h"
 #include "directory/branch.h"
@@ -14,22 +11,18 @@
 
 namespace distkv::scenario {
 
-using base::GroupId;
-using base::NodeId;
 using multiraft::Host;
 using partition::StoreMachine;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr std::uint64_t kClientsPerNode = 4;
 constexpr std::size_t kPoolBytes = 64 << 10;
-constexpr time::Duration kStartAgainAfter = 200ms;
-constexpr time::Duration kReconcileEvery = 50ms;
-constexpr time::Duration kQuietBefore = 6s;  // Clients stop so long before the end.
-constexpr time::Duration kAuditBefore = 2s;  // States are compared so long before the end.
-constexpr time::Duration kLeapsBelow = 500ms;
+constexpr Duration kStartAgainAfter = 200ms;
+constexpr Duration kReconcileEvery = 50ms;
+constexpr Duration kQuietBefore = 6s;  // Clients stop so long before the end.
+constexpr Duration kAuditBefore = 2s;  // States are compared so long before the end.
+constexpr Duration kLeapsBelow = 500ms;
 
 }  // namespace
 
@@ -46,7 +39,7 @@ PartitionCluster::PartitionCluster(const PartitionRun& run)
     options_.flush_bytes = any_of<std::size_t>(rng_, {2 << 10, 16 << 10, 1 << 20});
     options_.laggard_bytes_max = any_of<std::size_t>(rng_, {0, 64 << 10});
     options_.chunk_bytes = any_of<std::size_t>(rng_, {300, 64 << 10});
-    options_.sleep_after = any_of<time::Duration>(rng_, {300ms, 2s});
+    options_.sleep_after = any_of<Duration>(rng_, {300ms, 2s});
     found_directory();
 }
 
@@ -130,7 +123,7 @@ Task<void> PartitionCluster::run_node(World& world) {
 
 Task<Result<void>> PartitionCluster::run_once(World& world) {
     clock::CeilingFile file(world, "clock");
-    const time::Hlc floor = CO_TRY(co_await file.load());
+    const Hlc floor = CO_TRY(co_await file.load());
     clock::DurableClock clock(world, std::move(file), floor, kLeapsBelow);
     co_await clock.catch_up();
     partition::Store store(world,
@@ -148,7 +141,7 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
                                   raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
              return std::make_unique<StoreMachine>(store, group);
          },
-         .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); }}));
+         .close_time = [&clock] { return clock.stamp_now().value_or(Hlc{}); }}));
     CO_TRY(co_await create_groups(world, *host));
     // Nodes do not compare clocks in this run, and some stay an hour ahead.
     partition::Partitions partitions(world, *host, store, clock,
@@ -209,7 +202,7 @@ Task<void> PartitionCluster::reconciler(Node& node) {
 // Computes the checksum of each replica near the end of the run, when the writes have stopped.
 Task<void> PartitionCluster::auditor(Node& node) {
     const std::int64_t begins = (run_.length - kAuditBefore).count();
-    co_await node.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
+    co_await node.world.sleep_for(Duration(std::max<std::int64_t>(0, begins - now())));
     for (const GroupId group : groups_) {
         const StoreMachine* machine = node.store.find(group);
         if (machine == nullptr || !machine->now().state.is_decided() ||
@@ -249,8 +242,7 @@ void PartitionCluster::finish() {
     }
     // `skew` covers the distance between two healthy clocks, plus how far a new leader may start
     // ahead of its own clock.
-    const time::Duration skew =
-        planet_->stage().walls_erred() ? time::Duration(24h) : time::Duration(800ms);
+    const Duration skew = planet_->stage().walls_erred() ? Duration(24h) : Duration(800ms);
     const auto verdict = history_.check(skew.count());
     report_.violations.insert(report_.violations.end(), verdict.violations.begin(),
                               verdict.violations.end());
@@ -266,7 +258,7 @@ sim::RunReport run_partitions(const PartitionRun& run) {
                         .weather = weather_that_spares_disks(run.seed, run.length),
                         .reactors_per_node = 1,
                         .clock_error_max = 50ms},
-                       [&cluster](world::World& world) { return cluster.run_node(world); });
+                       [&cluster](World& world) { return cluster.run_node(world); });
     cluster.settle_on(planet);
     planet.run([&cluster] { return !cluster.report().violations.empty(); });
     cluster.finish();

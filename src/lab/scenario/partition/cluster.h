@@ -1,12 +1,6 @@
 // The nodes and clients of a run of partitions.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "coordinator/coordinator.h"
 #include "directory/state.h"
 #include "partition/partitions.h"
@@ -22,7 +16,7 @@ public:
     explicit PartitionCluster(const PartitionRun& run);
 
     void settle_on(sim::Planet& planet) { planet_ = &planet; }
-    Task<void> run_node(world::World& world);
+    Task<void> run_node(World& world);
     void finish();
 
     [[nodiscard]] const sim::RunReport& report() const { return report_; }
@@ -30,7 +24,7 @@ public:
 private:
     // The parts of a running node.
     struct Node {
-        world::World& world;
+        World& world;
         partition::Store& store;
         world::Switchboard switchboard{world};
         peer::Calls calls{world, switchboard};
@@ -40,14 +34,14 @@ private:
     };
 
     // cluster.cc
-    Task<Result<void>> run_once(world::World& world);
-    Task<Result<void>> create_groups(world::World& world, multiraft::Host& host);
+    Task<Result<void>> run_once(World& world);
+    Task<Result<void>> create_groups(World& world, multiraft::Host& host);
     Task<void> reconciler(Node& node);
     Task<void> auditor(Node& node);
     void found_directory();
-    [[nodiscard]] std::optional<world::Address> address_of(base::GroupId group,
+    [[nodiscard]] std::optional<world::Address> address_of(GroupId group,
                                                            raft::ReplicaId replica) const;
-    [[nodiscard]] partition::GroupState state_of(base::GroupId group) const;
+    [[nodiscard]] partition::GroupState state_of(GroupId group) const;
     [[nodiscard]] std::int64_t now() const;
     [[nodiscard]] bool is_quiet() const;
 
@@ -65,8 +59,8 @@ private:
     Task<void> look_back(Client& client);
     // Any error other than kUnknown means that nothing happened.
     Task<Result<model::Reply>> ask(Client& client, std::vector<model::Op> ops);
-    [[nodiscard]] base::GroupId group_of(ByteView key) const;
-    void check_stamp(base::GroupId group, time::Hlc before, bool writes, const model::Reply& reply);
+    [[nodiscard]] GroupId group_of(ByteView key) const;
+    void check_stamp(GroupId group, Hlc before, bool writes, const model::Reply& reply);
     void note(const Result<model::Reply>& outcome);
 
     PartitionRun run_;
@@ -78,14 +72,14 @@ private:
     std::uint32_t stall_ppm_;
 
     directory::State directory_;  // Shared by all nodes. It never changes during the run.
-    model::KeyspaceId keyspace_;
-    std::vector<base::GroupId> groups_;
+    KeyspaceId keyspace_;
+    std::vector<GroupId> groups_;
 
     workloads::KvHistory history_;
     std::uint64_t next_value_ = 1;
     std::map<std::uint64_t, std::uint64_t> last_seen_;  // By register, for compare-and-set.
     workloads::Checksums checksums_;
-    std::map<base::GroupId, time::Hlc> newest_;  // The newest stamp in any reply.
+    std::map<GroupId, Hlc> newest_;  // The newest stamp in any reply.
     sim::RunReport report_;
     std::uint64_t& acknowledged_ = report_.figures["acknowledged"];
     std::uint64_t& after_healing_ = report_.figures["after the healing"];

@@ -3,8 +3,6 @@
 // that destroy a disk: the membership is fixed, so nothing could replace a lost replica.
 #pragma once
 
-#include <cstdint>
-
 #include "sim/planet.h"
 #include "sim/report.h"
 
@@ -13,7 +11,7 @@ namespace distkv::scenario {
 struct PartitionRun {
     std::uint64_t seed = 1;
     std::size_t nodes = 3;
-    time::Duration length = std::chrono::seconds(60);
+    Duration length = std::chrono::seconds(60);
     // Clients use only keys with a lifetime, so writes are rare. With frequent writes, the newest
     // entry keeps a new leader's stamps high enough, and a broken promise to a read would not show.
     bool only_lifetimes = false;

@@ -2,19 +2,15 @@
 #include "scenario/partition/run.h"
 
 #include <cstdlib>
-#include <string>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/seeds_test.h"
 #include "scenario/swarm_test.h"
 #include "workloads/support/kv_history.h"
 
 namespace distkv::scenario {
 namespace {
-
-using namespace std::chrono_literals;
 
 PartitionRun partition_run(std::uint64_t seed) {
     constexpr std::size_t kNodes[] = {1, 3, 5};

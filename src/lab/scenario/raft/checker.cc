@@ -1,12 +1,7 @@
 #include "scenario/raft/checker.h"
 
-#include <algorithm>
-
-#include "base/format.h"
-
 namespace distkv::scenario {
 
-using base::GroupId;
 using multiraft::GroupView;
 using raft::Position;
 using raft::ReplicaId;
@@ -118,8 +113,8 @@ void RaftChecker::look_at_leader(const GroupView& group, OneGroup& all) {
 // A leader may have read up to its ceiling, so later leaders must stamp above it.
 void RaftChecker::look_at_ceilings(const GroupView& group, OneGroup& all) {
     const std::uint64_t term = group.core.term();
-    time::Hlc& used = all.ceilings[term];
-    const time::Hlc ceiling = group.core.ceiling();
+    Hlc& used = all.ceilings[term];
+    const Hlc ceiling = group.core.ceiling();
     const bool is_new = !all.floors.contains(term);
     if (ceiling <= used && !is_new) {
         return;
@@ -132,7 +127,7 @@ void RaftChecker::look_at_ceilings(const GroupView& group, OneGroup& all) {
                                " may stamp where a sleeping follower has read");
         return;
     }
-    time::Hlc highest{};
+    Hlc highest{};
     for (const auto& [of, high] : all.ceilings) {
         const auto floor = all.floors.find(of);
         if (floor != all.floors.end() && floor->second < highest) {
@@ -202,8 +197,8 @@ bool RaftChecker::has(const OneGroup& all, GroupId group, ReplicaId replica, Pos
                                           (entry->term == at.term || entry->term == 0));
 }
 
-void RaftChecker::closed(GroupId group, time::Hlc up_to) {
-    time::Hlc& highest = groups_[group].closed;
+void RaftChecker::closed(GroupId group, Hlc up_to) {
+    Hlc& highest = groups_[group].closed;
     highest = std::max(highest, up_to);
 }
 

@@ -13,13 +13,6 @@
 //   * No replica is lost unless its disk was damaged.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
 #include "multiraft/host.h"
 #include "sim/planet.h"
 
@@ -37,14 +30,14 @@ public:
     void look(const multiraft::GroupView& group, const wal::Log& log, std::uint64_t boot);
 
     // Records that a follower answers reads up to this stamp.
-    void closed(multiraft::GroupId group, time::Hlc up_to);
+    void closed(GroupId group, Hlc up_to);
 
     // Saves what the replica has on disk. Call it before the host stops or the replica is
     // destroyed.
     void remember(const multiraft::GroupView& group, const wal::Log& log);
 
-    void applied(multiraft::GroupId group, const raft::Entry& entry, std::uint32_t sum);
-    void loaded(multiraft::GroupId group, const multiraft::Mark& mark, std::uint32_t sum);
+    void applied(GroupId group, const raft::Entry& entry, std::uint32_t sum);
+    void loaded(GroupId group, const multiraft::Mark& mark, std::uint32_t sum);
 
     struct Totals {
         std::uint64_t committed = 0;
@@ -80,9 +73,9 @@ private:
         std::map<std::uint64_t, Agreed> agreed;
         std::uint64_t durable_checked = 0;
         std::map<std::uint64_t, raft::ReplicaId> leaders;  // By term.
-        std::map<std::uint64_t, time::Hlc> ceilings;       // The highest of each term.
-        std::map<std::uint64_t, time::Hlc> floors;
-        time::Hlc closed;
+        std::map<std::uint64_t, Hlc> ceilings;             // The highest of each term.
+        std::map<std::uint64_t, Hlc> floors;
+        Hlc closed;
         std::map<std::uint64_t, std::uint32_t> sums;  // The state's checksum after each index.
         std::map<raft::ReplicaId, Life> lives;
         std::map<raft::ReplicaId, Durable> disks;
@@ -94,16 +87,16 @@ private:
                         const raft::Membership& membership_before);
     void look_at_applied(const multiraft::GroupView& group);
     void look_at_durable(const multiraft::GroupView& group, const wal::Log& log);
-    [[nodiscard]] bool has(const OneGroup& all, multiraft::GroupId group, raft::ReplicaId replica,
+    [[nodiscard]] bool has(const OneGroup& all, GroupId group, raft::ReplicaId replica,
                            raft::Position at) const;
-    void compare_sum(multiraft::GroupId group, std::uint64_t index, std::uint32_t sum);
-    void violated(multiraft::GroupId group, const std::string& what) {
+    void compare_sum(GroupId group, std::uint64_t index, std::uint32_t sum);
+    void violated(GroupId group, const std::string& what) {
         violation_("group " + to_string(group) + ": " + what);
     }
 
     Violation violation_;
     bool disks_rot_ = false;
-    std::map<multiraft::GroupId, OneGroup> groups_;
+    std::map<GroupId, OneGroup> groups_;
 };
 
 }  // namespace distkv::scenario

@@ -1,39 +1,33 @@
 // The clients of a Raft run. Each uses the host of its own node, and records the answers.
-#include <utility>
 
-#include "base/format.h"
 #include "scenario/raft/cluster.h"
 #include "world/deadline.h"
 
 namespace distkv::scenario {
 
-using base::GroupId;
 using history::Op;
 using history::OpKind;
 using multiraft::Host;
 using multiraft::ReadKind;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kRegisterPause =
-    60ms;  // The longest pause between two operations of a client.
-constexpr time::Duration kRegisterTimeout = 3s;
+constexpr Duration kRegisterPause = 60ms;  // The longest pause between two operations of a client.
+constexpr Duration kRegisterTimeout = 3s;
 
 // Clients move to new keys this often, to keep the search for a linearization short.
-constexpr time::Duration kKeyLives = 4s;
+constexpr Duration kKeyLives = 4s;
 constexpr std::uint64_t kRegistersAtATime = 2;
 
-constexpr time::Duration kCeilingAhead = 500ms;
+constexpr Duration kCeilingAhead = 500ms;
 
 // Each group gets no requests for a third of the time. So it can fall asleep while other groups and
 // the faults go on.
-constexpr time::Duration kQuietFor = 5s;
-constexpr time::Duration kQuietLook = 300ms;
+constexpr Duration kQuietFor = 5s;
+constexpr Duration kQuietLook = 300ms;
 
 bool is_quiet(sim::TrueTime now, GroupId group) {
-    return (static_cast<std::uint64_t>(now.time_since_epoch() / time::Duration(kQuietFor)) +
+    return (static_cast<std::uint64_t>(now.time_since_epoch() / Duration(kQuietFor)) +
             group.value) %
                3 ==
            0;
@@ -43,16 +37,16 @@ bool is_quiet(sim::TrueTime now, GroupId group) {
 
 Task<void> RaftCluster::client(World& world, Host& host, GroupId group) {
     for (;;) {
-        co_await world.sleep_for(time::Duration(
-            world.rng().between(0, std::chrono::nanoseconds(kRegisterPause).count()) *
-            static_cast<std::int64_t>(groups_)));
+        co_await world.sleep_for(
+            Duration(world.rng().between(0, std::chrono::nanoseconds(kRegisterPause).count()) *
+                     static_cast<std::int64_t>(groups_)));
         const multiraft::GroupView* here = host.find(group);
         if (here == nullptr) {
             continue;
         }
         const bool leads = here->is_leader();
         if (leads && world.rng().below(5) == 0) {
-            host.want_ceiling(group, time::Hlc::at(world.wall_now()).ahead_by(kCeilingAhead));
+            host.want_ceiling(group, Hlc::at(world.wall_now()).ahead_by(kCeilingAhead));
         }
         if (is_quiet(now(), group)) {
             co_await world.sleep_for(kQuietLook);
@@ -64,7 +58,7 @@ Task<void> RaftCluster::client(World& world, Host& host, GroupId group) {
 
 Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool leads) {
     const std::uint64_t epoch =
-        static_cast<std::uint64_t>(now().time_since_epoch() / time::Duration(kKeyLives));
+        static_cast<std::uint64_t>(now().time_since_epoch() / Duration(kKeyLives));
     const std::uint64_t key =
         (epoch * kRegistersAtATime + world.rng().below(kRegistersAtATime)) * 16 + group.value;
     Op op{.client = world.node().value, .key = key};
@@ -110,7 +104,7 @@ Task<Result<Op>> RaftCluster::write(Host& host, GroupId group, Op op) {
         const auto* const machine = static_cast<const RegisterMachine*>(host.machine(group));
         const auto swapped = machine == nullptr ? std::nullopt : machine->swapped(at.index);
         if (!swapped) {
-            co_return base::fail(Errc::kUnknown, "the outcome of the compare-and-set is unknown");
+            co_return fail(Errc::kUnknown, "the outcome of the compare-and-set is unknown");
         }
         op.swapped = *swapped;
     }
@@ -123,7 +117,7 @@ Task<Result<Op>> RaftCluster::read(World& world, Host& host, GroupId group, Op o
     const std::uint64_t index = CO_TRY(co_await host.read(group, kind));
     const multiraft::GroupView* here = host.find(group);
     if (here == nullptr || here->loading || here->applied.at.index < index) {
-        co_return base::fail(Errc::kRetry, "the replica is gone");
+        co_return fail(Errc::kRetry, "the replica is gone");
     }
     op.read = static_cast<const RegisterMachine&>(*host.machine(group)).get(op.key);
     co_return op;

@@ -1,21 +1,13 @@
 #include "scenario/raft/cluster.h"
 
-#include <utility>
-
-#include "base/check.h"
-#include "base/format.h"
 #include "geo/geography.h"
 #include "scenario/any_of.h"
 #include "world/switchboard.h"
 
 namespace distkv::scenario {
 
-using base::GroupId;
-using base::NodeId;
 using multiraft::Host;
 using raft::ReplicaId;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -25,8 +17,8 @@ constexpr std::size_t kViolationsKept = 10;
 
 // After so many failed starts, the disk counts as lost and the node gets an empty one.
 constexpr int kStartsMax = 20;
-constexpr time::Duration kRestartHostAfter = 200ms;
-constexpr time::Duration kReconcileGroupsEvery = 100ms;
+constexpr Duration kRestartHostAfter = 200ms;
+constexpr Duration kReconcileGroupsEvery = 100ms;
 
 }  // namespace
 
@@ -49,7 +41,7 @@ RaftCluster::RaftCluster(const RaftRun& run)
     options_.raft.leases = rng_.below(3) != 0;
     options_.flush_bytes = any_of<std::size_t>(rng_, {500, 4 << 10, 64 << 10});
     options_.laggard_bytes_max = any_of<std::size_t>(rng_, {0, 2 << 10, 64 << 10});
-    options_.sleep_after = any_of<time::Duration>(rng_, {100ms, 1s});
+    options_.sleep_after = any_of<Duration>(rng_, {100ms, 1s});
     options_.chunk_bytes = any_of<std::size_t>(rng_, {100, 64 << 10});
     options_.snapshot_bytes_per_second = any_of<std::size_t>(rng_, {1 << 10, 64 << 20});
 }
@@ -127,7 +119,7 @@ multiraft::HostServices RaftCluster::services(World& world) {
                     geo::light_floor(here, planet_->node(there.node).options().place);
                 return time::Span{.floor_one_way = floor, .route_one_way = 5 * floor / 2};
             },
-        .close_time = [&world] { return time::Hlc::at(world.wall_now()); },
+        .close_time = [&world] { return Hlc::at(world.wall_now()); },
         .sent = [this](GroupId group, const raft::Message& message) { tell_sent(group, message); }};
 }
 
@@ -176,7 +168,7 @@ Task<void> RaftCluster::run_host(World& world, Host& host) {
     static_cast<void>(co_await host.run());
 }
 
-Task<void> RaftCluster::give_up(World& world, base::Error why) {
+Task<void> RaftCluster::give_up(World& world, Error why) {
     const NodeId node = world.node();
     co_await world.sleep_for(kRestartHostAfter);
     const bool hopeless = why.code == Errc::kCorrupt || why.code == Errc::kInvalid;
@@ -267,9 +259,9 @@ void RaftCluster::look() {
     for (const auto& [node, running] : running_) {
         for (const GroupId id : running->host.groups()) {
             checker_.look(*running->host.find(id), running->host.log(), running->boot);
-            const time::Hlc closed = running->host.closed(id);
+            const Hlc closed = running->host.closed(id);
             checker_.closed(id, closed);
-            closed_ += closed > time::Hlc{} ? 1 : 0;
+            closed_ += closed > Hlc{} ? 1 : 0;
         }
         if (run_.story) {
             tell(*running);

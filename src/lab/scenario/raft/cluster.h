@@ -2,15 +2,6 @@
 // and write, and a director moves members and replaces lost ones.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "history/linearizability.h"
 #include "multiraft/host.h"
 #include "scenario/raft/checker.h"
@@ -28,7 +19,7 @@ public:
     void settle_on(sim::Planet& planet);
 
     // What each node runs.
-    Task<void> run_node(world::World& world);
+    Task<void> run_node(World& world);
 
     // look() runs after every event, and finish() after the last one.
     void look();
@@ -38,7 +29,7 @@ public:
     [[nodiscard]] const sim::RunReport& report() const { return report_; }
 
 private:
-    using Replica = std::pair<multiraft::GroupId, raft::ReplicaId>;
+    using Replica = std::pair<GroupId, raft::ReplicaId>;
 
     // An order of the director to a node.
     struct Order {
@@ -46,57 +37,55 @@ private:
         bool destroys = false;
     };
     struct Running {  // Registers a host while it is up.
-        Running(RaftCluster& cluster, world::World& its_world, multiraft::Host& its_host);
+        Running(RaftCluster& cluster, World& its_world, multiraft::Host& its_host);
         ~Running();
         Running(const Running&) = delete;
         Running& operator=(const Running&) = delete;
 
         RaftCluster& cluster;
-        world::World& world;
+        World& world;
         multiraft::Host& host;
         std::uint64_t boot;
     };
     struct Known {  // A replica's entry in the directory.
-        base::NodeId node;
+        NodeId node;
         bool dead = false;  // It will never answer again.
         sim::TrueTime made{};
     };
 
     // cluster.cc
-    [[nodiscard]] multiraft::HostServices services(world::World& world);
-    Task<void> run_host(world::World& world, multiraft::Host& host);
-    Task<void> reconciler(world::World& world, multiraft::Host& host);
-    Task<void> give_up(world::World& world, base::Error why);
+    [[nodiscard]] multiraft::HostServices services(World& world);
+    Task<void> run_host(World& world, multiraft::Host& host);
+    Task<void> reconciler(World& world, multiraft::Host& host);
+    Task<void> give_up(World& world, Error why);
     Task<bool> obey(multiraft::Host& host, const Order& order);
-    Task<void> bury_lost(base::NodeId node, multiraft::Host& host);
+    Task<void> bury_lost(NodeId node, multiraft::Host& host);
     void violated(const std::string& what);
     void tell(const Running& running);
-    void tell_sent(multiraft::GroupId group, const raft::Message& message);
+    void tell_sent(GroupId group, const raft::Message& message);
     [[nodiscard]] sim::TrueTime now() const { return planet_->stage().now(); }
 
     // clients.cc
-    Task<void> client(world::World& world, multiraft::Host& host, multiraft::GroupId group);
-    Task<void> operate(world::World& world, multiraft::Host& host, multiraft::GroupId group,
-                       bool leads);
-    Task<Result<history::Op>> write(multiraft::Host& host, multiraft::GroupId group,
-                                    history::Op op);
-    Task<Result<history::Op>> read(world::World& world, multiraft::Host& host,
-                                   multiraft::GroupId group, history::Op op);
+    Task<void> client(World& world, multiraft::Host& host, GroupId group);
+    Task<void> operate(World& world, multiraft::Host& host, GroupId group, bool leads);
+    Task<Result<history::Op>> write(multiraft::Host& host, GroupId group, history::Op op);
+    Task<Result<history::Op>> read(World& world, multiraft::Host& host, GroupId group,
+                                   history::Op op);
     void check_history();
 
     // director.cc
-    Task<void> director(world::World& world, multiraft::Host& host);
-    Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
+    Task<void> director(World& world, multiraft::Host& host);
+    Task<void> direct(World& world, multiraft::Host& host, GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
                                                             const multiraft::GroupView& group);
     [[nodiscard]] std::optional<raft::Change> add_member(base::Rng& rng,
                                                          const multiraft::GroupView& group);
-    Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
-    [[nodiscard]] raft::Member new_replica(multiraft::GroupId group, base::NodeId node);
+    Task<void> clear_away(multiraft::Host& host, GroupId group);
+    [[nodiscard]] raft::Member new_replica(GroupId group, NodeId node);
 
     // liveness.cc
-    [[nodiscard]] bool can_work(multiraft::GroupId group) const;
-    [[nodiscard]] bool hears(base::NodeId a, base::NodeId b) const;
+    [[nodiscard]] bool can_work(GroupId group) const;
+    [[nodiscard]] bool hears(NodeId a, NodeId b) const;
     void check_alive();
 
     RaftRun run_;
@@ -107,11 +96,11 @@ private:
     bool is_lan_ = true;
     RaftChecker checker_;
 
-    std::map<base::NodeId, Running*> running_;
+    std::map<NodeId, Running*> running_;
     std::map<Replica, Known> directory_;
-    std::map<base::NodeId, std::deque<Order>> orders_;
-    std::map<base::NodeId, int> failed_starts_;
-    std::set<base::NodeId> damaged_disks_;
+    std::map<NodeId, std::deque<Order>> orders_;
+    std::map<NodeId, int> failed_starts_;
+    std::set<NodeId> damaged_disks_;
     bool disks_rot_ = false;  // This run's weather damages disks until the healing.
     std::uint64_t next_replica_ = 1;
     std::uint64_t boots_ = 0;
@@ -119,7 +108,7 @@ private:
     std::vector<history::Op> history_;
     std::vector<bool> in_history_;  // False if it never happened, or is an unanswered read.
     std::uint64_t next_value_ = 1;
-    std::map<multiraft::GroupId, sim::TrueTime> last_write_;
+    std::map<GroupId, sim::TrueTime> last_write_;
     std::map<Replica, std::string> told_;
 
     sim::RunReport report_;

@@ -1,36 +1,31 @@
 // The director adds, promotes, demotes, replaces and removes members through each group's leader.
 // It orders a replica destroyed once it is certain that the replica is no longer a member.
-#include <algorithm>
 
 #include "scenario/raft/cluster.h"
 #include "world/deadline.h"
 
 namespace distkv::scenario {
 
-using base::GroupId;
-using base::NodeId;
 using multiraft::Host;
 using raft::Change;
 using raft::Member;
 using raft::Membership;
 using raft::ReplicaId;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kEvery = 2s;
-constexpr time::Duration kChangeTimeout = 5s;
+constexpr Duration kEvery = 2s;
+constexpr Duration kChangeTimeout = 5s;
 
 // A new replica is spared for so long, because it may not have been added to its group yet.
-constexpr time::Duration kLonely = 15s;
+constexpr Duration kLonely = 15s;
 
 }  // namespace
 
 Task<void> RaftCluster::director(World& world, Host& host) {
     for (;;) {
-        co_await world.sleep_for(
-            kEvery / 2 + time::Duration(world.rng().between(0, time::Duration(kEvery).count())));
+        co_await world.sleep_for(kEvery / 2 +
+                                 Duration(world.rng().between(0, Duration(kEvery).count())));
         for (const GroupId id : host.groups()) {
             const multiraft::GroupView* group = host.find(id);
             if (group != nullptr && group->is_leader()) {

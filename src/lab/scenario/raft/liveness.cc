@@ -1,21 +1,16 @@
 // Checks liveness: after the healing, every group that can make progress does so, even if a link or
 // a minority stays cut off.
-#include <algorithm>
 
-#include "base/format.h"
 #include "scenario/raft/cluster.h"
 
 namespace distkv::scenario {
 
-using base::GroupId;
-using base::NodeId;
 using raft::ReplicaId;
-using namespace std::chrono_literals;
 
 namespace {
 
 // A write must have succeeded within this time. The clients may have been quiet for half of it.
-constexpr time::Duration kFresh = 10s;
+constexpr Duration kFresh = 10s;
 
 }  // namespace
 

@@ -1,6 +1,5 @@
 #include "scenario/raft/register_machine.h"
 
-#include "base/check.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
 
@@ -74,7 +73,7 @@ Task<Result<void>> RegisterMachine::load(multiraft::Source& source, const multir
 Result<void> RegisterMachine::apply(std::span<const raft::Entry> entries,
                                     const multiraft::Mark& after) {
     if (!watch_.has_room()) {
-        return base::fail(Errc::kRetry, "no room just now");
+        return fail(Errc::kRetry, "no room just now");
     }
     for (const raft::Entry& entry : entries) {
         base::Encoder place;
@@ -136,7 +135,7 @@ Result<void> RegisterMachine::decode(ByteView state) {
     sum_ = TRY(in.fixed<std::uint32_t>());
     const std::uint64_t count = TRY(in.varint());
     if (count > kRegistersMax) {
-        return base::fail(Errc::kCorrupt, "too many registers");
+        return fail(Errc::kCorrupt, "too many registers");
     }
     for (std::uint64_t i = 0; i < count; ++i) {
         const std::uint64_t key = TRY(in.varint());

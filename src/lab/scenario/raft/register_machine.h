@@ -2,10 +2,6 @@
 // running checksum of all applied entries, so that two states at the same mark can be compared.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <optional>
-
 #include "history/linearizability.h"
 #include "multiraft/blob_machine.h"
 
@@ -31,7 +27,7 @@ public:
         // A whole state was read from a file, or from a snapshot.
         std::function<void(const multiraft::Mark& mark, std::uint32_t sum)> loaded;
     };
-    RegisterMachine(world::World& world, std::string path, Watch watch)
+    RegisterMachine(World& world, std::string path, Watch watch)
         : BlobMachine(world, std::move(path)), world_(world), watch_(std::move(watch)) {}
 
     Task<Result<multiraft::Mark>> open() override;
@@ -51,7 +47,7 @@ protected:
     Result<void> decode(ByteView state) override;
 
 private:
-    world::World& world_;
+    World& world_;
     Watch watch_;
     std::map<std::uint64_t, std::uint64_t> registers_;
     std::uint32_t sum_ = 0;

@@ -1,18 +1,14 @@
 #include "scenario/raft/run.h"
 
-#include <memory>
-
 #include "scenario/raft/cluster.h"
 
 namespace distkv::scenario {
 
 namespace {
 
-using namespace std::chrono_literals;
-
 // In some runs without other lasting damage, one link stays cut.
 void cut_a_link_for_ever(sim::Planet& planet, base::Rng rng) {
-    if (rng.below(4) != 0 || planet.stage().weather.trouble_every == time::Duration{}) {
+    if (rng.below(4) != 0 || planet.stage().weather.trouble_every == Duration{}) {
         return;
     }
     const auto a = 1 + rng.below(planet.nodes().size());
@@ -38,7 +34,7 @@ sim::RunReport run_raft(const RaftRun& run) {
                         .weather = run.weather,
                         .reactors_per_node = 1,
                         .clock_error_max = 50ms},
-                       [&cluster](world::World& world) { return cluster.run_node(world); });
+                       [&cluster](World& world) { return cluster.run_node(world); });
     cluster.settle_on(planet);
     cut_a_link_for_ever(planet, base::Rng(run.seed).fork("link"));
     planet.run([&cluster] {

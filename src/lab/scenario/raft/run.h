@@ -2,11 +2,6 @@
 // disks, clients read and write, members come and go, and all kinds of faults happen.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <optional>
-#include <string_view>
-
 #include "sim/planet.h"
 #include "sim/report.h"
 
@@ -17,7 +12,7 @@ inline constexpr std::size_t kVotersMax = 9;
 struct RaftRun {
     std::uint64_t seed = 1;
     std::size_t voters = 3;  // At the beginning; two more nodes stand by.
-    time::Duration length = std::chrono::seconds(60);
+    Duration length = std::chrono::seconds(60);
     std::optional<sim::Weather> weather = std::nullopt;  // Drawn from the seed when not given.
     bool members_change = true;
     // Receives every message and every change of a replica's state, as one JSON object per line.

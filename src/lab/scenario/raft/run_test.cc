@@ -5,17 +5,13 @@
 #include <cstdlib>
 #include <iostream>
 #include <sstream>
-#include <string>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
 namespace {
-
-using namespace std::chrono_literals;
 
 TEST(RaftRunLong, ASwarmKeepsItsPromises) {
     const std::uint64_t first = asked_for("DISTKV_RAFT_FIRST", 1);

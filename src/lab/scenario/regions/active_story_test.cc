@@ -90,8 +90,8 @@ private:
     }
 
     Task<void> act(TxnWords words) {
-        const auto node = [&](std::size_t i) { return base::NodeId{std::stoull(words.at(i))}; };
-        world::World& world = visitor_.node.world;
+        const auto node = [&](std::size_t i) { return NodeId{std::stoull(words.at(i))}; };
+        World& world = visitor_.node.world;
         if (words[0] == "wait") {
             co_await world.sleep_for(1s * std::stoi(words[1]));
         } else if (words[0] == "cut" && words.size() > 1) {
@@ -136,8 +136,8 @@ private:
             co_await world.sleep_for(pause);
         } else if (words[0] == "until") {
             const directory::State& state = visitor_.node.directory.state();
-            const model::KeyspaceId id = *state.keyspace_named("carts");
-            const auto is_sealed = [&](base::GroupId home) { return state.find(home)->is_sealed; };
+            const KeyspaceId id = *state.keyspace_named("carts");
+            const auto is_sealed = [&](GroupId home) { return state.find(home)->is_sealed; };
             while (words[1] == "sealed" ? !std::ranges::all_of(state.branches_in(id), is_sealed)
                                         : state.find(id)->changing > 0) {
                 co_await world.sleep_for(1ms);
@@ -160,7 +160,7 @@ private:
     }
 
     Task<void> use_backups(TxnWords words) {
-        world::World& world = visitor_.node.world;
+        World& world = visitor_.node.world;
         admin::Calls calls(world,
                            [&](admin::HttpQuestion one) -> Task<Result<admin::HttpCallResult>> {
                                co_return co_await ask_http(world, 1, std::move(one), 30s);
@@ -173,7 +173,7 @@ private:
         const backup::Teller teller;
         if (words[0] == "moment") {
             co_await world.sleep_for(1s);
-            moment_ = time::Hlc::at(world.wall_now());
+            moment_ = Hlc::at(world.wall_now());
             co_await world.sleep_for(1s);
         } else if (words[0] == "save") {
             const auto outcome = (co_await backup::run(calls, archive, {"carts"}, teller)).value();
@@ -187,8 +187,8 @@ private:
     }
 
     Task<void> disturb(TxnWords words) {
-        const base::NodeId node{std::stoull(words.at(1))};
-        world::World& world = visitor_.node.world;
+        const NodeId node{std::stoull(words.at(1))};
+        World& world = visitor_.node.world;
         if (words[0] == "skew") {
             planet_.planet().node(node).clock().jump(1s * std::stoi(words[2]));
         } else if (words[0] == "status") {
@@ -204,8 +204,7 @@ private:
         } else if (words[0] == "plant") {
             plant(planet_.running(node.value)->store);
         } else if (words[0] == "mute") {
-            for (const base::NodeId to :
-                 {base::NodeId{node.value % 3 + 1}, base::NodeId{(node.value + 1) % 3 + 1}}) {
+            for (const NodeId to : {NodeId{node.value % 3 + 1}, NodeId{(node.value + 1) % 3 + 1}}) {
                 planet_.planet().fabric().cut(node, to);
                 planet_.at(1s * std::stoi(words[2]),
                            [=](ThreeNodes& its) { its.planet().fabric().mend(node, to); });
@@ -217,7 +216,7 @@ private:
                 const partition::Peering::Backlog& backlog = at.second->now().peering.backlog;
                 return backlog.first < backlog.end;
             };
-            const base::NodeId sender{std::stoull(words[2])};
+            const NodeId sender{std::stoull(words[2])};
             planet_.mend(node, sender);
             while (std::ranges::none_of(planet_.running(node.value)->store.machines(), has_piece)) {
                 co_await world.sleep_for(10ms);
@@ -233,7 +232,7 @@ private:
 
     void act_on_each(const std::string& verb, const std::string& digits) {
         for (const char digit : digits) {
-            const base::NodeId one{static_cast<std::uint64_t>(digit - '0')};
+            const NodeId one{static_cast<std::uint64_t>(digit - '0')};
             if (verb == "crash" || verb == "start") {
                 planet_.at(0s, [verb, &its = planet_.planet().node(one)](ThreeNodes&) {
                     verb == "crash" ? its.crash() : its.start();
@@ -249,7 +248,7 @@ private:
     }
 
     static std::ptrdiff_t remains_on(node::Running& node) {
-        return std::ranges::count_if(node.host.groups(), [&node](base::GroupId group) {
+        return std::ranges::count_if(node.host.groups(), [&node](GroupId group) {
             return group != directory::kDirectoryGroup &&
                    node.directory.state().find(group) == nullptr;
         });
@@ -262,7 +261,7 @@ private:
     static Task<void> reap(node::Running& running, std::string key) {
         for (const auto until = running.world.mono_now() + 10s; running.world.mono_now() < until;
              co_await running.world.sleep_for(50us)) {
-            for (const base::GroupId group : running.host.groups()) {
+            for (const GroupId group : running.host.groups()) {
                 const partition::StoreMachine* const machine = running.store.find(group);
                 if (machine != nullptr && machine->now().state.rules().has_peers &&
                     machine->now().state.holds(model::slot_of(key))) {
@@ -327,7 +326,7 @@ private:
     ThreeNodes& planet_ = visitor_.planet;
     std::string kept_;
     std::string folder_;  // For backups.
-    std::optional<time::Hlc> moment_;
+    std::optional<Hlc> moment_;
     sim::DiskImage::Backup backup_;
 };
 

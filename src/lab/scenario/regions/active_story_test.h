@@ -24,8 +24,6 @@
 //     moment, revive copy      notes the time; restores that moment, or the last, under that name
 #pragma once
 
-#include <string_view>
-
 #include "partition/machine/store.h"
 #include "scenario/places.h"
 

@@ -10,7 +10,7 @@ namespace {
 
 // Without a standby, nothing else holds writes or reads back.
 Task<void> allow_three_versions(Visitor& visitor) {
-    const model::KeyspaceId id{1};
+    const KeyspaceId id{1};
     auto command = directory::set_policy(id, *visitor.node.directory.state().find(id),
                                          &directory::Policy::versions_behind, std::uint64_t{3});
     command.policy.protection.acknowledge = directory::Acknowledge::kAsync;
@@ -52,7 +52,7 @@ TEST(Versions, TheHomeWaitsForABranchThatItHasPromisedButNotForLong) {
         EXPECT_EQ(most, 3);
 
         isolate(visitor.planet.planet(), {3}, kServers, 1h);
-        const time::MonoTime began = visitor.node.world.mono_now();
+        const MonoTime began = visitor.node.world.mono_now();
         for (int i = 0; i < 20; ++i) {
             const std::int64_t value = std::stoll(co_await visitor.last(1, "INCR k"));
             EXPECT_GE(within_versions(visitor, 3, 3).value_or(value), value - 3);
@@ -95,7 +95,7 @@ TEST(Versions, OnlyTheLeaderOfABranchAnswersAndOnlyWithItsLease) {
         }
         node::Running& there = *visitor.planet.running(leader);
         const directory::State& state = there.directory.state();
-        const base::GroupId branch =
+        const GroupId branch =
             *state.branch_of({1}, model::slot_of("k"), *state.region_named("asia-pac"));
         while (there.host.lease_index(branch)) {
             co_await visitor.node.world.sleep_for(1ms);
@@ -121,11 +121,11 @@ public:
         client_.on_push = [this](const wire::RespValue&) { is_valid_ = false; };
     }
     // Call this when a write of the key is acknowledged. Returns how long its invalidation took.
-    Task<time::Duration> expect_honest() {
-        const time::MonoTime written = world_.mono_now();
-        time::Duration took{};
+    Task<Duration> expect_honest() {
+        const MonoTime written = world_.mono_now();
+        Duration took{};
         for (;; co_await world_.sleep_for(1ms)) {
-            const time::MonoTime asked = world_.mono_now();
+            const MonoTime asked = world_.mono_now();
             took = is_valid_ ? asked - written : took;
             const auto age = co_await client_.ask(split("CLIENT FRESH"), 5s);
             if (age.value().kind == wire::RespValue::Kind::kInteger &&
@@ -137,7 +137,7 @@ public:
     }
 
 private:
-    world::World& world_;
+    World& world_;
     RespClient client_;
     bool is_valid_ = true;
 };

@@ -1,7 +1,5 @@
 // Three nodes stand in Virginia, Ireland and Tokyo. These tests check what their clients notice
 // when a continent dies, a cable is cut or a node restarts.
-#include <map>
-#include <set>
 
 #include <gtest/gtest.h>
 
@@ -10,21 +8,18 @@
 namespace distkv::scenario::test {
 namespace {
 
-using base::GroupId;
-using base::NodeId;
-
-constexpr time::Duration kTroubleBegins = 25s;
+constexpr Duration kTroubleBegins = 25s;
 
 // One-way delays, as measured between the regions of a cloud.
 struct Ways {
-    time::Duration virginia_ireland = 40ms;
-    time::Duration virginia_tokyo = 72ms;
-    time::Duration ireland_tokyo = 106ms;
+    Duration virginia_ireland = 40ms;
+    Duration virginia_tokyo = 72ms;
+    Duration ireland_tokyo = 106ms;
 };
 
 class Continents : public ThreeNodes {
 public:
-    Continents(std::uint64_t seed, time::Duration length, const Ways& ways = {})
+    Continents(std::uint64_t seed, Duration length, const Ways& ways = {})
         : ThreeNodes(seed, length, three_continents()) {
         set_delay(kVirginia, kIreland, ways.virginia_ireland);
         set_delay(kVirginia, kTokyo, ways.virginia_tokyo);

@@ -9,7 +9,7 @@ namespace {
 
 class Untold : public ThreeNodes {
 public:
-    explicit Untold(time::Duration length) : ThreeNodes(1, length, three_continents(), true) {
+    explicit Untold(Duration length) : ThreeNodes(1, length, three_continents(), true) {
         keep_defaults();
     }
 
@@ -113,12 +113,12 @@ TEST(Defaults, TheDeathOfARegionsSecondNodeFailsNothingOver) {
 
 // The others' last probes to the node were lost, and they send the next ones seconds later.
 // Returns how often it has planned meanwhile.
-int plans_while_unheard(time::Duration starts_at) {
+int plans_while_unheard(Duration starts_at) {
     Untold planet(20s);
     planet.at(10s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
     planet.at(starts_at, [](ThreeNodes& its) { its.planet().node({3}).start(); });
     int plans = 0;
-    for (time::Duration when = starts_at + 100ms; when < 14s; when += 10ms) {
+    for (Duration when = starts_at + 100ms; when < 14s; when += 10ms) {
         planet.at(when, [&](ThreeNodes& its) {
             node::Running* const node = its.running(3);
             if (node == nullptr || !node->probes.clocks().offset_of({1})) {
@@ -138,7 +138,7 @@ int plans_while_unheard(time::Duration starts_at) {
 
 TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
     int plans = 0;
-    for (time::Duration at = 10200ms; at < 12s; at += 200ms) {
+    for (Duration at = 10200ms; at < 12s; at += 200ms) {
         plans += plans_while_unheard(at);
     }
     EXPECT_GT(plans, 0);
@@ -164,7 +164,7 @@ TEST(Defaults, KeyspacesFollowNewRegionsAndLoseNoWrite) {
         planet.at(node == 2 ? 6s : 12s,
                   [node](ThreeNodes& its) { its.planet().node({node}).start(); });
     }
-    for (time::Duration when = 5s; when < 18s; when += 20ms) {
+    for (Duration when = 5s; when < 18s; when += 20ms) {
         planet.at(when, [&](ThreeNodes&) { planet.expect_no_group_stretched(); });
     }
     int written = 0;

@@ -1,33 +1,28 @@
 // Three nodes share the branches in a region far from the home. When a branch gets a new leader,
 // the home must learn of it and send its stream there.
-#include <map>
-#include <utility>
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
 namespace {
 
-using base::GroupId;
-
-constexpr time::Duration kChange = 25s;
-constexpr time::Duration kLook = 5ms;
+constexpr Duration kChange = 25s;
+constexpr Duration kLook = 5ms;
 
 class FarRegion : public ThreeNodes {
 public:
     explicit FarRegion(std::uint64_t seed)
         : ThreeNodes(seed, kChange + 8s, {"us-east", "asia-pac", "asia-pac", "asia-pac"}, true) {
         at(kChange, [this](ThreeNodes&) { begin(); });
-        for (time::Duration later = kLook; later < 7s; later += kLook) {
+        for (Duration later = kLook; later < 7s; later += kLook) {
             at(kChange + later, [this, later](ThreeNodes&) { look(later); });
         }
     }
 
     // Returns the longest time from a change of a branch's leader until it heard from the home.
-    [[nodiscard]] time::Duration longest() const { return waiting_.empty() ? longest_ : 7s; }
+    [[nodiscard]] Duration longest() const { return waiting_.empty() ? longest_ : 7s; }
     [[nodiscard]] std::size_t changes() const { return changes_; }
 
     // Returns the leader of each branch in the far region.
@@ -48,7 +43,7 @@ public:
 
 private:
     void begin() { before_ = leaders(); }
-    void look(time::Duration now) {
+    void look(Duration now) {
         for (const auto& [group, node] : leaders()) {
             if (std::exchange(before_[group], node) != node) {
                 waiting_[group] = now;
@@ -63,14 +58,14 @@ private:
     }
 
     std::map<GroupId, std::uint64_t> before_;
-    std::map<GroupId, time::Duration> waiting_;  // Since when.
+    std::map<GroupId, Duration> waiting_;  // Since when.
     std::size_t changes_ = 0;
-    time::Duration longest_{0};
+    Duration longest_{0};
 };
 
 // Stops a node that leads branches. Returns the sum of the longest waits over a few seeds.
-time::Duration waited() {
-    time::Duration sum{0};
+Duration waited() {
+    Duration sum{0};
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         FarRegion planet(seed);
         planet.at(kChange + 1ms, [&](ThreeNodes& its) {
@@ -90,7 +85,7 @@ TEST(FarLeaders, HearFromTheHomeSoon) {
 
 #if DISTKV_MUTANTS
 TEST(FarLeadersMutants, AHomeThatDoesNotHeedWhoLeadsIsSlower) {
-    const time::Duration heeded = waited();
+    const Duration heeded = waited();
     const base::PlantedBug bug("replication_asks_who_led_before");
     EXPECT_GT(waited(), heeded);
 }

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/regions/globe_test.h"
 
 namespace distkv::scenario::test {
@@ -129,7 +128,7 @@ TEST(PlantedBugsLong, OfGlobalKeyspacesAreFound) {
 
 TEST(Global, WritesGoOnAfterOneElectionWhenTheFirstRegionDies) {
     Globe globe(1);
-    time::Duration died{};
+    Duration died{};
     globe.tell(2, [&](Globetrotter& here) -> Task<void> {
         co_await here.set("mode", R"("global")");
         EXPECT_EQ(globe.partitions_led_by(1), 8U);
@@ -158,7 +157,7 @@ TEST(GlobalLong, AWriteTakesOneRoundTripAndWeakerReadsStayLocal) {
                   "OK");
         co_await here.node.world.sleep_for(5s);
         co_await here.say("SELECT world");
-        const time::Duration write = co_await here.median("SET a 1", "OK");
+        const Duration write = co_await here.median("SET a 1", "OK");
         EXPECT_LT(write,
                   *here.node.host.measured_round_trip(world::control_address({4})) * 115 / 100);
     });
@@ -183,10 +182,10 @@ TEST(Global, TheCeilingOutlastsALongRoundTrip) {
         globe.set_delay({1}, {2}, 150ms);
         globe.set_delay({1}, {3}, 150ms);
         co_await here.node.world.sleep_for(10s);
-        const base::GroupId group = *here.state().branch_of(kDefaultKeyspace, {});
+        const GroupId group = *here.state().branch_of(kDefaultKeyspace, {});
         std::size_t lapsed = 0;
         for (int i = 0; i < 500; ++i) {
-            const time::Hlc now = time::Hlc::at(here.node.clock.stamping_wall());
+            const Hlc now = Hlc::at(here.node.clock.stamping_wall());
             here.node.partitions.recency.close(group);
             lapsed += i > 100 && here.node.host.find(group)->core.ceiling() < now ? 1 : 0;
             co_await here.node.world.sleep_for(10ms);

@@ -54,7 +54,7 @@ struct Globetrotter {
             EXPECT_TRUE(
                 co_await client.connect(fmt::format("node-{}:6379", node.world.node()), 1s));
         }
-        const time::MonoTime began = node.world.mono_now();
+        const MonoTime began = node.world.mono_now();
         const auto reply = co_await client.ask(workloads::split(line), 10s);
         took = node.world.mono_now() - began;
         co_return reply ? to_string(*reply) : reply.error().detail;
@@ -72,8 +72,8 @@ struct Globetrotter {
         co_return last;
     }
     // Returns the median time of a command that must get that answer.
-    Task<time::Duration> median(std::string line, std::string answer) {
-        std::vector<time::Duration> all;
+    Task<Duration> median(std::string line, std::string answer) {
+        std::vector<Duration> all;
         for (int i = 0; i < 21; ++i) {
             EXPECT_EQ(co_await say(line), answer) << line;
             all.push_back(took);
@@ -85,7 +85,7 @@ struct Globetrotter {
 
     node::Running& node;
     RespClient client{node.world};
-    time::Duration took{};
+    Duration took{};
 };
 
 // Three continents with the defaults. It counts the moments at which a partition has neither a
@@ -97,26 +97,26 @@ public:
         spawn_at(kBegins, 1, [this](node::Running& running) { return watch(running); });
     }
     void tell(std::uint64_t node, const std::function<Task<void>(Globetrotter&)>& story,
-              time::Duration when = kBegins) {
+              Duration when = kBegins) {
         act(when, node, [story](node::Running& running) -> Task<void> {
             Globetrotter here{running};
             co_await story(here);
         });
     }
-    [[nodiscard]] time::Duration now() { return planet().stage().now().time_since_epoch(); }
+    [[nodiscard]] Duration now() { return planet().stage().now().time_since_epoch(); }
     [[nodiscard]] std::size_t partitions_led_by(std::uint64_t node) {
         return led_by(node) - (running(node)->directory.leads_in_term() != 0 ? 1 : 0);
     }
 
-    static constexpr time::Duration kBegins = 40s;
+    static constexpr Duration kBegins = 40s;
     std::size_t unprotected = 0;
 
 private:
     Task<void> watch(node::Running& running) {
         for (;; co_await running.world.sleep_for(5ms)) {
             const directory::State& state = running.directory.state();
-            for (const base::GroupId home : state.branches_in(kDefaultKeyspace)) {
-                std::vector<base::NodeId> voters;
+            for (const GroupId home : state.branches_in(kDefaultKeyspace)) {
+                std::vector<NodeId> voters;
                 for (const auto& [id, replica] : state.find(home)->replicas) {
                     if (replica.role == directory::Role::kVoter ||
                         replica.role == directory::Role::kIncoming) {

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "admin/keyspaces/new_keyspace.h"
-#include "base/mutant.h"
 #include "model/slot.h"
 #include "scenario/regions/globe_test.h"
 #include "scenario/swarm_test.h"
@@ -289,7 +288,7 @@ TEST(Tags, AHomeKeepsItsLastStandbyAndComesBackAfterAFailover) {
         co_await here.node.world.sleep_for(15s);
         EXPECT_EQ(home_of_key(here, "{a}"), "asia-pac");
         // An operator empties the region: the tag follows, and the other homes stay.
-        const base::GroupId home = *here.state().branch_of(kDefaultKeyspace, model::slot_of("a"));
+        const GroupId home = *here.state().branch_of(kDefaultKeyspace, model::slot_of("a"));
         const directory::FailOver planned{.cause = directory::FailoverCause::kPlanned,
                                           .homes = {{home, here.state().find(home)->epoch}},
                                           .to = *here.state().region_named("eu-west")};
@@ -326,7 +325,7 @@ TEST(KeyspaceSet, RepeatsAChangeThatCollides) {
 
 TEST(Sun, TheScheduleMovesTheHomeWithAShortPause) {
     Globe globe(1);
-    time::Duration began{};
+    Duration began{};
     globe.tell(1, [&](Globetrotter& here) -> Task<void> {
         co_await here.set("sun_patience", R"("10s")");
         co_await here.set("sun_dry_run", "true");
@@ -344,8 +343,8 @@ TEST(Sun, TheScheduleMovesTheHomeWithAShortPause) {
     globe.play();
     // The pause is what the longest write took more than one does afterwards.
     for (std::uint64_t node = 1; node <= 3; ++node) {
-        const time::Duration usual = globe.noticed(node, began + 12s, began + 15s).longest;
-        const time::Duration round_trip = 2 * globe.planet().fabric().link({1}, {2}).delay;
+        const Duration usual = globe.noticed(node, began + 12s, began + 15s).longest;
+        const Duration round_trip = 2 * globe.planet().fabric().link({1}, {2}).delay;
         EXPECT_LE(globe.expect_writes(node, 10, began) * 1ms, usual + 1s + round_trip) << node;
     }
 }
@@ -379,16 +378,16 @@ TEST(Sun, TheLeadersOfAGlobalKeyspaceFollowTheWrites) {
         EXPECT_EQ(co_await here.create(
                       R"("name":"desk","mode":"global","sun":"load","sun_patience":"5s")"),
                   "OK");
-        const model::KeyspaceId desk = *here.state().keyspace_named("desk");
+        const KeyspaceId desk = *here.state().keyspace_named("desk");
         co_await here.say("SELECT desk");
         std::string many = "MSET";
         for (int i = 0; i < 100; ++i) {
             many += fmt::format(" k{} v", i);
         }
-        for (const time::Duration until = globe.now() + 25s; globe.now() < until;) {
+        for (const Duration until = globe.now() + 25s; globe.now() < until;) {
             EXPECT_EQ(co_await here.say(many), "OK");
         }
-        for (const base::GroupId group : here.state().branches_in(desk)) {
+        for (const GroupId group : here.state().branches_in(desk)) {
             EXPECT_TRUE(here.node.host.find(group)->is_leader());
         }
     });

@@ -1,5 +1,4 @@
 // Lists of keys on a planet, as a client in Tokyo sees them. The home is in Virginia.
-#include <set>
 
 #include <gtest/gtest.h>
 
@@ -10,20 +9,19 @@ namespace distkv::scenario::test {
 namespace {
 
 using wire::RespValue;
-using world::World;
 
-constexpr time::Duration kListsBegin = 8s;
-constexpr time::Duration kListTimeout = 30s;
-constexpr time::Duration kWayToTokyo = 75ms;
-constexpr time::Duration kLocal = 20ms;
+constexpr Duration kListsBegin = 8s;
+constexpr Duration kListTimeout = 30s;
+constexpr Duration kWayToTokyo = 75ms;
+constexpr Duration kLocal = 20ms;
 
 struct Lister {
     World& world;
     RespClient client{world};
-    time::Duration took{};
+    Duration took{};
 
     Task<RespValue> ask(std::vector<std::string> words) {
-        const time::MonoTime began = world.mono_now();
+        const MonoTime began = world.mono_now();
         const auto reply = co_await client.ask(std::move(words), kListTimeout);
         took = world.mono_now() - began;
         EXPECT_TRUE(reply.has_value()) << reply.error().detail;
@@ -65,7 +63,7 @@ void in_tokyo(const std::function<Task<void>(Lister&)>& story) {
     planet.run();
 }
 
-Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bound) {
+Task<void> list_seven_keys(Lister& lister, std::string level, Duration bound) {
     SCOPED_TRACE(level);
     co_await lister.ask({"CONSISTENCY", level});
     EXPECT_EQ((co_await lister.ask({"KEYS", "*"})).items.size(), 7U);
@@ -79,7 +77,7 @@ Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bou
     EXPECT_TRUE((co_await lister.ask({"RANDOMKEY"})).text.starts_with("key"));
     EXPECT_LT(lister.took, bound);
     EXPECT_EQ(lister.took > kLocal, level == "strong");
-    const time::MonoTime began = lister.world.mono_now();
+    const MonoTime began = lister.world.mono_now();
     const auto said = co_await ask_http(
         lister.world, 3, {.target = "/v1/keyspaces/shop/keys?level=" + level}, kListTimeout);
     EXPECT_TRUE(said.body.contains("key6") && said.body.contains(R"("next":null)"));

@@ -2,7 +2,6 @@
 #include <fstream>
 #include <sstream>
 
-#include "base/mutant.h"
 #include "scenario/regions/globe_test.h"
 #include "scenario/regions/visitor_test.h"
 #include "scenario/swarm_test.h"
@@ -140,7 +139,7 @@ TEST(Levels, ALeaderWithoutItsLeaseAnswersNoPoll) {
     ThreeNodes planet(1, 60s);
     visit_from(planet, kServers, 1, [](Visitor& visitor) -> Task<void> {
         node::Running& node = visitor.node;
-        const base::GroupId group = visitor.home_of(visitor.key_led_by(1));
+        const GroupId group = visitor.home_of(visitor.key_led_by(1));
         EXPECT_TRUE(node.partitions.recency.vouch(group));
         isolate(visitor.planet.planet(), {1}, kServers, 1h);
         while (node.host.is_current(group)) {
@@ -165,7 +164,7 @@ TEST(Levels, ACausalPipelineKeepsItsOrderAcrossPartitions) {
                 2, fmt::format("CONSISTENCY {}, BLPOP nothing 0.2, SET {} v, SET {} v", level,
                                keys[0], keys[1]));
             const auto stamp_at = [&](std::uint64_t node) {
-                const base::GroupId group = visitor.home_of(keys.at(node - 1));
+                const GroupId group = visitor.home_of(keys.at(node - 1));
                 return visitor.planet.running(node)->store.find(group)->now().seen.newest();
             };
             EXPECT_EQ(stamp_at(1) < stamp_at(2), level == "causal") << level;
@@ -195,7 +194,7 @@ TEST(Levels, ASnapshotCoversEveryTypeAndCommandsOnSeveralPartitions) {
 Task<std::string> by_majority(Visitor& visitor, std::string key) {
     const model::Request request{
         .context = {.keyspace = {1}, .level = model::Level::kQuorum},
-        .policy_version = visitor.node.directory.state().find(model::KeyspaceId{1})->policy_version,
+        .policy_version = visitor.node.directory.state().find(KeyspaceId{1})->policy_version,
         .ops = {{key, model::Get{}}}};
     const auto reply = co_await visitor.node.partitions.reads.read(visitor.home_of(key), request);
     co_return reply ? std::get<model::MaybeBytes>(reply->answers.at(0).answer).value_or("(nil)")
@@ -249,7 +248,7 @@ TEST(Levels, QuorumIsAnsweredBeforeANewLeaderIsElected) {
         co_await visitor.last(1, "SET " + key + " v");
         co_await visitor.node.world.sleep_for(200ms);
         visitor.planet.planet().node({1}).crash();
-        const time::MonoTime began = visitor.node.world.mono_now();
+        const MonoTime began = visitor.node.world.mono_now();
         const std::string said = co_await visitor.last(2, "WITH quorum CERTIFICATE GET " + key);
         EXPECT_SAYS(said, "[v, [level, quorum, age_ms, 0,");
         EXPECT_SAYS(said, "n, 3, r, 2, w, 2");
@@ -302,8 +301,8 @@ int gets_without_a_lease() {
     ThreeNodes planet(1, 120s);
     visit_from(planet, 3, 1, [&](Visitor& visitor) -> Task<void> {
         EXPECT_EQ(co_await visitor.last(1, "SET a 1, GET a"), "1");
-        const base::GroupId group = visitor.home_of("a");
-        const base::NodeId leader = visitor.node.probes.leader_of(group);
+        const GroupId group = visitor.home_of("a");
+        const NodeId leader = visitor.node.probes.leader_of(group);
         node::Running& node = *planet.running(leader.value);
         planet.cut(leader, {leader.value % 3 + 1});
         planet.cut(leader, {(leader.value + 1) % 3 + 1});

@@ -7,8 +7,8 @@ namespace distkv::scenario::test {
 namespace {
 
 // Sets one clock wrong from the 30th second to the 45th, and looks at the cluster in between.
-void run_with_wrong_clock(ThreeNodes& cluster, bool refuses, base::NodeId node,
-                          time::Duration ahead, std::function<void(ThreeNodes&)> look) {
+void run_with_wrong_clock(ThreeNodes& cluster, bool refuses, NodeId node, Duration ahead,
+                          std::function<void(ThreeNodes&)> look) {
     cluster.configure = [refuses](node::AssemblyOptions& options) {
         options.refuses_faster_than_light = refuses;
     };

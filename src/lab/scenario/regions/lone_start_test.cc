@@ -9,7 +9,7 @@ namespace {
 
 // The operator stands beside node 3, and the node that starts alone is node 2.
 struct LoneStart {
-    Task<void> wait(time::Duration length) const { co_await visitor.node.world.sleep_for(length); }
+    Task<void> wait(Duration length) const { co_await visitor.node.world.sleep_for(length); }
 
     Task<std::string> call(std::string method, std::string target, std::string body = "") const {
         admin::HttpQuestion question{
@@ -48,7 +48,7 @@ struct LoneStart {
             on ? its.start() : its.kill();
         });
     }
-    Task<void> start_alone(time::Duration down_for, time::Duration wrong_by) {
+    Task<void> start_alone(Duration down_for, Duration wrong_by) {
         planet.cut(kIreland, kVirginia);
         planet.cut(kIreland, kTokyo);
         power(2, false);
@@ -65,7 +65,7 @@ struct LoneStart {
         co_await wait(10s);
     }
     // Leaves node 2 and one branch of `carts` ahead, if a time service vouches for its wall.
-    Task<void> run_ahead(time::Duration by = 1h) {
+    Task<void> run_ahead(Duration by = 1h) {
         co_await start_alone(1s, by);
         EXPECT_EQ(co_await say(2, "SELECT carts,INCR n"), "1");
         co_await heal();
@@ -77,17 +77,17 @@ struct LoneStart {
         });
     }
     [[nodiscard]] std::string home_of(const char* keyspace) const {
-        const base::GroupId home = state.branches_in(*state.keyspace_named(keyspace)).front();
+        const GroupId home = state.branches_in(*state.keyspace_named(keyspace)).front();
         return state.cluster().regions.at(state.find(home)->region).name;
     }
 
     Visitor& visitor;
     ThreeNodes& planet = visitor.planet;
     const directory::State& state = visitor.node.directory.state();
-    time::Duration error{};
+    Duration error{};
 };
 
-Task<Result<time::Epsilon>> bound_from(time::ClockSource source, world::World& world) {
+Task<Result<time::Epsilon>> bound_from(time::ClockSource source, World& world) {
     co_return time::Epsilon{
         .bound = 1ms, .as_of = world.mono_now(), .limit = 250ms, .source = source};
 }
@@ -178,7 +178,7 @@ TEST(StartsAlone, TheOnlyVoterDoesNotTrustItsWallEither) {
     });
     planet.at(19s, [](ThreeNodes& its) {
         EXPECT_FALSE(its.running(1)->clock.asks());
-        EXPECT_LT(its.running(1)->clock.last(), time::Hlc::at(its.running(2)->world.wall_now()));
+        EXPECT_LT(its.running(1)->clock.last(), Hlc::at(its.running(2)->world.wall_now()));
     });
     planet.run();
 }
@@ -189,7 +189,7 @@ TEST(RunsAheadLong, StatusSaysUntilWhenAndWaitingCuresIt) {
         EXPECT_EQ(co_await here.say(1, "SELECT carts,EXISTS n"), "0");
         EXPECT_SAYS(here.planet.verdict_at(3).text, "timestamps over a minute ahead");
         const node::Running& node = here.visitor.node;
-        const time::WallTime until = node.probes.stamps_ahead_on({2}).of_group.physical();
+        const WallTime until = node.probes.stamps_ahead_on({2}).of_group.physical();
         EXPECT_LT(until, node.world.wall_now() + 2 * 80s);
         EXPECT_SAYS(here.planet.verdict_at(3).text,
                     ("ahead of the time, until " + time::to_string(until).substr(0, 16)).c_str());
@@ -259,7 +259,7 @@ TEST(RunsAheadLong, ItDrivesNoTransactionWithOtherNodes) {
         co_await here.start_alone(1s, 1h);
         here.planet.mend(kIreland, {4});
         co_await here.heal();
-        const time::MonoTime began = here.visitor.node.world.mono_now();
+        const MonoTime began = here.visitor.node.world.mono_now();
         for (const std::string keys : {"INCR a,INCR b", "INCR b,INCR a"}) {
             const std::string said = co_await here.say(3, "SELECT split,MULTI," + keys + ",EXEC");
             EXPECT_SAYS(said, "TRYAGAIN");

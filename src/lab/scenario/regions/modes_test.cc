@@ -2,7 +2,6 @@
 #include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/regions/active_story_test.h"
 
 namespace distkv::scenario::test {

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "admin/status/region_watch.h"
-#include "base/mutant.h"
 #include "node/orphan_parts.h"
 #include "orphans/list.h"
 #include "scenario/regions/globe_test.h"
@@ -18,7 +17,7 @@ constexpr const char* kPinned = R"("name":"eu","allow":["us-east","eu-west"],"jo
 // Counts the frames from and to Tokyo that have a marker.
 struct TokyoCustoms {
     explicit TokyoCustoms(Globe& globe) {
-        globe.planet().fabric().tap = [this](base::NodeId from, base::NodeId to, ByteView frame) {
+        globe.planet().fabric().tap = [this](NodeId from, NodeId to, ByteView frame) {
             if (from.value == 3 || to.value == 3) {
                 pinned += customs.is_in_frame("Mustermann", frame) ? 1 : 0;
                 free += customs.is_in_frame("Everyman", frame) ? 1 : 0;

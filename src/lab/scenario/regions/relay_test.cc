@@ -2,15 +2,12 @@
 // not seem more recent than they are.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
 namespace {
 
-using base::NodeId;
-
-constexpr time::Duration kCut = 20s;
+constexpr Duration kCut = 20s;
 
 class Branches : public ThreeNodes {
 public:
@@ -18,10 +15,10 @@ public:
         : ThreeNodes(seed, kCut + 15s, three_continents(), true) {}
 
     // Returns for each home how far this region has followed its log.
-    std::map<base::GroupId, std::uint64_t> taken_in(NodeId region) {
-        std::map<base::GroupId, std::uint64_t> taken;
+    std::map<GroupId, std::uint64_t> taken_in(NodeId region) {
+        std::map<GroupId, std::uint64_t> taken;
         const node::Running& there = *running(region.value);
-        for (const base::GroupId group : there.host.groups()) {
+        for (const GroupId group : there.host.groups()) {
             const auto* const machine = there.store.find(group);
             if (machine != nullptr && !machine->now().state.is_home()) {
                 taken[machine->now().followed.source] = machine->now().followed.index;
@@ -33,13 +30,13 @@ public:
     // The greatest and least age among a region's branches, and how many know their age.
     struct Ages {
         std::size_t known = 0;
-        time::Duration greatest{0};
-        time::Duration least{24h};
+        Duration greatest{0};
+        Duration least{24h};
     };
     Ages ages_in(NodeId region) {
         Ages ages;
         const node::Running& there = *running(region.value);
-        for (const base::GroupId group : there.host.groups()) {
+        for (const GroupId group : there.host.groups()) {
             const auto* const machine = there.store.find(group);
             if (machine == nullptr || machine->now().state.is_home()) {
                 continue;
@@ -58,7 +55,7 @@ TEST(Relay, WhatTheHomeCannotSendComesThroughAnotherRegion) {
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
         Branches planet(seed);
         planet.at(kCut, [&](ThreeNodes&) { planet.cut(kVirginia, kTokyo); });
-        for (const time::Duration later : {5s, 14s}) {
+        for (const Duration later : {5s, 14s}) {
             planet.at(kCut + later, [&, seed, later](ThreeNodes&) {
                 const Branches::Ages ages = planet.ages_in(kTokyo);
                 EXPECT_EQ(ages.known, 8U) << "seed " << seed;
@@ -103,9 +100,9 @@ TEST(Relay, ARegionThatLeavesKeepsNothingAndComesBackWithEverything) {
 }
 
 // The home goes on alone. The other two stay as old as the cut, whatever they relay to each other.
-time::Duration youngest_when_home_is_cut_off() {
+Duration youngest_when_home_is_cut_off() {
     Branches planet(1);
-    time::Duration youngest{0};
+    Duration youngest{0};
     planet.at(kCut, [&](ThreeNodes&) {
         planet.cut(kVirginia, kIreland);
         planet.cut(kVirginia, kTokyo);

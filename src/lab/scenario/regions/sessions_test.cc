@@ -7,10 +7,8 @@
 namespace distkv::scenario::test {
 namespace {
 
-using world::World;
-
-constexpr time::Duration kBegin = 20s;
-constexpr time::Duration kSessionTimeout = 5s;
+constexpr Duration kBegin = 20s;
+constexpr Duration kSessionTimeout = 5s;
 
 Task<std::string> say(RespClient& client, std::vector<std::string> words) {
     const auto reply = co_await client.ask(std::move(words), kSessionTimeout);

@@ -14,7 +14,7 @@ TEST(SlowCopyLong, TheBranchGoesOnFromTheLogInsteadOfStartingOver) {
         options.host.laggard_bytes_max = 1 << 20;
     };
     visit_from(planet, 3, 1, [&](Visitor& visitor) -> Task<void> {
-        world::World& world = visitor.node.world;
+        World& world = visitor.node.world;
         RespClient client(world);
         EXPECT_TRUE(co_await client.connect("node-1:6379", 1s));
         std::uint64_t writes = 0;

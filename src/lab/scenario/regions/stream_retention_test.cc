@@ -16,9 +16,9 @@ TEST(StreamRetention, ABranchThatIsRemovedLeavesTheLogToTheOthers) {
     planet.set_regions_at(14s, 1, {"us-east", "asia-pac"});
     planet.at(29s, [&](ThreeNodes& its) {
         const directory::State& state = its.running(1)->directory.state();
-        for (const base::GroupId home : state.branches_in({1})) {
+        for (const GroupId home : state.branches_in({1})) {
             ASSERT_EQ(state.followers_of(home).size(), 1U);
-            const base::GroupId tokyo = *state.followers_of(home).begin();
+            const GroupId tokyo = *state.followers_of(home).begin();
             const std::uint64_t taken = its.running(3)->store.find(tokyo)->now().followed.index;
             const raft::Log& log = its.running(1)->host.find(home)->core.log();
             EXPECT_GT(log.last_index(), taken + 50) << "else this shows nothing";

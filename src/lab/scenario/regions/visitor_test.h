@@ -30,7 +30,7 @@ struct Visitor {
         co_return (co_await all(at, std::move(lines))).back();
     }
 
-    [[nodiscard]] base::GroupId home_of(const std::string& key) const {
+    [[nodiscard]] GroupId home_of(const std::string& key) const {
         return *node.directory.state().branch_of({1}, model::slot_of(key));
     }
     // Returns a new key whose home that node leads.
@@ -46,7 +46,7 @@ struct Visitor {
 
     ThreeNodes& planet;
     node::Running& node;
-    time::Duration patience = 10s;
+    Duration patience = 10s;
     std::uint64_t keys = 0;
 };
 

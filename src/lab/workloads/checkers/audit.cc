@@ -2,7 +2,6 @@
 //
 //  - The replicas of a group hold the same data at the same log index, and count their keys right.
 //  - A home and its branches hold the same data at the same index of the home's log.
-#include <algorithm>
 
 #include "crdt/merge.h"
 #include "partition/upkeep/sum.h"
@@ -12,17 +11,14 @@
 
 namespace distkv::workloads {
 
-using base::GroupId;
-using base::NodeId;
 using storage::VersionWalk;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kAuditBefore = 5s;  // Before the end of the run.
+constexpr Duration kAuditBefore = 5s;  // Before the end of the run.
 constexpr std::size_t kPrefetchBytes = std::size_t{256} << 10;
 
-using SlotAndKey = std::pair<model::SlotId, std::string>;
+using SlotAndKey = std::pair<SlotId, std::string>;
 using Contents = std::map<SlotAndKey, std::string>;
 
 // Returns a digest of each live key. The names omit the space, which differs from group to group.

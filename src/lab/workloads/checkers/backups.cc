@@ -10,7 +10,6 @@
 // Status is judged too. If a node says that the cluster is healthy, its client can write to the
 // keyspace. If it can, the backup and the restore succeed, even while a region is dead. Only stamps
 // that are ahead of the time may keep a backup from succeeding, and status must then warn.
-#include <algorithm>
 #include <numeric>
 
 #include "admin/status/cluster_status.h"
@@ -21,16 +20,13 @@
 
 namespace distkv::workloads {
 
-using base::NodeId;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kOperatorPatience = 40s;  // Longer than a node tries a request.
-constexpr time::Duration kExpiriesDifferBy = 2s;   // Between two leaders whose clocks are right.
-constexpr std::ptrdiff_t kReadsAtOnce = 100;       // Each may take a round trip to the home.
+constexpr Duration kOperatorPatience = 40s;   // Longer than a node tries a request.
+constexpr Duration kExpiriesDifferBy = 2s;    // Between two leaders whose clocks are right.
+constexpr std::ptrdiff_t kReadsAtOnce = 100;  // Each may take a round trip to the home.
 
 // What a client can see of a key K of each type.
 constexpr std::pair<std::string_view, std::string_view> kReadsByType[] = {
@@ -53,7 +49,7 @@ public:
     }
     Result<Bytes> get(const std::string& path) override {
         if (!files_.contains(path)) {
-            return base::fail(Errc::kNotFound, "there is no file " + path);
+            return fail(Errc::kNotFound, "there is no file " + path);
         }
         return files_.at(path);
     }
@@ -243,7 +239,7 @@ private:
         const backup::Outcome saved = CO_TRY(co_await backup::run(calls, archive, what, teller));
         // The clients of event streams archive events without a file that a backup could have.
         if (!saved.lacks.empty() && !saved.lacks.contains("lacks the archived events")) {
-            co_return base::fail(Errc::kInvalid, saved.lacks);
+            co_return fail(Errc::kInvalid, saved.lacks);
         }
         const backup::RestoreOptions where{.keyspace = keyspace, .as = copy};
         CO_TRY(co_await backup::restore(calls, archive, where, teller));
@@ -292,9 +288,8 @@ private:
                     continue;
                 }
                 if (!replies[i]) {
-                    co_return base::fail(Errc::kRetry,
-                                         fmt::format("{} {} in {}: {}", reads[i][0], reads[i][1],
-                                                     keyspace, replies[i].error().detail));
+                    co_return fail(Errc::kRetry, "{} {} in {}: {}", reads[i][0], reads[i][1],
+                                   keyspace, replies[i].error().detail);
                 }
                 const RespValue& reply = *replies[i];
                 std::ranges::move(reads_after(reads[i], reply), std::back_inserter(next));

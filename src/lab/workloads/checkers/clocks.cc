@@ -12,27 +12,21 @@
 //
 // If wrong clocks have taken an active partition ahead, or any in a mixed run, the wait for its
 // stamps is skipped by setting all clocks forward (decision 64).
-#include <algorithm>
 
-#include "base/limits.h"
 #include "time/duration_text.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
-
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
 
 namespace {
 
 // No stamp may be further ahead of the true time, however often nodes restart and leaders change.
 // This allows for a clock that counts as correct, and for a leader that starts above the ceiling of
 // a node with such a clock.
-constexpr time::Duration kAheadMax = 2s;
+constexpr Duration kAheadMax = 2s;
 
-constexpr time::Duration kRightWithin = 100ms;  // Well within what nodes accept as right.
-constexpr time::Duration kHeardWithin = 2s;     // Several rounds of probes.
+constexpr Duration kRightWithin = 100ms;  // Well within what nodes accept as right.
+constexpr Duration kHeardWithin = 2s;     // Several rounds of probes.
 
 class Clocks final : public Workload {
 public:
@@ -96,8 +90,8 @@ private:
     // until the end, because a late fault may set a clock back, or make another partition active.
     void skip_to_the_stamps() {
         const sim::TrueTime now = bed_.planet.stage().now();
-        const auto skip_to = [&](time::Hlc stamp) {
-            const time::Duration ahead = stamp.physical() - sim::true_wall(now);
+        const auto skip_to = [&](Hlc stamp) {
+            const Duration ahead = stamp.physical() - sim::true_wall(now);
             if (ahead > skipped_ + kAheadMax) {
                 skipped_ = ahead + kAheadMax;
                 ++bed_.counter("waits for stamps skipped");
@@ -114,7 +108,7 @@ private:
             }
         }
         for (NodeId node{1}; skipped_ > 0s && node.value <= bed_.layout.servers; ++node.value) {
-            if (const time::Duration off = skipped_ - clock_error(node);
+            if (const Duration off = skipped_ - clock_error(node);
                 std::chrono::abs(off) > kRightWithin) {
                 bed_.planet.node(node).clock().jump(off);
             }
@@ -125,17 +119,16 @@ private:
     void note_lag(const node::Running& running) {
         if (running.clock.lags()) {
             const time::ClockReading reading{running.world.mono_now(), running.world.wall_now()};
-            const time::Duration lag =
-                std::max(reading.wall, sim::true_wall(bed_.planet.stage().now())) -
-                running.clock.time_at(reading);
+            const Duration lag = std::max(reading.wall, sim::true_wall(bed_.planet.stage().now())) -
+                                 running.clock.time_at(reading);
             bed_.facts.lag_max = std::max(bed_.facts.lag_max, lag);
             bed_.facts.lagged_until = bed_.now();
         }
     }
 
     void check_lone_start(const node::Running& running) {
-        const time::Hlc last = running.clock.last();
-        const time::Duration ahead = last.physical() - sim::true_wall(bed_.planet.stage().now());
+        const Hlc last = running.clock.last();
+        const Duration ahead = last.physical() - sim::true_wall(bed_.planet.stage().now());
         if (run_.nodes > 1 && !bed_.facts.clocks_misled && ahead > kAheadMax &&
             running.clock.standing() == time::Standing::kAlone && last != running.clock.floor()) {
             bed_.violate(fmt::format("node {} stamped {} ahead of the true time while it was alone",
@@ -145,8 +138,8 @@ private:
 
     void check_monotonic(const node::Running& running) {
         const NodeId node = running.world.node();
-        const time::Hlc last = running.clock.last();
-        time::Hlc& highest = highest_stamps_[node];
+        const Hlc last = running.clock.last();
+        Hlc& highest = highest_stamps_[node];
         if (last < highest) {
             bed_.violate(
                 fmt::format("the clock of node {} went back from {} to {}", node, highest, last));
@@ -155,8 +148,8 @@ private:
         }
     }
 
-    void check_not_ahead(NodeId node, GroupId group, time::Hlc last) {
-        const time::Duration ahead = last.physical() - sim::true_wall(bed_.planet.stage().now());
+    void check_not_ahead(NodeId node, GroupId group, Hlc last) {
+        const Duration ahead = last.physical() - sim::true_wall(bed_.planet.stage().now());
         if (run_.nodes > 1 && !bed_.facts.clocks_misled && ahead > kAheadMax) {
             bed_.violate(fmt::format("group {}: node {} stamped {} ahead of the true time", group,
                                      node, time::to_text(ahead)));
@@ -166,13 +159,13 @@ private:
     void check_offset(const node::Running& running, NodeId peer) {
         const NodeId node = running.world.node();
         const auto offset = running.probes.clocks().offset_of(peer);
-        const time::Duration truth = clock_error(peer) - clock_error(node);
+        const Duration truth = clock_error(peer) - clock_error(node);
         // Tiny outboxes stay after the healing, and may drop any number of probes in a row. The
         // bounds must hold once a probe has been answered since the clocks were last set.
         const sim::Stage& stage = bed_.planet.stage();
         const bool drops_probes =
             stage.weather.outbox_bytes_max < base::limits::kPeerOutboxBytesMax;
-        const time::Duration heard_within =
+        const Duration heard_within =
             drops_probes ? stage.now() - bed_.planet.heals_at() - kHeardWithin : kHeardWithin;
         if (!offset || running.probes.silence_of(peer) > heard_within) {
             bed_.miss(fmt::format(
@@ -214,13 +207,13 @@ private:
                !bed_.dead().contains(node);
     }
 
-    [[nodiscard]] time::Duration clock_error(NodeId node) const {
+    [[nodiscard]] Duration clock_error(NodeId node) const {
         return bed_.planet.node(node).clock().error(bed_.planet.stage().now());
     }
 
-    time::Duration& skipped_ = bed_.facts.time_skipped;
-    std::set<NodeId> asking_;                     // Nodes that have not compared their clocks yet.
-    std::map<NodeId, time::Hlc> highest_stamps_;  // Of each node, across restarts.
+    Duration& skipped_ = bed_.facts.time_skipped;
+    std::set<NodeId> asking_;               // Nodes that have not compared their clocks yet.
+    std::map<NodeId, Hlc> highest_stamps_;  // Of each node, across restarts.
     std::uint64_t& faster_than_light_ = bed_.counter("faster than light");
 };
 

@@ -10,19 +10,17 @@
 namespace distkv::workloads {
 
 using admin::Likeness;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPolicyKnownWithin = 3s;
-constexpr time::Duration kComparedWithin = 3min;
+constexpr Duration kPolicyKnownWithin = 3s;
+constexpr Duration kComparedWithin = 3min;
 
 class Comparisons final : public Workload {
 public:
     explicit Comparisons(Testbed& bed) : Workload(bed) {
         bed.on.replica.emplace_back(
-            [this](node::Running& running, base::GroupId group, const partition::Record& record) {
+            [this](node::Running& running, GroupId group, const partition::Record& record) {
                 if (bed_.facts.corrupted_groups.contains(group)) {
                     const auto* const its = running.directory.state().find(record.state.keyspace);
                     corrupted_.insert(its == nullptr ? "" : its->name);
@@ -47,11 +45,11 @@ public:
 private:
     Task<Result<admin::Comparison>> compare(World& world, admin::CompareRegions request) {
         for (const auto due = bed_.now() + kComparedWithin;; co_await world.sleep_for(500ms)) {
-            const std::vector<base::NodeId> nodes = serving_nodes(bed_);
+            const std::vector<NodeId> nodes = serving_nodes(bed_);
             if (nodes.empty()) {
                 continue;
             }
-            const base::NodeId node = nodes[world.rng().below(nodes.size())];
+            const NodeId node = nodes[world.rng().below(nodes.size())];
             const auto all =
                 CO_TRY(co_await call_node(world, node, admin::kCompareRegions, request));
             for (const admin::Finding& one : all.findings) {

@@ -1,6 +1,5 @@
 // Reads every replica of the active keyspace at the end, long after the last write. It must be
 // *clean*: no dead cell, no expired key, no debris and no backlog is left.
-#include <algorithm>
 #include <ranges>
 
 #include "crdt/liveness.h"
@@ -12,15 +11,14 @@ namespace distkv::workloads {
 
 using crdt::KeyState;
 using crdt::Tag;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kSearchedBeforeEnd = 2s;
-constexpr time::Duration kReapedWithin = 30s;
+constexpr Duration kSearchedBeforeEnd = 2s;
+constexpr Duration kReapedWithin = 30s;
 
 // Returns what should be gone, or nothing. All regions have the writes in `seen`.
-std::string dead_part_of(const KeyState& key, const model::VersionVector& seen, time::Hlc reaped) {
+std::string dead_part_of(const KeyState& key, const model::VersionVector& seen, Hlc reaped) {
     const crdt::Header header = crdt::header_of(key);
     if (crdt::has_debris(key) || header.expired(reaped)) {
         return "debris or an expired value";
@@ -48,7 +46,7 @@ std::string dead_part_of(const KeyState& key, const model::VersionVector& seen, 
 }
 
 // A primary keyspace leaves a covered cell until its element goes, and a header until its key does.
-std::string strays_of(const KeyState& key, time::Hlc reaped) {
+std::string strays_of(const KeyState& key, Hlc reaped) {
     const crdt::Header header = crdt::header_of(key);
     const auto is_stray = [&](const crdt::Effect& each) {
         const auto& [tag, element, owner] = each.field;
@@ -92,7 +90,7 @@ public:
 private:
     Task<void> search(node::Running& running) {
         co_await running.world.sleep_for(bed_.time_until(run_.length - kSearchedBeforeEnd));
-        for (const base::GroupId group : running.host.groups()) {
+        for (const GroupId group : running.host.groups()) {
             const partition::StoreMachine* const machine = running.store.find(group);
             if (machine != nullptr && machine->now().state.may_have_conflicts() &&
                 running.directory.state().find(group) != nullptr) {
@@ -101,7 +99,7 @@ private:
         }
     }
 
-    Task<void> search(node::Running& running, base::GroupId group, partition::Record record) {
+    Task<void> search(node::Running& running, GroupId group, partition::Record record) {
         const auto note = [&](std::string_view what) {
             found_.push_back(fmt::format("group {} on node {} is not clean: {}", group,
                                          running.world.node(), what));
@@ -112,8 +110,7 @@ private:
         if (record.peering.renewals > 0) {
             note("it has elements to restore");
         }
-        const auto reaped =
-            time::Hlc::at(sim::true_wall(bed_.planet.stage().now()) - kReapedWithin);
+        const auto reaped = Hlc::at(sim::true_wall(bed_.planet.stage().now()) - kReapedWithin);
         const Result<KeyStates> keys = co_await all_keys_of(running.store, record.state);
         if (!keys) {
             note(keys.error().detail);

@@ -2,13 +2,10 @@
 //
 //  - A home has lost its permission before its successor begins.
 //  - No home is deposed for an old disk unless a disk has gone back to a backup.
-#include <algorithm>
 
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
-
-using base::GroupId;
 
 namespace {
 
@@ -50,7 +47,7 @@ private:
         }
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
             for (const directory::Failover& failover : keyspace.failovers) {
-                const time::Duration began = began_.emplace(failover.id, bed_.now()).first->second;
+                const Duration began = began_.emplace(failover.id, bed_.now()).first->second;
                 if (failover.lossy > 0) {
                     bed_.facts.first_loss_at = std::min(bed_.facts.first_loss_at, began);
                 }
@@ -82,8 +79,8 @@ private:
     }
 
     // The latest epoch of each partition, and its home.
-    std::map<std::pair<model::KeyspaceId, model::SlotId>, std::pair<std::uint64_t, GroupId>> homes_;
-    std::map<std::uint64_t, time::Duration> began_;  // By the id of a failover.
+    std::map<std::pair<KeyspaceId, SlotId>, std::pair<std::uint64_t, GroupId>> homes_;
+    std::map<std::uint64_t, Duration> began_;  // By the id of a failover.
     std::uint64_t revision_seen_ = 0;
 };
 

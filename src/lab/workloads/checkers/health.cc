@@ -11,13 +11,10 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kHealthLiesAfter = 15s;
-constexpr time::Duration kHealthEvery = 500ms;
+constexpr Duration kHealthLiesAfter = 15s;
+constexpr Duration kHealthEvery = 500ms;
 constexpr std::string_view kStampsAhead = "A wrong clock has left timestamps ahead";
 
 admin::Verdict verdict_of(const node::Running& running) {
@@ -61,7 +58,7 @@ private:
     [[nodiscard]] bool has_stamps_ahead() const {
         return std::ranges::any_of(bed_.reactors, [](const auto& at) {
             node::Running& running = *at.second;
-            time::Hlc newest = running.clock.last();
+            Hlc newest = running.clock.last();
             for (const auto& [group, machine] : running.store.machines()) {
                 if (running.directory.state().find(group) != nullptr) {
                     newest = std::max(newest, machine->now().seen.newest());
@@ -74,11 +71,11 @@ private:
     // The failures of one client since its last successful write.
     struct Outage {
         std::string last_error;
-        time::Duration called_healthy{};
+        Duration called_healthy{};
     };
 
     // Writes key after key, each until it succeeds.
-    Task<void> watch(node::Running& running, std::string_view name, time::Duration until) {
+    Task<void> watch(node::Running& running, std::string_view name, Duration until) {
         World& world = running.world;
         std::optional<Outage> outage;
         world::Scope judging(world.scheduler());

@@ -1,6 +1,5 @@
 // Checks that a destroyed replica never returns, and that in the end the cluster is as the
 // directory wants it: every group has its replicas and one leader, and every branch has caught up.
-#include <algorithm>
 #include <ranges>
 
 #include "directory/branch.h"
@@ -10,14 +9,10 @@
 
 namespace distkv::workloads {
 
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kAgeMax = 5s;  // Of a branch, when all is well.
-constexpr time::Duration kFoundedWithin = 5s;
+constexpr Duration kAgeMax = 5s;  // Of a branch, when all is well.
+constexpr Duration kFoundedWithin = 5s;
 
 // Describes the replicas as the directory lists them.
 std::string replicas_of(const directory::Branch& branch) {
@@ -55,7 +50,7 @@ public:
                 bed_.miss(fmt::format("node {} is not active", node));
             }
         }
-        const time::Hlc now = time::Hlc::at(leader.world.wall_now());
+        const Hlc now = Hlc::at(leader.world.wall_now());
         for (const auto& [group, branch] : state.contents().branches) {
             // The rebuild of a view may drop one keyspace and create another as the run ends.
             const directory::Keyspace& keyspace = *state.find(branch.keyspace);
@@ -132,7 +127,7 @@ private:
             (state.find(branch.keyspace)->has_active() && !bed_.is_all_healed())) {
             return;
         }
-        std::optional<time::Duration> age;
+        std::optional<Duration> age;
         for (const auto& [node, running] : bed_.reactors) {
             age = age ? age : running->partitions.replicas.age_of(group);
         }

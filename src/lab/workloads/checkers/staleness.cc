@@ -1,16 +1,11 @@
 // Checks after every event that a branch is no older than it claims: it has all that its home had
 // committed at that moment. A home's entry counts as committed once a replica has applied it.
-#include <algorithm>
 #include <iterator>
 
 #include "time/duration_text.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
-
-using base::GroupId;
-using base::NodeId;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -30,7 +25,7 @@ public:
 
 private:
     struct Claim {
-        time::MonoTime current_at{};
+        MonoTime current_at{};
         std::uint64_t taken = 0;
         bool operator==(const Claim&) const = default;
     };

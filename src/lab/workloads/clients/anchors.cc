@@ -8,16 +8,13 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 class Anchors final : public Transacting {
 public:
     using Transacting::Transacting;
 
-    void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
+    void configure(NodeId /*node*/, node::AssemblyOptions& options) override {
         options.keeps_users = true;  // Only such a node signs.
     }
 
@@ -26,7 +23,7 @@ public:
     }
 
     void start_on_client(world::Scope& tasks, World& world) override {
-        if (auditor_ == base::NodeId{} || auditor_ == world.node()) {
+        if (auditor_ == NodeId{} || auditor_ == world.node()) {
             auditor_ = world.node();
             tasks.spawn("anchors", anchor_and_verify(world));
         }
@@ -95,7 +92,7 @@ private:
 
     [[nodiscard]] bool is_excused() const override { return false; }
 
-    base::NodeId auditor_;
+    NodeId auditor_;
     std::vector<audit::Anchor> anchors_;
     bool has_found_a_loss_ = false;
 };

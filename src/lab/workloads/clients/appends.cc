@@ -4,20 +4,16 @@
 // The clients move on to new lists now and then, so that reads stay short. At last they read all.
 #include "history/appends.h"
 
-#include <algorithm>
-
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
 using history::ListStep;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kAppenderPause = 500ms;
+constexpr Duration kAppenderPause = 500ms;
 constexpr std::uint64_t kAppendersPerMachine = 3;
 constexpr std::uint64_t kListsAtOnce = 5;
 constexpr std::uint64_t kAppendsToThem = 400;  // Lists grow until owners run trials on them.
@@ -47,7 +43,7 @@ private:
 
     // Half of the turns begin on a beat that all clients share, so they meet at each other's locks.
     Task<void> await_turn(World& world) {
-        const time::Duration until_beat = kAppenderPause - (bed_.now() % kAppenderPause);
+        const Duration until_beat = kAppenderPause - (bed_.now() % kAppenderPause);
         if (!is_healed() && world.rng().below(2) == 0) {
             co_await world.sleep_for(until_beat + up_to(world.rng(), 2ms));
         } else {

@@ -3,9 +3,6 @@
 // - The winner has made that bid, and was not told that it had failed.
 // - Every other bid that was accepted is lower, and none that was outbid is higher.
 // - Every close names the same winner. In the end the copy of each region shows it too.
-#include <algorithm>
-#include <optional>
-#include <set>
 
 #include "model/slot.h"
 #include "workloads/support/example.h"
@@ -13,8 +10,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 

@@ -6,20 +6,15 @@
 // - In the end every region shows the same balances as the home.
 //
 // All this holds after a failover with loss too, if it has cut the keyspace (decision 27).
-#include <algorithm>
 #include <numeric>
-#include <optional>
 
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kTellerPause = 700ms;
+constexpr Duration kTellerPause = 700ms;
 constexpr std::uint64_t kTellersPerMachine = 4;
 constexpr std::uint64_t kAccounts = 6;  // Account 0 is the hot one.
 constexpr std::int64_t kAmountMax = 1000;

@@ -6,9 +6,6 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 class Causes final : public MergingApplication {

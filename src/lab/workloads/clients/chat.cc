@@ -5,15 +5,10 @@
 // - All answers and inboxes agree on one number for each message, and one message for each number.
 // - A message comes after all that its author had written or read.
 // - A strong read brings every device all that was acknowledged before.
-#include <algorithm>
-#include <array>
 
 #include "workloads/support/example.h"
 
 namespace distkv::workloads {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 

@@ -1,19 +1,15 @@
 // Transactions increment two counters of different partitions together. Sessions in all regions
 // read them in turn, from the nearest branch. A session that has seen a transaction's write to one
 // must not miss its write to the other, so the numbers that it reads never decrease.
-#include <array>
 
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kPairWriterPause = 800ms;
-constexpr time::Duration kPairReaderPause = 300ms;
+constexpr Duration kPairWriterPause = 800ms;
+constexpr Duration kPairReaderPause = 300ms;
 constexpr std::uint64_t kPairReadsAtOnce = 4;
 constexpr std::uint64_t kPairVisits = 10;  // Of one session.
 

@@ -3,21 +3,17 @@
 //     rate limiters   every counter has expired
 //     sessions        a set that was renewed in time has all members that the renewal saw
 //     jobs            a list that was made anew has not died by the deadline of the old one
-#include <set>
 
 #include "workloads/support/merged_keyspace.h"
 
 namespace distkv::workloads {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr std::uint64_t kLimiters = 2;
 constexpr std::uint64_t kRecentKeys = 4;  // Clients use these few, so that their writes meet.
 constexpr std::int64_t kPttlOfMissing = -2;
-constexpr time::Duration kWindowWithSkew = 3s;
+constexpr Duration kWindowWithSkew = 3s;
 constexpr const char* kCountInWindow =
     "if redis.call('incr', KEYS[1]) == 1 then redis.call('pexpire', KEYS[1], 1500) end";
 constexpr const char* kExpireOldJobs =
@@ -106,7 +102,7 @@ private:
     }
 
     // A node that lags counts new lifetimes from its wall clock, which may be ahead (decision 64).
-    [[nodiscard]] time::Duration latest_deadline() const {
+    [[nodiscard]] Duration latest_deadline() const {
         return bed_.facts.lagged_until + bed_.facts.lag_max + kWindowWithSkew;
     }
 
@@ -118,7 +114,7 @@ private:
 
     std::uint64_t numbers_ = 0;
     std::vector<std::string> tags_;
-    time::Duration next_keys_at_{};
+    Duration next_keys_at_{};
     std::set<Words> promised_;  // The reads that are to be judged at the end.
 };
 

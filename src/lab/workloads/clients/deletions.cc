@@ -13,9 +13,6 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr int kDeletionTriesMax = 20;  // For one call. A session that has heard LOST never ends.
@@ -41,8 +38,8 @@ private:
     };
 
     // Returns the branches of the active keyspace on that server that serve, with their versions.
-    [[nodiscard]] std::map<base::GroupId, std::uint64_t> branches_at(const Visit& visit) const {
-        std::map<base::GroupId, std::uint64_t> serving;
+    [[nodiscard]] std::map<GroupId, std::uint64_t> branches_at(const Visit& visit) const {
+        std::map<GroupId, std::uint64_t> serving;
         for (const auto& [address, running] : bed_.reactors) {
             const directory::State& state = running->directory.state();
             for (const auto& [group, machine] : running->store.machines()) {

@@ -5,22 +5,19 @@
 //  - After that, only writes within the admitted span and the published lag may be missing.
 //  - If the failover says that it has cut the keyspace, all writes above the cut are missing.
 //  - In the end every partition has a home and standbys again, if the living regions allow it.
-#include <algorithm>
 
 #include "workloads/support/ledger.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::GroupId;
 using directory::Acknowledge;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kReadBackBefore = 5s;  // Before the end of the run.
-constexpr time::Duration kJoinedWithin = 10s;  // A branch that takes longer is no longer a standby.
-constexpr std::size_t kWritesAtOnce = 8;       // Per node.
+constexpr Duration kReadBackBefore = 5s;  // Before the end of the run.
+constexpr Duration kJoinedWithin = 10s;   // A branch that takes longer is no longer a standby.
+constexpr std::size_t kWritesAtOnce = 8;  // Per node.
 
 class Durability final : public Workload {
 public:
@@ -31,15 +28,14 @@ public:
     }
 
     void check() override {
-        time::Hlc kept_until = time::kHlcMax;
+        Hlc kept_until = time::kHlcMax;
         // Only the last cut is checked. A later failover may bring back what a cut removed, if it
         // is lossy too, or if the new home fell silent before the other branches had joined it.
         directory::Failover last;
         for (const auto& [name, failover] : bed_.facts.failovers) {
             kept_until =
                 failover.lossy > 0 ? std::min(kept_until, failover.kept_until) : kept_until;
-            const time::Hlc joined =
-                last.finished.ahead_by(kJoinedWithin + 1ms * failover.silent_ms);
+            const Hlc joined = last.finished.ahead_by(kJoinedWithin + 1ms * failover.silent_ms);
             last = failover.lossy > 0 || failover.decided < joined ? failover : last;
         }
         bed_.violate(ledger_.check(kept_until));

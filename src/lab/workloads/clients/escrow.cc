@@ -1,13 +1,9 @@
 // Clients in all regions of an active keyspace add to one escrow counter, and sell from it. No more
 // is sold than was granted, and at the end each server shows the same rest.
-#include <set>
 
 #include "workloads/support/merged_keyspace.h"
 
 namespace distkv::workloads {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 

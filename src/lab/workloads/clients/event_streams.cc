@@ -7,10 +7,6 @@
 //  - A repeat gets the same answer.
 //  - Each state is exactly the fold of the events up to its version. It has all that was
 //    acknowledged before it was asked for, or, with AT, all up to that moment and no more.
-#include <algorithm>
-#include <array>
-#include <optional>
-#include <set>
 
 #include "commands/streams/archive.h"
 #include "time/hlc.h"
@@ -20,8 +16,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -58,12 +52,12 @@ private:
         std::int64_t version = 0;
         std::string text;
         std::int64_t version_min = 0;
-        std::optional<time::Hlc> until;
+        std::optional<Hlc> until;
     };
     struct StoredEvent {
         std::string id;
         std::string data;
-        time::Hlc at;
+        Hlc at;
     };
     struct Stream {
         std::int64_t acknowledged = 0;
@@ -84,7 +78,7 @@ private:
                 continue;
             }
             const std::size_t stream = rng.below(kEventStreams);
-            const time::Hlc earlier = time::Hlc::at(world.wall_now() - up_to(rng, 20s));
+            const Hlc earlier = Hlc::at(world.wall_now() - up_to(rng, 20s));
             const auto until = rng.below(3) == 0 ? std::optional(earlier) : std::nullopt;
             co_await fold(client, stream, until);
             const std::size_t number = appends_.size();
@@ -146,7 +140,7 @@ private:
         }
     }
 
-    Task<void> fold(RespClient& client, std::size_t stream, std::optional<time::Hlc> until) {
+    Task<void> fold(RespClient& client, std::size_t stream, std::optional<Hlc> until) {
         SeenState seen{.version_min = streams_[stream].acknowledged, .until = until};
         std::vector<Words> request{{"ESTATE", key_of(stream), "sevenths"}};
         if (until) {

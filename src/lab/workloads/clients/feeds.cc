@@ -8,19 +8,13 @@
 //  - No mark is below what the snapshot has shown.
 //  - The writes of a transaction have one stamp.
 //  - The changes, replayed, equal the keyspace. That includes the keys of other workloads.
-#include <algorithm>
-#include <optional>
-#include <set>
 
 #include "workloads/support/replayed.h"
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
-using time::Hlc;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -120,7 +114,7 @@ private:
         while (consumer.cursor.empty() && !have_all_a_journal(bed_)) {
             co_await world.sleep_for(200ms);
         }
-        const time::Duration hurries_from = run_.length * 2 / 3;
+        const Duration hurries_from = run_.length * 2 / 3;
         consumer.scans = world.node().value % 2 == 0;
         const auto at_first = consumer.scans && consumer.cursor.empty()
                                   ? std::min(run_.length / 3, bed_.time_until(hurries_from) + 1ms)
@@ -323,7 +317,7 @@ private:
     // A consumer is told of each loss, so its checks hold after one too.
     [[nodiscard]] bool is_excused() const override { return false; }
 
-    std::map<base::NodeId, Consumer> consumers_;
+    std::map<NodeId, Consumer> consumers_;
     std::vector<Write> writes_;
     std::set<std::string> written_;
     std::uint64_t ends_ = 0;

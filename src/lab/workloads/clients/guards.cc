@@ -3,20 +3,16 @@
 //
 // Holders take turns at one lock, and write their token to a key of another partition. They often
 // pause beyond their lease. Tokens must grow, and no write may land after that of a later holder.
-#include <algorithm>
 
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kGuardedPause = 1s;
-constexpr time::Duration kPayerHangsUpWithin = 300ms;
-constexpr time::Duration kHolderLease = 1500ms;
+constexpr Duration kGuardedPause = 1s;
+constexpr Duration kPayerHangsUpWithin = 300ms;
+constexpr Duration kHolderLease = 1500ms;
 
 class Guards final : public Transacting {
 public:
@@ -48,7 +44,7 @@ private:
             if (!co_await connect(client, rng.next())) {
                 continue;
             }
-            const time::Duration patience =
+            const Duration patience =
                 rng.below(3) == 0 ? up_to(rng, kPayerHangsUpWithin) : kTimeout;
             const auto reply = (co_await ask(client, payment(payer, number), patience)).back();
             if (outcome_of(reply) != Outcome::kAnswered) {

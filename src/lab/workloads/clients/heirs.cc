@@ -5,8 +5,6 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::size_t kHeirsMax = 3;  // Each makes the run slower.
@@ -30,7 +28,7 @@ public:
 private:
     [[nodiscard]] std::string prefix() const override { return fmt::format("p{}:", begun_); }
 
-    Task<void> operate(node::Running& running, model::KeyspaceId id) override {
+    Task<void> operate(node::Running& running, KeyspaceId id) override {
         base::Rng& rng = running.world.rng();
         if (is_late() || rng.below(4) != 0 ||
             running.directory.state().find(id)->children.size() >= kHeirsMax) {

@@ -11,8 +11,6 @@
 //   sequential       no two causal reads each miss a write that the other one knew of
 //   by versions      misses no more acknowledged writes of a key than it may
 //   a cache          is no older than CLIENT FRESH says
-#include <algorithm>
-#include <array>
 
 #include "workloads/support/own_replica.h"
 #include "workloads/support/transactions.h"
@@ -20,12 +18,10 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kHopperPause = 120ms;
+constexpr Duration kHopperPause = 120ms;
 constexpr std::uint64_t kHoppersPerMachine = 2;
 constexpr std::uint64_t kHopsEvery = 10;  // Requests.
 
@@ -158,7 +154,7 @@ private:
                                  {split("HELLO 3"), split("CLIENT TRACKING ON")});
                 continue;
             }
-            const time::Duration called = bed_.now();
+            const Duration called = bed_.now();
             const auto age = co_await client.ask(split("CLIENT FRESH"), kTimeout);
             if (age && age->kind == RespValue::Kind::kInteger) {
                 expect("a cache is older than it is told", cache,
@@ -242,7 +238,7 @@ private:
     Task<void> read_plainly(Hopper& hopper, base::Rng& rng) {
         const std::string level = any_level(rng);
         const std::size_t dial = rng.below(kDials);
-        const time::Duration called = bed_.now();
+        const Duration called = bed_.now();
         const Replies replies = co_await ask(
             hopper.client,
             {split("CONSISTENCY " + words_for(level)), {"GET", key_of_dial(dial)}, {"SESSION"}});
@@ -262,7 +258,7 @@ private:
         for (std::size_t i = 0; i < keys; ++i) {
             words.push_back(key_of_dial((first + i) % kDials));
         }
-        const time::Duration called = bed_.now();
+        const Duration called = bed_.now();
         const auto reply = co_await ask_certified(hopper, std::move(words));
         if (!reply) {
             co_return;
@@ -279,8 +275,7 @@ private:
         judge(hopper, level, called, values);
     }
 
-    void judge(Hopper& hopper, const std::string& level, time::Duration called,
-               const Readings& values) {
+    void judge(Hopper& hopper, const std::string& level, Duration called, const Readings& values) {
         count(level + " reads checked");
         if (level == "versions") {
             judge_versions(called, values);
@@ -306,7 +301,7 @@ private:
         }
     }
 
-    void judge_versions(time::Duration called, const Readings& values) {
+    void judge_versions(Duration called, const Readings& values) {
         for (std::size_t i = 0; i < kDials; ++i) {
             const auto& raised = raised_.at(i == kRightTwin ? std::size_t{kLeftTwin} : i);
             if (std::count_if(raised.upper_bound(values.at(i)), raised.end(),
@@ -323,12 +318,12 @@ private:
         }
     }
 
-    [[nodiscard]] const Readings& answered_before(time::Duration moment) const {
+    [[nodiscard]] const Readings& answered_before(Duration moment) const {
         return std::prev(answered_.lower_bound(moment))->second;
     }
 
-    std::map<time::Duration, Readings> answered_{{time::Duration::min(), {}}};  // Writes, by then.
-    std::array<std::map<std::int64_t, time::Duration>, kDials> raised_;  // When each was answered.
+    std::map<Duration, Readings> answered_{{Duration::min(), {}}};  // Writes, by then.
+    std::array<std::map<std::int64_t, Duration>, kDials> raised_;   // When each was answered.
     std::vector<CausalRead> causal_;
 };
 

@@ -1,14 +1,9 @@
 // Clients draw ids and numbers in bursts, at all nodes. None may come twice, not even after a
 // failover with loss. Only two regions that fail at once excuse a number; nothing excuses an id.
-#include <algorithm>
-#include <set>
 
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -80,7 +75,7 @@ private:
     [[nodiscard]] bool may_have_lost_a_lease() const {
         const directory::State* const state = bed_.newest_directory();
         for (const auto& [which, failover] : bed_.facts.failovers) {
-            const auto is_elsewhere = [&, from = which.second](base::NodeId dead) {
+            const auto is_elsewhere = [&, from = which.second](NodeId dead) {
                 return state->region_named(bed_.layout.regions.at(dead)) != from;
             };
             if (state != nullptr && failover.lossy > 0 &&

@@ -9,8 +9,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 

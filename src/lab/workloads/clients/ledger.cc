@@ -5,9 +5,6 @@
 // - Both answers to a payment are equal. An account has it at most once, and never if refused.
 // - Each receipt names the payment's entry, and the sum of the entries up to it.
 // - A balance is such a sum too, and so is the balance as of the time of an entry.
-#include <algorithm>
-#include <array>
-#include <set>
 
 #include "workloads/support/example.h"
 #include "workloads/support/replayed.h"
@@ -15,8 +12,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -186,7 +181,7 @@ private:
         if (entries.empty()) {
             co_return;
         }
-        const time::Hlc moment = entries[auditor.world.rng().below(entries.size())].at;
+        const Hlc moment = entries[auditor.world.rng().below(entries.size())].at;
         const std::int64_t due = std::ranges::count_if(
             entries, [moment](const Event& entry) { return entry.at <= moment; });
         const Words fold{"ESTATE", stream, "ledger_sum", "AT", to_string(moment)};

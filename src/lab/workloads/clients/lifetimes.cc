@@ -5,9 +5,6 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::uint64_t kHashesPerMachine = 3;
@@ -119,7 +116,7 @@ private:
         Words script{reads ? "EVAL_RO" : "EVAL", std::string(kRunAndShowFields), "2",
                      rng.below(4) == 0 ? key_on(1, hash.key) : hash.key, hash.key};
         std::ranges::move(step.words(), std::back_inserter(script));
-        const time::Duration began = bed_.now();
+        const Duration began = bed_.now();
         const auto reply = co_await ask_last(client, {std::move(script)});
         if (reply) {
             const std::int64_t now_ms = reply->items.at(0).integer;

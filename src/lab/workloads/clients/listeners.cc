@@ -6,24 +6,19 @@
 // - If all has healed, a subscriber that is still connected at the end has heard all messages.
 // - If all has healed, every page in a tracking client's cache equals the stored one at the end. A
 //   page is written only for a few seconds, so that no later write hides a missed invalidation.
-#include <algorithm>
-#include <deque>
-#include <optional>
 
 #include "workloads/support/application.h"
 
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kListenerPause = 1s;
-constexpr time::Duration kPageWrittenFor = 3s;
+constexpr Duration kListenerPause = 1s;
+constexpr Duration kPageWrittenFor = 3s;
 constexpr std::uint64_t kPagesAtATime = 2;
-constexpr time::Duration kPushesArrive = 3s;
+constexpr Duration kPushesArrive = 3s;
 
 class Listeners final : public Application {
 public:
@@ -47,12 +42,12 @@ private:
     }
 
     struct Message {
-        time::Duration sent{};
+        Duration sent{};
         Outcome outcome = Outcome::kUnknown;
-        time::Duration answered{};
+        Duration answered{};
     };
     struct Subscription {
-        time::Duration confirmed{};
+        Duration confirmed{};
         std::vector<std::size_t> heard;
         bool has_lasted = false;  // It was still connected at the end.
     };
@@ -102,8 +97,8 @@ private:
             client.on_push = [&mine](const RespValue& push) {
                 mine.heard.push_back(std::stoull(push.items.back().text));
             };
-            std::optional<time::Duration> ends;
-            while (client.is_connected() && bed_.now() < ends.value_or(time::Duration::max())) {
+            std::optional<Duration> ends;
+            while (client.is_connected() && bed_.now() < ends.value_or(Duration::max())) {
                 co_await client.listen(kListenerPause);
                 if (!ends && is_settled()) {
                     ends = bed_.now() + kPushesArrive;
@@ -191,7 +186,7 @@ private:
                                 subscription.confirmed / 1ms, number, what));
         };
         std::set<std::size_t> heard;
-        const auto expect_all_before = [&](time::Duration moment) {
+        const auto expect_all_before = [&](Duration moment) {
             for (std::size_t number = 0; number < messages_.size(); ++number) {
                 const Message& message = messages_[number];
                 if (message.outcome == Outcome::kAnswered &&
@@ -212,7 +207,7 @@ private:
             }
         }
         if (all_healed && subscription.has_lasted) {
-            expect_all_before(time::Duration::max());
+            expect_all_before(Duration::max());
         }
         count("messages checked", subscription.heard.size());
     }

@@ -13,8 +13,6 @@
 namespace distkv::workloads {
 
 using model::Change;
-using time::Hlc;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -72,7 +70,7 @@ Result<FedKeys> shown_by(const KeyStates& rows, const partition::GroupState& sta
 class MergedFeeds final : public MergingApplication {
 public:
     explicit MergedFeeds(Testbed& bed) : MergingApplication(bed) {
-        bed.on.replica.emplace_back([this](auto&, base::GroupId, const partition::Record& record) {
+        bed.on.replica.emplace_back([this](auto&, GroupId, const partition::Record& record) {
             const Hlc began = record.peering.backlog.began;
             if (record.peering.is_busy() && began != Hlc{}) {
                 Hlc& last = backlogs_[record.state.origin.region][began];
@@ -97,7 +95,7 @@ private:
         std::vector<Change> changes = {};
         std::optional<Hlc> first_mark = {};
         std::optional<Sample> sample = {};
-        time::Duration marked_at = {};
+        Duration marked_at = {};
     };
 
     Task<void> consume(node::Running& running, Consumer& consumer) {
@@ -117,7 +115,7 @@ private:
         }
     }
 
-    Task<void> read_on(node::Running& running, model::KeyspaceId id, Consumer& consumer) {
+    Task<void> read_on(node::Running& running, KeyspaceId id, Consumer& consumer) {
         last_errors_.try_emplace(running.world.node(), "it gets no mark");
         service::Feed feed(running.world, running.served,
                            {.context = {.keyspace = id}, .is_copy = true});
@@ -163,7 +161,7 @@ private:
         }
     }
 
-    Task<void> take_sample(node::Running& running, model::KeyspaceId id, Consumer& consumer) {
+    Task<void> take_sample(node::Running& running, KeyspaceId id, Consumer& consumer) {
         if (consumer.sample || !consumer.first_mark) {
             co_return;
         }
@@ -215,8 +213,8 @@ private:
         }
     }
 
-    std::map<base::NodeId, Consumer> consumers_;
-    std::map<base::NodeId, std::string> last_errors_;
+    std::map<NodeId, Consumer> consumers_;
+    std::map<NodeId, std::string> last_errors_;
     std::map<model::RegionId, std::map<Hlc, Hlc>> backlogs_;  // By their first stamp, the last.
 };
 

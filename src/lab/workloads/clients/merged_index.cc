@@ -8,9 +8,6 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::uint64_t kRatedKeys = 24;
@@ -60,7 +57,7 @@ private:
         for (std::uint64_t i = 0; i < kRatedKeys; ++i) {
             reads.push_back({"HGET", rated(i), "rank"});
         }
-        const std::vector<base::NodeId> nodes = serving_nodes(bed_);
+        const std::vector<NodeId> nodes = serving_nodes(bed_);
         RespClient client(world);
         if (!co_await enter(client, nodes.at(world.rng().below(nodes.size())).value - 1)) {
             co_return;

@@ -10,18 +10,14 @@
 //
 // The servers compare their regions all the time. They must find no difference, except in a
 // partition that a corrupted replica has led (faults/replacement.cc), and none at the end.
-#include <set>
 
 #include "access/users.h"
 #include "admin/keyspaces/new_keyspace.h"
-#include "base/format.h"
 #include "workloads/support/merged_keyspace.h"
 
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -76,11 +72,11 @@ public:
         base::Rng rng = bed.rng.fork("merges");
         bed.on.stop.emplace_back([this](const node::Running& running) { count_rounds(running); });
         bed.on.replica.emplace_back(std::bind_front(&Merges::judge_alarm, this));
-        const time::Duration heals = bed.planet.heals_at().time_since_epoch();
-        for (time::Duration at = 20s; at + 5s < std::min(heals, bed.quiet_from() - 10s);) {
-            const time::Duration length =
+        const Duration heals = bed.planet.heals_at().time_since_epoch();
+        for (Duration at = 20s; at + 5s < std::min(heals, bed.quiet_from() - 10s);) {
+            const Duration length =
                 std::min(1s + up_to(rng, 25s), std::min(heals, bed.quiet_from() - 10s) - at);
-            std::set<base::NodeId> victims;
+            std::set<NodeId> victims;
             const std::string_view region = run_.regions[rng.below(run_.regions.size())];
             for (const auto& [node, its] : bed.layout.regions) {
                 if (its == region) {
@@ -94,7 +90,7 @@ public:
     }
 
     // With short logs, a region that was cut off needs a difference.
-    void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
+    void configure(NodeId /*node*/, node::AssemblyOptions& options) override {
         options.compare_regions_every = 5s;
         options.keeps_users = true;
         if (options.enrolment.founds) {
@@ -153,7 +149,7 @@ private:
 
     Task<void> operate(node::Running& running) {
         for (;; co_await running.world.sleep_for(200ms)) {
-            for (const base::GroupId group : running.host.groups()) {
+            for (const GroupId group : running.host.groups()) {
                 if (running.partitions.merger.is_drained(group)) {
                     drained_.insert(group);
                 }
@@ -208,7 +204,7 @@ private:
     }
 
     // Only leaders give checksums and copies, so a corrupted follower explains no difference.
-    void judge_alarm(node::Running& running, base::GroupId group, const partition::Record& record) {
+    void judge_alarm(node::Running& running, GroupId group, const partition::Record& record) {
         const std::pair partition(record.state.keyspace, record.state.slots.from);
         if (bed_.facts.corrupted_groups.contains(group) &&
             running.world.node() == bed_.facts.corrupted && running.host.find(group) != nullptr &&
@@ -468,9 +464,9 @@ private:
     }
 
     const bool keeps_siblings_ = run_.seed % 3 == 0;
-    std::set<std::pair<model::KeyspaceId, model::SlotId>> may_differ_;
-    std::set<base::GroupId> drained_;
-    time::Duration next_step_at_ = 10s;
+    std::set<std::pair<KeyspaceId, SlotId>> may_differ_;
+    std::set<GroupId> drained_;
+    Duration next_step_at_ = 10s;
     std::uint64_t values_ = 0;
     std::map<std::string, Known> known_;
     std::set<std::string> losers_;

@@ -5,24 +5,17 @@
 // A write with an unknown outcome may still happen at any later time. So the owner abandons those
 // keys and takes another tag. In the end it reads all its tags in several regions. Each read must
 // show the state before or after that write. Once one has shown the later state, all must.
-#include <algorithm>
-#include <array>
-#include <deque>
-#include <span>
 
 #include "workloads/support/transactions.h"
 #include "workloads/support/type_commands.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kOwnerPause = 1100ms;
+constexpr Duration kOwnerPause = 1100ms;
 constexpr std::uint64_t kMovesEvery = 30;  // Steps.
 constexpr std::uint64_t kInspections = 3;
 constexpr std::size_t kShownBytes = 200;

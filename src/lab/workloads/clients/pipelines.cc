@@ -4,21 +4,16 @@
 // - A reader that finds a key of a pipeline then also finds those before it that were acknowledged.
 // - A subscriber hears the acknowledged messages of a connection in the order sent.
 // - A script's list has each key that was acknowledged before it began, and none that was refused.
-#include <algorithm>
-#include <deque>
-#include <set>
 
 #include "workloads/support/application.h"
 
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPipelinePause = 4s;
+constexpr Duration kPipelinePause = 4s;
 constexpr std::uint64_t kCommandsOfPipelineMax = 14;  // The longest ones become transactions.
 constexpr std::uint64_t kKindsOfCommand = 6;          // The last one is a script.
 
@@ -39,7 +34,7 @@ private:
         std::size_t connection = 0;
         bool has_key = false;
         Outcome outcome = Outcome::kUnknown;
-        time::Duration answered{};
+        Duration answered{};
     };
 
     static std::string key_of(std::size_t number) { return fmt::format("piped:{}", number); }
@@ -114,7 +109,7 @@ private:
     Task<void> read_backwards(RespClient& reader, std::size_t first, std::size_t awaited,
                               std::vector<std::size_t>& missing) {
         for (bool is_found = false; !is_found;) {
-            const bool is_last_look = sent_[awaited].answered != time::Duration();
+            const bool is_last_look = sent_[awaited].answered != Duration();
             const auto reply = (co_await ask(reader, {{"EXISTS", key_of(awaited)}})).front();
             is_found = reply && reply->integer == 1;
             if (!is_found && (!reply || is_last_look || !sent_[awaited].has_key)) {
@@ -135,7 +130,7 @@ private:
     }
 
     Task<void> list(RespClient& reader) {
-        const time::Duration began = bed_.now();
+        const Duration began = bed_.now();
         const auto reply =
             (co_await ask(reader, {{"EVAL_RO", "return redis.call('keys', 'piped:*')", "0"}}))
                 .front();

@@ -6,24 +6,18 @@
 //   queues, each take with an unknown outcome may lose one.
 // - If all has healed, no consumer stays blocked on a queue with jobs. Producers fill only empty
 //   queues, so that no later job hides a missed wake-up.
-#include <algorithm>
-#include <array>
-#include <optional>
 
 #include "workloads/support/application.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kProducerPause = 3s;
-constexpr time::Duration kConsumerPause = 400ms;
-constexpr time::Duration kForEver = 24h;
+constexpr Duration kProducerPause = 3s;
+constexpr Duration kConsumerPause = 400ms;
+constexpr Duration kForEver = 24h;
 constexpr std::uint64_t kJobsAtOnce = 3;
 
 struct QueueKind {
@@ -95,18 +89,18 @@ private:
 
     struct Job {
         Outcome put = Outcome::kUnknown;
-        time::Duration answered{};
-        std::optional<time::Duration> taken;
+        Duration answered{};
+        std::optional<Duration> taken;
     };
     struct Look {
-        time::Duration began{};
+        Duration began{};
         Words waiting;
         Words kept;
     };
     struct Queue {
         std::map<std::string, Job> jobs;
         std::size_t unanswered = 0;  // Takes, including those that are blocked now.
-        std::map<NodeId, time::Duration> blocked_since;
+        std::map<NodeId, Duration> blocked_since;
         std::optional<Look> at_the_end;
     };
 
@@ -133,7 +127,7 @@ private:
     }
 
     Task<std::optional<Look>> look(RespClient& client, std::size_t kind) {
-        const time::Duration began = bed_.now();
+        const Duration began = bed_.now();
         Words words{"EVAL", std::string(kKinds[kind].look), "1", "{jobs}"};
         if (is_settled()) {
             words.emplace_back("thoroughly");

@@ -12,9 +12,6 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr const char* kBoxOffice = "box-office";
@@ -44,7 +41,7 @@ private:
         return id && !running.directory.state().find(*id)->drops.empty();
     }
 
-    Task<void> operate(node::Running& running, model::KeyspaceId id) override {
+    Task<void> operate(node::Running& running, KeyspaceId id) override {
         const directory::State& state = running.directory.state();
         directory::SetRegions set{id, state.find(id)->policy_version, state.find(id)->regions};
         const auto region = state.region_named(dropped_);
@@ -85,7 +82,7 @@ private:
     }
 
     // A server that has not heard of the drop might still sell in the dropped region.
-    Task<void> take_turn(RespClient& client, base::NodeId node, std::int64_t units) {
+    Task<void> take_turn(RespClient& client, NodeId node, std::int64_t units) {
         const bool is_dropped = bed_.up.contains(node) && knows_the_drop(*bed_.up.at(node));
         const bool sells = is_dropped && bed_.layout.regions.at(node) != dropped_ &&
                            bed_.now() < merges_end_at(run_);
@@ -126,7 +123,7 @@ private:
     Task<void> sell_and_count(World& world) {
         const std::vector<Words> select{{"SELECT", kBoxOffice}};
         for (RespClient client(world); !is_counted_; co_await pause(world, 1500ms)) {
-            const base::NodeId node = any_server(bed_, world.rng());
+            const NodeId node = any_server(bed_, world.rng());
             if (co_await connect(client, node.value - 1, select)) {
                 co_await take_turn(client, node, world.rng().between(1, 20));
             }

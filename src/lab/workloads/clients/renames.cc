@@ -5,8 +5,6 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 class Renames final : public Depositing {
@@ -16,7 +14,7 @@ public:
 private:
     [[nodiscard]] std::string prefix() const override { return "n"; }
 
-    Task<void> operate(node::Running& running, model::KeyspaceId id) override {
+    Task<void> operate(node::Running& running, KeyspaceId id) override {
         if (is_late() || running.world.rng().below(4) != 0) {
             co_return;
         }

@@ -10,8 +10,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -50,13 +48,13 @@ private:
     Task<void> read_runs(World& world) {
         co_await world.sleep_for(bed_.time_until(run_.length - 8s));
         world::Scope reading(world.scheduler());
-        for (const base::NodeId node : serving_nodes(bed_)) {
+        for (const NodeId node : serving_nodes(bed_)) {
             reading.spawn("read", read_runs_at(world, node));
         }
         co_await reading.join();
     }
 
-    Task<void> read_runs_at(World& world, base::NodeId node) {
+    Task<void> read_runs_at(World& world, NodeId node) {
         RespClient client(world);
         if (!co_await enter(client, node.value - 1)) {
             co_return;

@@ -11,9 +11,6 @@
 
 namespace distkv::workloads {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::string_view kResidents = "residents";
@@ -35,8 +32,7 @@ public:
             }
         };
         bed.on.event.emplace_back([this](node::Running& running) { watch(running); });
-        for (time::Duration at = run_.length / 3; at < run_.length * 3 / 4;
-             at += 3s + up_to(rng_, 20s)) {
+        for (Duration at = run_.length / 3; at < run_.length * 3 / 4; at += 3s + up_to(rng_, 20s)) {
             bed.after(at, [this] { cut_inner_links(up_to(rng_, 5s)); });
         }
     }
@@ -59,7 +55,7 @@ private:
         return found != bed_.layout.regions.end() && found->second == run_.regions.back();
     }
 
-    Task<void> operate(node::Running& running, model::KeyspaceId id) override {
+    Task<void> operate(node::Running& running, KeyspaceId id) override {
         const directory::State& state = running.directory.state();
         const directory::Keyspace& keyspace = *state.find(id);
         if (bed_.now() < pins_at_ || is_late() || keyspace.pin.is_set()) {
@@ -69,7 +65,7 @@ private:
         std::vector<model::RegionId> inside = keyspace.regions;
         if (std::erase(inside, outside) == 0) {
             std::ranges::sort(inside);
-            const directory::Pin pin{inside, time::Hlc::at(running.clock.stamping_wall())};
+            const directory::Pin pin{inside, Hlc::at(running.clock.stamping_wall())};
             co_await submit(running,
                             directory::set_policy(id, keyspace, &directory::Policy::pin, pin), 3s);
             co_return;
@@ -119,7 +115,7 @@ private:
         }
     }
 
-    void cut_inner_links(time::Duration length) {
+    void cut_inner_links(Duration length) {
         for (const NodeId from : bed_.joined) {
             for (const NodeId to : bed_.joined) {
                 if (!is_outside(from) && !is_outside(to) &&
@@ -132,7 +128,7 @@ private:
     }
 
     base::Rng rng_ = bed_.rng.fork("residents");
-    const time::Duration pins_at_ = (run_.length / 10) + up_to(rng_, run_.length / 5);
+    const Duration pins_at_ = (run_.length / 10) + up_to(rng_, run_.length / 5);
     Customs customs_;
     bool is_pinned_ = false;
     std::uint64_t revision_seen_ = 0;

@@ -2,7 +2,6 @@
 // keyspace with other partitions, up to a random moment. It uses any server, and sends old batches
 // again. At the end it compares the restored keys with a feed that it has replayed up to that
 // moment. Each batch also counts itself, in two partitions at once.
-#include <algorithm>
 
 #include "admin/copies_client.h"
 #include "admin/keyspaces/new_keyspace.h"
@@ -13,10 +12,7 @@
 namespace distkv::workloads {
 
 using commands::Fill;
-using time::Hlc;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -26,7 +22,7 @@ class Restores final : public Transacting {
 public:
     using Transacting::Transacting;
 
-    void configure(base::NodeId node, node::AssemblyOptions& options) override {
+    void configure(NodeId node, node::AssemblyOptions& options) override {
         options.http.endpoint = http_endpoint_of(node);
     }
 
@@ -35,7 +31,7 @@ public:
     }
 
     void start_on_client(world::Scope& tasks, World& world) override {
-        if (client_ == base::NodeId{} || client_ == world.node()) {
+        if (client_ == NodeId{} || client_ == world.node()) {
             client_ = world.node();
             tasks.spawn("restore", restore(world));
         }
@@ -257,7 +253,7 @@ private:
 
     [[nodiscard]] bool is_excused() const override { return bed_.has_lost_writes() || has_lost_; }
 
-    base::NodeId client_;
+    NodeId client_;
     Attempt attempt_;
     std::vector<std::string> troubles_;
     bool has_lost_ = false;  // The restored keyspace may have.

@@ -5,18 +5,11 @@
 // - A node that has denied a command never allows it again. A restart excuses that only if the node
 //   could not yet have stored the revocation.
 // - If all has healed, every node denies each command whose revocation was acknowledged.
-#include <algorithm>
-#include <array>
-#include <optional>
 
 #include "access/users.h"
 #include "workloads/support/application.h"
 
 namespace distkv::workloads {
-
-using base::NodeId;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -24,8 +17,8 @@ namespace {
 constexpr std::array<std::string_view, 8> kRevocable{
     "time",          "client|id",   "client|getname", "acl|whoami",
     "command|count", "slowlog|len", "pubsub|numpat",  "client|getredir"};
-constexpr time::Duration kTenantPause = 3s;
-constexpr time::Duration kUsersStoredWithin = 12s;  // A write that fails is repeated after 5 s.
+constexpr Duration kTenantPause = 3s;
+constexpr Duration kUsersStoredWithin = 12s;  // A write that fails is repeated after 5 s.
 
 class Revocations final : public Application {
 public:
@@ -71,7 +64,7 @@ private:
     Task<void> revoke(World& world, std::size_t first) {
         for (std::size_t command = first; command < kRevocable.size(); command += 2) {
             RespClient client(world);
-            const time::Duration due = bed_.quiet_from() * (command / 2 + 1) / 5;
+            const Duration due = bed_.quiet_from() * (command / 2 + 1) / 5;
             if (bed_.now() > due) {
                 continue;  // This machine has restarted.
             }
@@ -141,7 +134,7 @@ private:
     }
 
     std::vector<Outcome> outcomes_ = std::vector(kRevocable.size(), Outcome::kRefused);
-    std::map<NodeId, std::map<std::size_t, time::Duration>> denied_;  // Each command, since when.
+    std::map<NodeId, std::map<std::size_t, Duration>> denied_;  // Each command, since when.
     std::map<NodeId, std::uint64_t> stops_;
 };
 

@@ -5,21 +5,17 @@
 // - A saga's journal always matches its position: each step and compensation once, and in order.
 // - A saga is compensated only if one of its steps fails.
 // - After the healing every saga has ended.
-#include <algorithm>
-#include <deque>
 
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kSagaPause = 2s;
-constexpr time::Duration kCompensationFailsFor = 1500ms;
+constexpr Duration kSagaPause = 2s;
+constexpr Duration kCompensationFailsFor = 1500ms;
 constexpr std::int64_t kStepsOfSagaMax = 4;
 
 // Fails unless the clients' clock has reached ARGV[2].
@@ -128,7 +124,7 @@ private:
         RespClient client(world);
         while (clock_ < bed_.quiet_from() + kCompensationFailsFor) {
             if (co_await stay_connected(world, client)) {
-                const time::Duration now = bed_.now();
+                const Duration now = bed_.now();
                 std::vector<Words> requests{
                     Words{"ZADD", "saga-clock", "GT", std::to_string(now / 1ms), "now"}};
                 if (co_await ask_last(client, std::move(requests))) {
@@ -210,7 +206,7 @@ private:
     }
 
     std::deque<PlannedSaga> sagas_;
-    time::Duration clock_{};  // The latest time that the cluster has acknowledged.
+    Duration clock_{};  // The latest time that the cluster has acknowledged.
 };
 
 }  // namespace

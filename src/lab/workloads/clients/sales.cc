@@ -6,12 +6,9 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kSaleEvery = 4s;  // Buyers watch in the first half, and buy in the second.
+constexpr Duration kSaleEvery = 4s;  // Buyers watch in the first half, and buy in the second.
 constexpr std::uint64_t kCustomersPerMachine = 3;
 
 class Sales final : public Transacting {

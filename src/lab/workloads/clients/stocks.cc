@@ -7,12 +7,9 @@
 
 namespace distkv::workloads {
 
-using world::World;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kStockLasts = 12s;
+constexpr Duration kStockLasts = 12s;
 constexpr std::int64_t kStockUnits = 6;
 constexpr std::uint64_t kBuyersPerMachine = 3;
 constexpr const char* kMakesTheStockOnce =

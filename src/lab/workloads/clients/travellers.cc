@@ -4,9 +4,7 @@
 //
 // Where homes fail, others keep a tally that only they increment, and wait through failovers. A
 // tally may go back only after its session has heard LOST.
-#include <algorithm>
 #include <charconv>
-#include <optional>
 
 #include "history/levels.h"
 #include "workloads/support/replayed.h"
@@ -18,15 +16,13 @@ namespace distkv::workloads {
 using history::Promise;
 using history::Visit;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kTravellerPause = 150ms;
-constexpr time::Duration kTravellerTimeout = 6s;
-constexpr time::Duration kTallyTimeout = 35s;  // Longer than a node tries.
-constexpr time::Duration kConnectTimeout = 1s;
+constexpr Duration kTravellerPause = 150ms;
+constexpr Duration kTravellerTimeout = 6s;
+constexpr Duration kTallyTimeout = 35s;  // Longer than a node tries.
+constexpr Duration kConnectTimeout = 1s;
 constexpr std::uint64_t kTravelCounters = 6;  // Spread over partitions, so that one may lag.
 constexpr std::uint64_t kVisitsAtOnce = 8;    // The mean number of requests before moving on.
 constexpr std::uint64_t kTravellersPerMachine = 3;

@@ -8,24 +8,19 @@
 //
 // In half of the seeds the nodes measure their clock error, and all this holds whatever the clocks
 // do. In the others they declare a bound, and nothing is promised once a clock has broken it.
-#include <algorithm>
-#include <array>
 
 #include "admin/keyspaces/new_keyspace.h"
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::string_view kTimedKeyspace = "timed";
 constexpr std::size_t kTimedKeys = 4;
-constexpr time::Duration kTimedPause = 1s;
-constexpr time::Duration kDeclaredError = 60ms;  // Covers a healthy clock and its drift.
-constexpr time::Duration kMeasuringError = 1ms;
+constexpr Duration kTimedPause = 1s;
+constexpr Duration kDeclaredError = 60ms;  // Covers a healthy clock and its drift.
+constexpr Duration kMeasuringError = 1ms;
 
 class TrueTime final : public Workload {
 public:
@@ -38,7 +33,7 @@ public:
     }
 
     void configure(NodeId /*node*/, node::AssemblyOptions& options) override {
-        options.read_clock_bound = [this](world::World& world) { return read_bound(world); };
+        options.read_clock_bound = [this](World& world) { return read_bound(world); };
     }
 
     void start_on_server(world::Scope& tasks, node::Running& running) override {
@@ -54,14 +49,14 @@ public:
 
 private:
     // The highest stamp that an answer has shown, for each key.
-    using Shown = std::array<time::Hlc, kTimedKeys>;
+    using Shown = std::array<Hlc, kTimedKeys>;
 
-    [[nodiscard]] time::Duration clock_error(NodeId node) const {
+    [[nodiscard]] Duration clock_error(NodeId node) const {
         return std::chrono::abs(bed_.planet.node(node).clock().error(bed_.planet.stage().now()) -
                                 bed_.facts.time_skipped);
     }
 
-    Task<Result<time::Epsilon>> read_bound(world::World& world) {
+    Task<Result<time::Epsilon>> read_bound(World& world) {
         co_return time::Epsilon{
             .bound = declares_ ? kDeclaredError : clock_error(world.node()) + kMeasuringError,
             .as_of = world.mono_now(),
@@ -134,14 +129,14 @@ private:
     }
 
     Task<void> write(node::Running& running, std::size_t first, std::size_t count) {
-        const time::Hlc before = std::ranges::max(shown_);
+        const Hlc before = std::ranges::max(shown_);
         const Result<model::Reply> reply = co_await running.coordinator.execute(
             {.context = context_at(running),
              .ops = on_keys(first, count, model::Set{.value = "v"})});
         if (!reply || is_bound_broken_) {
             co_return;
         }
-        if (const time::Hlc at = reply->answers.front().version.hlc; at <= before) {
+        if (const Hlc at = reply->answers.front().version.hlc; at <= before) {
             bed_.violate(fmt::format("a write was stamped {}, but began after an answer with {}",
                                      at, before));
         }
@@ -180,20 +175,19 @@ private:
         ++snapshots_;
     }
 
-    static time::Hlc stamp_of(const model::OpReply& answer) {
-        return model::is_absence(answer.version) ? time::Hlc{} : answer.version.hlc;
+    static Hlc stamp_of(const model::OpReply& answer) {
+        return model::is_absence(answer.version) ? Hlc{} : answer.version.hlc;
     }
 
     void note_answer(std::size_t key, const model::Reply& reply) {
-        const time::WallTime now =
-            (sim::true_wall(bed_.planet.stage().now()) + bed_.facts.time_skipped);
+        const WallTime now = (sim::true_wall(bed_.planet.stage().now()) + bed_.facts.time_skipped);
         for (const model::OpReply& answer : reply.answers) {
-            const time::Hlc at = stamp_of(answer);
+            const Hlc at = stamp_of(answer);
             if (at.physical() >= now) {
                 bed_.violate(
                     fmt::format("an answer shows the stamp {} before its time, at {}", at, now));
             }
-            time::Hlc& shown = shown_.at(key++ % kTimedKeys);
+            Hlc& shown = shown_.at(key++ % kTimedKeys);
             shown = std::max(shown, at);
         }
     }
@@ -201,7 +195,7 @@ private:
     const bool declares_ = bed_.rng.fork("true_time").below(2) == 0;
     bool is_bound_broken_ = false;
     bool has_lost_ = false;
-    model::KeyspaceId keyspace_;
+    KeyspaceId keyspace_;
     Shown shown_{};
     std::string missed_;  // The first finding about a snapshot.
     std::uint64_t& writes_ = bed_.counter("timed writes");

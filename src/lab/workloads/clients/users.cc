@@ -1,14 +1,10 @@
 // Clients use registers, counters, pairs of keys and keys that expire. support/kv_history.h says
 // what is checked.
-#include <algorithm>
 
 #include "workloads/support/kv_users.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -18,7 +14,7 @@ class Users final : public Workload {
 public:
     explicit Users(Testbed& bed) : Workload(bed) {
         bed.on.home_leader.emplace_back(
-            [this](node::Running& running, base::GroupId, const partition::Record&) {
+            [this](node::Running& running, GroupId, const partition::Record&) {
                 if (running.clock.lags()) {
                     lag_ = {.until = bed_.now().count(), .by = bed_.facts.lag_max.count()};
                 }
@@ -38,7 +34,7 @@ public:
         // `skew` covers the distance between two clocks that count as correct, plus how far a new
         // leader may start ahead of its own clock. A single node cannot detect a wrong clock.
         const bool erred = bed_.planet.stage().walls_erred();
-        const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
+        const std::int64_t skew = Duration(erred ? 1500ms : 800ms).count();
         const auto verdict =
             users_.history().check(bed_.knew_the_time() ? std::optional(skew) : std::nullopt, lag_);
         bed_.violate(verdict.violations);
@@ -52,8 +48,8 @@ public:
         const directory::State& state = leader.directory.state();
         const auto used =
             state.keyspace_named(fmt::format("db{}", run_.database)).value_or(kDefaultKeyspace);
-        const auto is_lost = [&](base::GroupId group) { return bed_.is_lost(*state.find(group)); };
-        const auto waits = [&](base::GroupId home) {
+        const auto is_lost = [&](GroupId group) { return bed_.is_lost(*state.find(group)); };
+        const auto waits = [&](GroupId home) {
             return is_lost(home) &&
                    (used == kDefaultKeyspace ||
                     std::ranges::all_of(state.find(home)->standbys.confirmed, is_lost));
@@ -71,7 +67,7 @@ private:
 
     // A node closes its connections when it is removed, and a request may be on its way just then.
     void note_cut_off(const std::string& endpoint) {
-        const base::NodeId leaver = bed_.layout.leaver;
+        const NodeId leaver = bed_.layout.leaver;
         const auto running = bed_.reactors.find(world::control_address(leaver));
         if (running != bed_.reactors.end() && running->second->probes.is_removed() &&
             endpoint == bed_.layout.endpoints.at(leaver.value - 1)) {

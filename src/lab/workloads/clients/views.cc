@@ -8,9 +8,6 @@
 //  - At the end, both equal their source. That holds after a failover with loss too.
 #include "admin/api/views.h"
 
-#include <algorithm>
-#include <map>
-
 #include "workloads/support/operating.h"
 #include "workloads/support/replayed.h"
 #include "workloads/support/transactions.h"
@@ -18,8 +15,6 @@
 namespace distkv::workloads {
 
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -36,7 +31,7 @@ public:
 
     void start_on_client(world::Scope& tasks, World& world) override {
         tasks.spawn("view_writer", write_and_wait(world));
-        if (keeper_ == base::NodeId{} || keeper_ == world.node()) {
+        if (keeper_ == NodeId{} || keeper_ == world.node()) {
             keeper_ = world.node();
             tasks.spawn("view_keeper", keep(world));
             tasks.spawn("view_reader", read_total(world));
@@ -134,14 +129,14 @@ private:
     template <class Request>
     Task<bool> call(World& world, admin::Operation<Request, admin::Changed> operation,
                     Request request) {
-        const base::NodeId node{1 + world.rng().below(run_.nodes)};
+        const NodeId node{1 + world.rng().below(run_.nodes)};
         const auto said = co_await call_node(world, node, operation, request);
         co_return said || said.error().detail.contains("already exists");
     }
 
     // Disasters may delay the creation so long that a whole pause would leave no time to compare.
     Task<void> await_rebuild(World& world) const {
-        const time::Duration left = bed_.quiet_from() + kTimeout - bed_.now();
+        const Duration left = bed_.quiet_from() + kTimeout - bed_.now();
         co_await world.sleep_for(std::min(up_to(world.rng(), 40s), std::max(left, {})));
     }
 
@@ -223,7 +218,7 @@ private:
 
     [[nodiscard]] bool is_excused() const override { return false; }
 
-    base::NodeId keeper_;
+    NodeId keeper_;
     std::size_t created_ = 0;
     std::uint64_t keys_ = 0;
     std::uint64_t ranks_ = 0;

@@ -1,7 +1,6 @@
 // An operator changes a keyspace from any mode to any other, as the admin API would, also before
 // the last change has ended. In the end it must be primary, with all its keys. In half of the runs
 // its home first moves while it is empty.
-#include <algorithm>
 
 #include "directory/global.h"
 #include "workloads/support/depositing.h"
@@ -9,7 +8,6 @@
 namespace distkv::workloads {
 
 using directory::Mode;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -42,7 +40,7 @@ private:
     // An active keyspace loses the last writes of a region that dies.
     [[nodiscard]] bool may_have_lost() const override { return !bed_.dead().empty(); }
 
-    Task<void> operate(node::Running& running, model::KeyspaceId id) override {
+    Task<void> operate(node::Running& running, KeyspaceId id) override {
         const directory::State& state = running.directory.state();
         const directory::Keyspace& keyspace = *state.find(id);
         if (stays_empty_) {
@@ -63,7 +61,7 @@ private:
             3s);
     }
 
-    Task<void> move_home(node::Running& running, model::KeyspaceId id) {
+    Task<void> move_home(node::Running& running, KeyspaceId id) {
         const directory::State& state = running.directory.state();
         const directory::Keyspace& keyspace = *state.find(id);
         stays_empty_ = !is_late() && std::ranges::any_of(state.branches_in(id), [&](auto home) {

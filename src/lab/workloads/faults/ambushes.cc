@@ -1,20 +1,16 @@
 // Strikes between the steps of a commit, which random faults seldom do. It waits until a home's
 // leader has just taken some step. Then that node crashes or is cut off. In a run with disasters it
 // may be the node's whole region.
-#include <algorithm>
 
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kAmbushPauseMax = 3s;
-constexpr time::Duration kNodeAmbushMax = 4s;     // Longer than a lock or a call to an owner lasts.
-constexpr time::Duration kRegionAmbushMax = 14s;  // Longer than most failovers take.
+constexpr Duration kAmbushPauseMax = 3s;
+constexpr Duration kNodeAmbushMax = 4s;     // Longer than a lock or a call to an owner lasts.
+constexpr Duration kRegionAmbushMax = 14s;  // Longer than most failovers take.
 
 enum class CommitStep : std::uint8_t { kLocked, kAppended, kPrepared, kDecided };
 constexpr std::string_view kCommitSteps[] = {"a lock", "an appended step", "an intent",
@@ -42,7 +38,7 @@ public:
         lie_in_wait(
             std::max(run_.length / (run_.disasters ? 8 : 16), bed.facts.disasters_begin_at));
         bed.on.home_leader.emplace_back(
-            [this](node::Running& running, base::GroupId group, const partition::Record& record) {
+            [this](node::Running& running, GroupId group, const partition::Record& record) {
                 if (bed_.now() < from_ || bed_.now() > until_) {
                     return;
                 }
@@ -54,7 +50,7 @@ public:
     }
 
 private:
-    void lie_in_wait(time::Duration from) {
+    void lie_in_wait(Duration from) {
         from_ = from + up_to(rng_, kAmbushPauseMax);
         step_ = static_cast<CommitStep>(rng_.below(std::size(kCommitSteps)));
     }
@@ -68,7 +64,7 @@ private:
             }
         }
         // It must not start a machine that the healing has left broken.
-        const time::Duration length = std::min(
+        const Duration length = std::min(
             up_to(rng_, takes_region ? kRegionAmbushMax : kNodeAmbushMax), until_ - bed_.now());
         const bool crashes = rng_.below(2) == 0;
         bed_.log_disaster(
@@ -86,8 +82,8 @@ private:
     }
 
     base::Rng rng_ = bed_.rng.fork("ambushes");
-    const time::Duration until_ = bed_.planet.heals_at().time_since_epoch() - 1ms;
-    time::Duration from_{};
+    const Duration until_ = bed_.planet.heals_at().time_since_epoch() - 1ms;
+    Duration from_{};
     CommitStep step_ = CommitStep::kLocked;
     std::uint64_t& ambushes_ = bed_.counter("ambushes");
 };

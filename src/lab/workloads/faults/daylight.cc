@@ -4,8 +4,6 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 class Daylight final : public Workload {
@@ -50,7 +48,7 @@ private:
         }
     }
 
-    time::Hlc last_move_;
+    Hlc last_move_;
     std::uint64_t& moves_ = bed_.counter("moves by the sun");
     std::uint64_t& tags_ = bed_.counter("tags placed");
 };

@@ -1,21 +1,17 @@
 // Whole regions lose power, are cut off, have disks that hang, or die. Meanwhile an operator
 // changes who must acknowledge writes.
-#include <algorithm>
 
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::GroupId;
-using base::NodeId;
 using directory::Acknowledge;
 using directory::FailoverRule;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kDisasterMax = 16s;  // Longer than the slowest failover.
-constexpr time::Duration kHangMax = 30s;
+constexpr Duration kDisasterMax = 16s;  // Longer than the slowest failover.
+constexpr Duration kHangMax = 30s;
 
 class Disasters final : public Workload {
 public:
@@ -30,8 +26,8 @@ public:
             protection_.orphans = directory::OrphanRule::kSum;
         }
         // An active keyspace needs half a minute with all its regions to collect what is dead.
-        const time::Duration until = run_.length * 2 / (run_.active ? 5 : 3);
-        for (time::Duration at = std::max(run_.length / 8, bed.facts.disasters_begin_at);
+        const Duration until = run_.length * 2 / (run_.active ? 5 : 3);
+        for (Duration at = std::max(run_.length / 8, bed.facts.disasters_begin_at);
              run_.random_disasters && at < until; at += up_to(rng_, kDisasterMax)) {
             bed.after(at, [this] { strike(); });
         }
@@ -94,15 +90,15 @@ private:
 
     void strike_in_turn(const std::set<NodeId>& victims) {
         const bool cuts = bed_.losses_rng.below(2) == 0;
-        const time::Duration length = up_to(bed_.losses_rng, 12s);
+        const Duration length = up_to(bed_.losses_rng, 12s);
         bed_.in_turn(victims, [this, cuts, length](NodeId node) {
             cuts ? cut_off({node}, length) : black_out({node}, length);
         });
     }
 
     void hang_disks(const std::set<NodeId>& victims, bool for_good) {
-        const time::Duration left = run_.length * 4 / 5 - bed_.now();
-        const time::Duration length =
+        const Duration left = run_.length * 4 / 5 - bed_.now();
+        const Duration length =
             for_good ? run_.length : up_to(bed_.disks_rng, std::min(kHangMax, left));
         bed_.log_disaster(victims, fmt::format("have disks that hang for {} ms", length / 1ms));
         for (const NodeId node : victims) {
@@ -116,14 +112,14 @@ private:
         ++hangs_;
     }
 
-    void black_out(const std::set<NodeId>& victims, time::Duration length) {
+    void black_out(const std::set<NodeId>& victims, Duration length) {
         bed_.log_disaster(victims, fmt::format("have no power for {} ms", length / 1ms));
         for (const NodeId node : victims) {
             bed_.restart(node, length);
         }
     }
 
-    void cut_off(const std::set<NodeId>& victims, time::Duration length) {
+    void cut_off(const std::set<NodeId>& victims, Duration length) {
         const std::uint64_t how = rng_.below(4);
         const bool sends = how == 0;
         const bool receives = how == 1;
@@ -150,7 +146,7 @@ private:
                                 3s);
             } else if (run_.random_disasters && bed_.now() > bed_.facts.disasters_begin_at &&
                        bed_.now() < run_.length * 3 / 5 && running.world.rng().below(60) == 0) {
-                directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};
+                directory::FailOver hasty{.at = Hlc::at(running.clock.stamping_wall())};
                 for (const GroupId home : state.branches_in(kDefaultKeyspace)) {
                     hasty.homes[home] = state.find(home)->epoch;
                 }

@@ -5,14 +5,9 @@
 //  - In the end every partition has the wanted mode.
 #include "directory/global.h"
 
-#include <algorithm>
-
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
-
-using base::GroupId;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -108,7 +103,7 @@ private:
         }
     }
 
-    std::map<std::pair<base::NodeId, GroupId>, Seen> seen_;
+    std::map<std::pair<NodeId, GroupId>, Seen> seen_;
     std::uint64_t factor_ = 3;  // That of the keyspace while it is primary.
     std::uint64_t& changes_ = bed_.counter("changes of a global keyspace");
     std::uint64_t& became_global_ = bed_.counter("leaders of global groups");

@@ -7,8 +7,6 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 class Healing final : public Workload {
@@ -18,7 +16,7 @@ public:
         bed.after(run_.length / 5 + up_to(rng_, run_.length / 10), [this] { silence_a_rack(); });
     }
 
-    void configure(base::NodeId node, node::AssemblyOptions& options) override {
+    void configure(NodeId node, node::AssemblyOptions& options) override {
         if (shares_racks()) {
             options.enrolment.info.rack = fmt::format("rack-{}", rack_of(node));
         }
@@ -38,7 +36,7 @@ public:
 
 private:
     [[nodiscard]] bool shares_racks() const { return !run_.branches && run_.nodes == 5; }
-    [[nodiscard]] std::uint64_t rack_of(base::NodeId node) const {
+    [[nodiscard]] std::uint64_t rack_of(NodeId node) const {
         return shares_racks() ? bed_.layout.stands_like(node).value % 3 : node.value;
     }
 
@@ -46,17 +44,17 @@ private:
         if (bed_.now() > run_.length / 2) {
             return;
         }
-        const time::Duration length = 5s + up_to(rng_, 10s);
+        const Duration length = 5s + up_to(rng_, 10s);
         const std::uint64_t rack = rack_of({1 + rng_.below(run_.nodes)});
-        std::set<base::NodeId> victims;
-        for (base::NodeId node{1}; node.value <= run_.nodes; ++node.value) {
+        std::set<NodeId> victims;
+        for (NodeId node{1}; node.value <= run_.nodes; ++node.value) {
             if (rack_of(node) == rack) {
                 victims.insert(node);
             }
         }
         if (bed_.now() >= bed_.facts.disasters_begin_at && bed_.dead().empty()) {
             if (rng_.below(2) == 0) {
-                for (const base::NodeId node : victims) {
+                for (const NodeId node : victims) {
                     bed_.restart(node, length);
                 }
             } else {
@@ -86,7 +84,7 @@ private:
 
     base::Rng rng_ = bed_.rng.fork("healing");
     const std::uint64_t after_s_ = 1 + rng_.below(3);
-    std::map<base::NodeId, bool> was_dead_;
+    std::map<NodeId, bool> was_dead_;
     std::uint64_t& deaths_ = bed_.counter("nodes taken for dead");
 };
 

@@ -5,8 +5,6 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 class Modes final : public Workload {
@@ -33,7 +31,7 @@ public:
         if (state.find(*id)->changing > 0) {
             bed_.miss("not all partitions have the mode of their keyspace");
         }
-        for (const base::GroupId home : state.branches_in(*id)) {
+        for (const GroupId home : state.branches_in(*id)) {
             bed_.counter("changes of mode") += state.find(home)->mode_changes;
         }
     }

@@ -6,13 +6,11 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kBackupAgeMax = 10s;
-constexpr time::Duration kRestoredWithin = 5s;  // Around the time that a failover takes.
-constexpr time::Duration kOldDiskRepairedIn = 20s;
+constexpr Duration kBackupAgeMax = 10s;
+constexpr Duration kRestoredWithin = 5s;  // Around the time that a failover takes.
+constexpr Duration kOldDiskRepairedIn = 20s;
 
 class OldDisks final : public Workload {
 public:
@@ -21,22 +19,22 @@ public:
             run_.seed % 5 == 4) {
             return;
         }
-        const time::Duration backs_up = run_.length / 6 + up_to(bed.disks_rng, kBackupAgeMax);
-        const time::Duration age = 1s + up_to(bed.disks_rng, kBackupAgeMax);
+        const Duration backs_up = run_.length / 6 + up_to(bed.disks_rng, kBackupAgeMax);
+        const Duration age = 1s + up_to(bed.disks_rng, kBackupAgeMax);
         bed.facts.disasters_begin_at = backs_up + age + kOldDiskRepairedIn;
         bed.after(backs_up, [this, age] { back_up(age); });
     }
 
 private:
     // Backs up the disks of the home's region or of any other, or one of them. Restores them later.
-    void back_up(time::Duration age) {
+    void back_up(Duration age) {
         base::Rng& rng = bed_.disks_rng;
         const directory::State& state = *bed_.newest_directory();
         const std::vector<directory::RegionId>& regions = state.find(kDefaultKeyspace)->places();
         const directory::RegionId region =
             regions.at(rng.below(3) == 0 ? rng.below(regions.size()) : 0);
         const bool one_only = rng.below(4) == 0;
-        const time::Duration downtime = up_to(rng, kRestoredWithin);
+        const Duration downtime = up_to(rng, kRestoredWithin);
         for (const auto& [id, member] : state.contents().members) {
             if (member.region != region) {
                 continue;

@@ -3,18 +3,14 @@
 //
 //  - In the end the directory's voters are those that it wants, and no dead one could be replaced.
 //  - A region whose nodes were replaced has its copy again, if the home has survived.
-#include <algorithm>
 
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kReplacedWithin = 12s;  // After the last death.
+constexpr Duration kReplacedWithin = 12s;  // After the last death.
 
 const raft::Membership* voters_at(const node::Running& running) {
     const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
@@ -70,7 +66,7 @@ private:
             bed_.log_disaster({node}, "have lost their disks");
             bed_.bury(node);
         };
-        const time::Duration last = bed_.now() + bed_.in_turn(victims, lose_disk);
+        const Duration last = bed_.now() + bed_.in_turn(victims, lose_disk);
         if (bed_.layout.replaces_doomed) {
             bed_.facts.spares_join_at = last + up_to(bed_.losses_rng, kReplacedWithin);
             removal_at_ = last + up_to(bed_.losses_rng, kReplacedWithin);
@@ -118,7 +114,7 @@ private:
         }
     }
 
-    time::Duration removal_at_ = time::Duration::max();
+    Duration removal_at_ = Duration::max();
     std::uint64_t& disasters_ = bed_.counter("disasters");
     std::uint64_t& removed_ = bed_.counter("dead nodes removed");
 };

@@ -1,20 +1,17 @@
 // An operator spreads the default keyspace over the regions, and then moves its home around. In the
 // end every partition must have a branch in every region.
-#include <algorithm>
 #include <iterator>
 
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
 using directory::Acknowledge;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kRegionsPoll = 200ms;
-constexpr time::Duration kRegionsTimeout = 5s;
+constexpr Duration kRegionsPoll = 200ms;
+constexpr Duration kRegionsTimeout = 5s;
 
 // Without disasters the keyspace is async, so no home fails over.
 std::optional<directory::Command> next_setting(const directory::Keyspace& keyspace,
@@ -58,10 +55,10 @@ private:
     // waits until those regions have a node.
     Task<void> spread(node::Running& running) {
         base::Rng rng = bed_.rng.fork("regions");
-        const time::Duration begins = run_.disasters ? 0ns : up_to(rng, run_.length / 10);
-        const time::Duration grows = run_.disasters ? 0ns : begins + up_to(rng, run_.length / 5);
+        const Duration begins = run_.disasters ? 0ns : up_to(rng, run_.length / 10);
+        const Duration grows = run_.disasters ? 0ns : begins + up_to(rng, run_.length / 5);
         const std::size_t at_first = 2 + rng.below(run_.regions.size() - 1);
-        time::Duration moves = grows + up_to(rng, run_.length / 3);
+        Duration moves = grows + up_to(rng, run_.length / 3);
         const bool may_move =
             !run_.disasters || (run_.random_disasters && running.world.node() == NodeId{2});
         for (;; co_await running.world.sleep_for(kRegionsPoll)) {

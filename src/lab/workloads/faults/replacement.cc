@@ -1,22 +1,18 @@
 // A spare joins, and an operator drains an old node or removes it after its death. If the cluster
 // heals, the operator first waits for that. On another node one replica is corrupted, and bits may
 // flip in the log.
-#include <algorithm>
 
 #include "directory/branch.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kOperatorPoll = 500ms;
-constexpr time::Duration kOperatorTimeout = 5s;
+constexpr Duration kOperatorPoll = 500ms;
+constexpr Duration kOperatorTimeout = 5s;
 // An audit that is running misses a new corruption. The next one must end before the final check.
-constexpr time::Duration kTimeToNotice = 48s;
+constexpr Duration kTimeToNotice = 48s;
 
 bool is_at_rest(const directory::State& state) {
     return std::ranges::all_of(state.contents().branches, [&state](const auto& at) {
@@ -37,7 +33,7 @@ bool has_its_share(const directory::State& state, NodeId node) {
 
 // Whether the node still votes in a group of a keyspace that stays.
 bool is_needed(const directory::State& state, NodeId node) {
-    return std::ranges::any_of(state.branches_on(node), [&](base::GroupId group) {
+    return std::ranges::any_of(state.branches_on(node), [&](GroupId group) {
         const directory::Branch& branch = *state.find(group);
         return state.find(branch.keyspace)->state == directory::KeyspaceState::kActive &&
                std::ranges::any_of(branch.replicas, [node](const auto& at) {
@@ -139,7 +135,7 @@ private:
     }
 
     // Counts the running replicas whose log reaches the index. Nothing can repair the only one.
-    [[nodiscard]] std::ptrdiff_t copies_of(base::GroupId group, std::uint64_t index) const {
+    [[nodiscard]] std::ptrdiff_t copies_of(GroupId group, std::uint64_t index) const {
         return std::ranges::count_if(bed_.reactors, [&](const auto& at) {
             const multiraft::GroupView* const here = at.second->host.find(group);
             return here != nullptr && here->core.log().last_index() >= index;

@@ -6,25 +6,21 @@
 // the end the last replacement must be done, and only its signers may hold the authority's key.
 #include "admin/api/secrets.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "access/tokens.h"
-#include "base/format.h"
 #include "node/secrets/keyring.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
 using admin::Authority;
-using base::NodeId;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr const char* kFirstAuthority = "<0>";
 // A replacement that begins before this time from the end can finish.
-constexpr time::Duration kLastReplacementBefore = 45s;
+constexpr Duration kLastReplacementBefore = 45s;
 
 // The name of an authority is its key, its private key and its certificate. The text of a node's
 // certificate is "KEY <issuer><its predecessor>...".
@@ -79,8 +75,7 @@ struct ModelKeyring final : node::Keyring {
         return Authority{next, next, old == former.end() ? "" : old->key + old->chain, true};
     }
     Result<std::string> authority_key(const Authority& authority) override {
-        return held == authority.key ? Result<std::string>(held)
-                                     : base::fail(Errc::kRetry, "not here");
+        return held == authority.key ? Result<std::string>(held) : fail(Errc::kRetry, "not here");
     }
     Result<std::string> sign(const Authority& authority,
                              const node::CertificateRequest& request) override {
@@ -137,7 +132,7 @@ public:
         options.keeps_users = true;
     }
 
-    void start_on_client(world::Scope& tasks, world::World& world) override {
+    void start_on_client(world::Scope& tasks, World& world) override {
         if (operator_ == NodeId{} || operator_ == world.node()) {
             operator_ = world.node();
             tasks.spawn("replace_secrets", operate(world));
@@ -180,7 +175,7 @@ public:
     }
 
 private:
-    Task<void> operate(world::World& world) {
+    Task<void> operate(World& world) {
         const auto any_node = [&] {
             return NodeId{1 + world.rng().below(bed_.layout.first_servers)};
         };

@@ -12,8 +12,6 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
 constexpr std::uint64_t kGrownPartitionsMax = 8;
@@ -55,19 +53,19 @@ public:
     }
 
 private:
-    [[nodiscard]] time::Duration raises_until() const { return run_.length * 3 / 5; }
+    [[nodiscard]] Duration raises_until() const { return run_.length * 3 / 5; }
 
     // The directory refuses what cannot split. Simulated reactors are never busy, so this asks in
     // the place of a leader whose partition is hot. That leaves partitions of unequal sizes.
-    static std::optional<directory::Command> next_step(const directory::State& state,
-                                                       model::KeyspaceId id, base::Rng& rng) {
+    static std::optional<directory::Command> next_step(const directory::State& state, KeyspaceId id,
+                                                       base::Rng& rng) {
         const directory::Keyspace& keyspace = *state.find(id);
-        const std::vector<base::GroupId> homes = state.branches_in(id);
+        const std::vector<GroupId> homes = state.branches_in(id);
         if (homes.empty()) {
             return std::nullopt;
         }
         if (keyspace.growth != directory::Growth::kFixed && rng.below(4) > 0) {
-            const base::GroupId home = homes[rng.below(homes.size())];
+            const GroupId home = homes[rng.below(homes.size())];
             const directory::Branch& branch = *state.find(home);
             if (directory::width_of(branch.slots) * kGrownPartitionsMax <= model::kSlots) {
                 return std::nullopt;
@@ -98,7 +96,7 @@ private:
                 continue;
             }
             const auto& all = state.contents().keyspaces;
-            const model::KeyspaceId id =
+            const KeyspaceId id =
                 std::next(all.begin(), rng.below(2) == 0 ? 0 : rng.between(0, std::ssize(all) - 1))
                     ->first;
             if (auto command = next_step(state, id, rng)) {

@@ -4,25 +4,21 @@
 //   node 2, ...  old ──────────────── new, one by one
 //
 // In every run, it checks that no node receives what its program cannot read.
-#include <algorithm>
 
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
 
-using base::NodeId;
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kUpgradePoll = 200ms;
-constexpr time::Duration kUpgradeDowntime = 1s;
-constexpr time::Duration kUpgradeTimeout = 5s;
+constexpr Duration kUpgradePoll = 200ms;
+constexpr Duration kUpgradeDowntime = 1s;
+constexpr Duration kUpgradeTimeout = 5s;
 
 class Upgrade final : public Workload {
 public:
     explicit Upgrade(Testbed& bed) : Workload(bed) {
-        bed.on.failure.emplace_back([this](NodeId node, const base::Error& error) {
+        bed.on.failure.emplace_back([this](NodeId node, const Error& error) {
             if (error.detail.contains("too old for this cluster")) {
                 bed_.violate(
                     fmt::format("node {} received what it cannot read: {}", node, error.detail));
@@ -31,8 +27,8 @@ public:
         if (!run_.upgrades) {
             return;
         }
-        const time::Duration turn = run_.length / 30;
-        const time::Duration founded = 6 * turn;
+        const Duration turn = run_.length / 30;
+        const Duration founded = 6 * turn;
         bed.after(founded, [this, turn] {
             // The others keep the level low, so node 1 can roll back.
             if (bed_.joined.size() >= 3) {

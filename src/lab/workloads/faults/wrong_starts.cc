@@ -6,17 +6,15 @@
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kWrongForMax = 15s;
+constexpr Duration kWrongForMax = 15s;
 
 class WrongStarts final : public Workload {
 public:
     explicit WrongStarts(Testbed& bed) : Workload(bed) {
-        const time::Duration first = std::max(run_.length / 6, bed.facts.disasters_begin_at);
-        for (time::Duration at = first + up_to(rng_, kWrongForMax); at < run_.length / 2;
+        const Duration first = std::max(run_.length / 6, bed.facts.disasters_begin_at);
+        for (Duration at = first + up_to(rng_, kWrongForMax); at < run_.length / 2;
              at += kWrongForMax + up_to(rng_, run_.length / 4)) {
             bed.after(at, [this] { start_wrong(); });
         }
@@ -25,18 +23,18 @@ public:
 private:
     void start_wrong() {
         sim::Stage& stage = bed_.planet.stage();
-        std::vector<base::NodeId> candidates(bed_.joined.begin(), bed_.joined.end());
-        std::erase_if(candidates, [&](base::NodeId node) {
+        std::vector<NodeId> candidates(bed_.joined.begin(), bed_.joined.end());
+        std::erase_if(candidates, [&](NodeId node) {
             return !stage.may_err(node) || bed_.dead().contains(node);
         });
         if (candidates.empty()) {
             return;
         }
-        const base::NodeId node = candidates[rng_.below(candidates.size())];
-        const time::Duration size = up_to(rng_, rng_.below(2) == 0 ? 20s : 3600s);
-        const time::Duration error = size * (rng_.below(3) == 0 ? -1 : 1);
-        const time::Duration cut = rng_.below(2) == 0 ? up_to(rng_, kWrongForMax) : 0ns;
-        const time::Duration wrong_for = up_to(rng_, kWrongForMax);
+        const NodeId node = candidates[rng_.below(candidates.size())];
+        const Duration size = up_to(rng_, rng_.below(2) == 0 ? 20s : 3600s);
+        const Duration error = size * (rng_.below(3) == 0 ? -1 : 1);
+        const Duration cut = rng_.below(2) == 0 ? up_to(rng_, kWrongForMax) : 0ns;
+        const Duration wrong_for = up_to(rng_, kWrongForMax);
         bed_.log_disaster({node}, fmt::format("restart {} ms ahead for {} ms, cut off for {} ms",
                                               error / 1ms, wrong_for / 1ms, cut / 1ms));
         bed_.restart(node, up_to(rng_, 1s));

@@ -1,15 +1,12 @@
 #include "workloads/support/application.h"
 
-#include <algorithm>
 #include <ranges>
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kApplicationConnectTimeout = 1s;
+constexpr Duration kApplicationConnectTimeout = 1s;
 constexpr std::size_t kFindingsMax = 5;  // Later ones mostly follow from the first.
 
 }  // namespace
@@ -37,17 +34,17 @@ Outcome outcome_of(const Result<wire::RespValue>& reply) {
     return is_refused ? Outcome::kRefused : Outcome::kAnswered;
 }
 
-Task<void> pause(world::World& world, time::Duration longest) {
+Task<void> pause(World& world, Duration longest) {
     co_await world.sleep_for(up_to(world.rng(), longest));
 }
 
 bool Application::is_a_wall_ahead() const {
-    return std::ranges::any_of(bed_.joined, [this](base::NodeId node) {
+    return std::ranges::any_of(bed_.joined, [this](NodeId node) {
         return bed_.planet.node(node).clock().error(bed_.planet.stage().now()) > 10s;
     });
 }
 
-Task<void> Application::until_settled(world::World& world) const {
+Task<void> Application::until_settled(World& world) const {
     while (!is_settled()) {
         co_await world.sleep_for(100ms);
     }
@@ -67,8 +64,7 @@ Task<bool> Application::connect(RespClient& client, std::uint64_t server,
     co_return client.is_connected();
 }
 
-Task<Replies> Application::ask(RespClient& client, std::vector<Words> requests,
-                               time::Duration timeout) {
+Task<Replies> Application::ask(RespClient& client, std::vector<Words> requests, Duration timeout) {
     Replies replies = co_await client.ask_all(std::move(requests), timeout);
     for (const auto& reply : replies) {
         if (!reply && reply.error().detail.contains("the stored data is corrupt")) {

@@ -5,12 +5,6 @@
 // A client's machine may crash at any moment, so a client records each request before it sends it.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string>
-#include <string_view>
-#include <vector>
-
 #include "workloads/support/resp_client.h"
 #include "workloads/workload.h"
 
@@ -32,7 +26,7 @@ public:
     void check() final;
 
 protected:
-    static constexpr time::Duration kTimeout = std::chrono::seconds(6);
+    static constexpr Duration kTimeout = std::chrono::seconds(6);
 
     virtual void check_at_end(bool /*all_healed*/) {}
     // Whether the model may be wrong, because a failover has admitted a loss.
@@ -48,13 +42,12 @@ protected:
 
     // Returns whether every client has had the answer to its last write, or has given up.
     [[nodiscard]] bool is_settled() const { return bed_.now() > bed_.quiet_from() + kTimeout; }
-    Task<void> until_settled(world::World& world) const;
+    Task<void> until_settled(World& world) const;
 
     // Connects to server number `server`, modulo their count. Returns whether the server accepted
     // the whole greeting. If it did not, the client is left disconnected.
     Task<bool> connect(RespClient& client, std::uint64_t server, std::vector<Words> greeting = {});
-    Task<Replies> ask(RespClient& client, std::vector<Words> requests,
-                      time::Duration timeout = kTimeout);
+    Task<Replies> ask(RespClient& client, std::vector<Words> requests, Duration timeout = kTimeout);
 
     void violate(std::string_view what);
     void count(const std::string& what, std::uint64_t more = 1) { counts_[what] += more; }
@@ -63,11 +56,11 @@ private:
     void note(std::vector<std::string>& findings, std::string_view what) const;
 
     std::vector<std::string> violations_;
-    time::Duration first_violation_at_ = time::Duration::max();
+    Duration first_violation_at_ = Duration::max();
     std::vector<std::string> damage_;  // Unreadable values. Not even a lossy failover allows them.
     std::map<std::string, std::uint64_t> counts_;
 };
 
-Task<void> pause(world::World& world, time::Duration longest);
+Task<void> pause(World& world, Duration longest);
 
 }  // namespace distkv::workloads

@@ -1,11 +1,6 @@
 // Checks that the replicas of a group have the same checksum at the same log index.
 #pragma once
 
-#include <map>
-#include <string>
-#include <utility>
-
-#include "base/format.h"
 #include "sim/report.h"
 #include "storage/checksum.h"
 
@@ -13,9 +8,9 @@ namespace distkv::workloads {
 
 class Checksums {
 public:
-    using Position = std::pair<base::GroupId, std::uint64_t>;  // A group, and an index in its log.
+    using Position = std::pair<GroupId, std::uint64_t>;  // A group, and an index in its log.
 
-    void add(Position at, base::NodeId node, const storage::Checksum& sum) {
+    void add(Position at, NodeId node, const storage::Checksum& sum) {
         sums_[at][node] = fmt::format("{}.{} of {} keys", sum.high, sum.low, sum.keys);
     }
 
@@ -35,7 +30,7 @@ public:
     }
 
 private:
-    std::map<Position, std::map<base::NodeId, std::string>> sums_;
+    std::map<Position, std::map<NodeId, std::string>> sums_;
 };
 
 }  // namespace distkv::workloads

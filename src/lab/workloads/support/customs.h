@@ -2,9 +2,6 @@
 // trusts no code of the server.
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "replication/packer.h"
 #include "sim/planet.h"
 

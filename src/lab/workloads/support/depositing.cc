@@ -1,14 +1,10 @@
 #include "workloads/support/depositing.h"
 
-#include <algorithm>
 #include <ranges>
 
 #include "admin/keyspaces/new_keyspace.h"
 
 namespace distkv::workloads {
-
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 

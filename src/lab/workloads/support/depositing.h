@@ -13,11 +13,11 @@ public:
         : Application(bed), keyspace_(std::move(keyspace)) {}
 
     void start_on_server(world::Scope& tasks, node::Running& running) override;
-    void start_on_client(world::Scope& tasks, world::World& world) override;
+    void start_on_client(world::Scope& tasks, World& world) override;
 
 protected:
     // Called now and then at the leader of the directory, once the keyspace exists.
-    virtual Task<void> operate(node::Running& running, model::KeyspaceId id) = 0;
+    virtual Task<void> operate(node::Running& running, KeyspaceId id) = 0;
     // May change the policy with which the keyspace is created.
     virtual void shape(directory::Policy& /*policy*/) const {}
     // Returns how the next key begins. Its value is the same as its name.
@@ -35,13 +35,13 @@ protected:
 
 private:
     Task<void> tend(node::Running& running);
-    Task<void> deposit(world::World& world);
-    Task<void> read_back(world::World& world);
+    Task<void> deposit(World& world);
+    Task<void> read_back(World& world);
     void check_at_end(bool all_healed) final;
 
     std::string keyspace_;  // Its newest name.
-    std::optional<model::KeyspaceId> id_;
-    std::optional<time::Hlc> created_;  // The stamp of the first request to create it.
+    std::optional<KeyspaceId> id_;
+    std::optional<Hlc> created_;  // The stamp of the first request to create it.
     std::map<std::string, Outcome> keys_;
     std::set<std::string> brief_;  // These keys expire long before the end.
     bool is_read_back_ = false;

@@ -1,24 +1,21 @@
 #include "workloads/support/example.h"
 
-#include <algorithm>
-
 #include "workloads/support/replayed.h"
 
 namespace distkv::workloads {
 
 using wire::RespValue;
-using namespace std::chrono_literals;
 
 namespace {
 
 constexpr std::uint64_t kLosesAnAnswerEvery = 8;  // Requests. So calm runs have repeats too.
-constexpr time::Duration kImpatienceMax = 300ms;
-constexpr time::Duration kRepeatPauseMax = 500ms;
-constexpr time::Duration kExampleAuditPauseMax = 6s;
+constexpr Duration kImpatienceMax = 300ms;
+constexpr Duration kRepeatPauseMax = 500ms;
+constexpr Duration kExampleAuditPauseMax = 6s;
 
 // An example gives up at OOM, because its operator must act. Here full disks heal by themselves.
 // A node runs no function before it has heard of its library.
-bool is_passing(const base::Error& error) {
+bool is_passing(const Error& error) {
     constexpr std::string_view kWords[] = {"TRYAGAIN", "LAGGING", "LOADING", "OOM",
                                            "ERR Function not found"};
     return error.code == Errc::kUnknown || error.detail.contains("there is no reducer") ||
@@ -73,10 +70,10 @@ Task<void> Example::read_on(Caller& caller, std::string stream, std::vector<Even
     }
 }
 
-Task<void> AuditedExample::keep_auditing(world::World& world) {
+Task<void> AuditedExample::keep_auditing(World& world) {
     Caller auditor{.world = world, .level = "strong", .is_auditor = true};
     for (bool is_last = false; !is_last;) {
-        const time::Duration wait = up_to(world.rng(), kExampleAuditPauseMax);
+        const Duration wait = up_to(world.rng(), kExampleAuditPauseMax);
         co_await world.sleep_for(std::min(wait, bed_.time_until(bed_.quiet_from() + 1ms)));
         is_last = bed_.is_quiet();
         auditor.link.hang_up();  // Its node may have been removed since.

@@ -13,13 +13,13 @@ public:
     Example(Testbed& bed, std::string name) : Transacting(bed), name_(std::move(name)) {}
 
     // Nodes record requests as real servers do, so that path meets the faults too.
-    void configure(base::NodeId /*node*/, node::AssemblyOptions& options) override {
+    void configure(NodeId /*node*/, node::AssemblyOptions& options) override {
         options.trace = node::trace_options(node::Settings());
     }
 
 protected:
     struct Caller {
-        world::World& world;
+        World& world;
         std::string level;
         bool is_auditor = false;  // It only reads, so it goes on when the run is quiet.
         RespClient link{world};
@@ -27,7 +27,7 @@ protected:
     struct Event {
         std::string id;
         std::string data;
-        time::Hlc at;
+        Hlc at;
     };
 
     // Repeats the command, through one node after another, until it has a definite answer. An error
@@ -52,7 +52,7 @@ public:
 protected:
     // Calls audit() again and again. The last call begins when the run is quiet. If all has healed,
     // that call must end.
-    Task<void> keep_auditing(world::World& world);
+    Task<void> keep_auditing(World& world);
     virtual Task<void> audit(Caller& auditor) = 0;
 
 private:

@@ -1,9 +1,5 @@
 #include "workloads/support/kv_history.h"
 
-#include <algorithm>
-
-#include "base/format.h"
-
 namespace distkv::workloads {
 
 namespace {
@@ -66,7 +62,7 @@ void KvHistory::check_glances(Verdict& verdict) const {
         if (known == stamps.end()) {
             continue;
         }
-        time::Hlc seen;
+        Hlc seen;
         if (glance.read) {
             const auto set = known->second.find(*glance.read);
             if (set == known->second.end()) {

@@ -13,12 +13,6 @@
 // An operation whose outcome is unknown may have happened.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "history/linearizability.h"
 #include "time/hlc.h"
 
@@ -47,7 +41,7 @@ public:
     struct Glance {
         std::uint64_t key = 0;
         std::optional<std::uint64_t> read;
-        time::Hlc at;
+        Hlc at;
     };
 
     struct Look {
@@ -69,9 +63,9 @@ public:
     std::vector<Glance> glances;
     std::vector<Look> looks;
     // The stamps of the acknowledged writes, by register and value.
-    std::map<std::uint64_t, std::map<std::uint64_t, time::Hlc>> stamps;
+    std::map<std::uint64_t, std::map<std::uint64_t, Hlc>> stamps;
     // The first result of each read of the past, by register and stamp.
-    std::map<std::pair<std::uint64_t, time::Hlc>, std::optional<std::uint64_t>> pasts;
+    std::map<std::pair<std::uint64_t, Hlc>, std::optional<std::uint64_t>> pasts;
     std::uint64_t pasts_changed = 0;  // Repeated reads of the past with another result.
     std::uint64_t pairs_torn = 0;
     std::uint64_t pipelines_torn = 0;

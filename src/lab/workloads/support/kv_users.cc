@@ -1,23 +1,19 @@
 #include "workloads/support/kv_users.h"
 
-#include <algorithm>
 #include <charconv>
-#include <utility>
 
 namespace distkv::workloads {
 
 using history::Op;
 using history::OpKind;
 using wire::RespValue;
-using world::World;
-using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kUserPause = 120ms;
-constexpr time::Duration kRushEvery = 500ms;
-constexpr time::Duration kUserTimeout = 6s;
-constexpr time::Duration kUserConnectTimeout = 1s;
+constexpr Duration kUserPause = 120ms;
+constexpr Duration kRushEvery = 500ms;
+constexpr Duration kUserTimeout = 6s;
+constexpr Duration kUserConnectTimeout = 1s;
 
 // Clients move to new registers this often, to keep the search for a linearization short.
 constexpr std::int64_t kEpoch = 4'000'000'000;
@@ -59,8 +55,8 @@ Task<void> KvUsers::be_client(World& world, std::uint64_t number) {
     base::Rng& rng = world.rng();
     for (;;) {
         // In a rush all clients increment one counter at once, so that they share log entries.
-        const time::Duration pause(rng.between(0, kUserPause.count()));
-        const time::Duration until_rush = kRushEvery - time::Duration(options_.now()) % kRushEvery;
+        const Duration pause(rng.between(0, kUserPause.count()));
+        const Duration until_rush = kRushEvery - Duration(options_.now()) % kRushEvery;
         co_await world.sleep_for(std::min(pause, until_rush));
         if (options_.is_quiet()) {
             continue;
@@ -112,7 +108,7 @@ Task<void> KvUsers::connect(Client& client) {
 
 Task<Result<RespValue>> KvUsers::ask(Client& client, Words words) {
     if (!client.connection.is_connected()) {
-        co_return base::fail(Errc::kRetry, "not connected");
+        co_return fail(Errc::kRetry, "not connected");
     }
     auto outcome = co_await client.connection.ask(std::move(words), kUserTimeout);
     note(client, outcome);

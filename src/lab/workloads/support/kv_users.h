@@ -2,11 +2,6 @@
 // simulated nodes and against real ones.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <string>
-#include <vector>
-
 #include "sim/report.h"
 #include "workloads/support/kv_history.h"
 #include "workloads/support/resp_client.h"
@@ -33,9 +28,9 @@ public:
     explicit KvUsers(Options options) : options_(std::move(options)) {}
 
     // Runs one client until the task is cancelled.
-    Task<void> be_client(world::World& world, std::uint64_t number);
+    Task<void> be_client(World& world, std::uint64_t number);
     // Deletes the clients' keys, if any node answers.
-    Task<void> clean_up(world::World& world);
+    Task<void> clean_up(World& world);
 
     [[nodiscard]] std::size_t busy() const { return busy_; }  // Clients that wait for an answer.
     [[nodiscard]] const KvHistory& history() const { return history_; }
@@ -43,7 +38,7 @@ public:
 
 private:
     struct Client {
-        world::World& world;
+        World& world;
         RespClient connection;
         std::uint64_t number;
         std::string endpoint = {};

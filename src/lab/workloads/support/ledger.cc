@@ -1,26 +1,21 @@
 #include "workloads/support/ledger.h"
 
-#include <algorithm>
 #include <ranges>
 
-#include "base/format.h"
 #include "model/slot.h"
 #include "node/orphan_parts.h"
 
 namespace distkv::workloads {
 
-using namespace std::chrono_literals;
-
 namespace {
 
-constexpr time::Duration kOutlastsAFailover = 9s;
-constexpr time::Duration kReadBackWithin = 4s;
+constexpr Duration kOutlastsAFailover = 9s;
+constexpr Duration kReadBackWithin = 4s;
 
 // Returns the worst progress among the branches, or nullopt if that of any branch is unknown.
-std::optional<partition::Progress> worst_of(const node::Running& running, base::GroupId home,
-                                            time::Hlc cut) {
+std::optional<partition::Progress> worst_of(const node::Running& running, GroupId home, Hlc cut) {
     std::optional<partition::Progress> worst;
-    for (const base::GroupId branch : running.directory.state().followers_of(home)) {
+    for (const GroupId branch : running.directory.state().followers_of(home)) {
         const auto progress = running.replicator.progress_of(branch, cut);
         if (!progress || !progress->caught_up) {
             return std::nullopt;
@@ -106,7 +101,7 @@ Task<void> Ledger::read_back(node::Running& running) {
     }
 }
 
-std::vector<std::string> Ledger::check(time::Hlc kept_until) const {
+std::vector<std::string> Ledger::check(Hlc kept_until) const {
     std::vector<std::string> violations;
     for (const Write& write : writes_) {
         if (!write.at_the_end) {

@@ -2,11 +2,6 @@
 // exactly which writes were lost, invented or applied twice.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "node/assembly.h"
 #include "orphans/list.h"
 
@@ -16,15 +11,15 @@ class Ledger {
 public:
     struct Write {
         std::string key;
-        model::SlotId slot;
+        SlotId slot;
         bool refused = false;
         std::optional<std::int64_t> acknowledged = {};  // In nanoseconds of true time.
-        time::Hlc stamp;
+        Hlc stamp;
         bool is_outside_rpo = false;  // Its home has since reported that all regions have it.
         std::optional<std::string> at_the_end = {};  // Empty: no such key. nullopt: not read.
     };
 
-    Ledger(model::KeyspaceId keyspace, std::function<std::int64_t()> now)
+    Ledger(KeyspaceId keyspace, std::function<std::int64_t()> now)
         : keyspace_(keyspace), now_(std::move(now)) {}
 
     Task<void> write(node::Running& running);
@@ -36,7 +31,7 @@ public:
     Task<void> read_back(node::Running& running);
 
     // `kept_until`: failovers have admitted that writes above this stamp may be lost.
-    [[nodiscard]] std::vector<std::string> check(time::Hlc kept_until) const;
+    [[nodiscard]] std::vector<std::string> check(Hlc kept_until) const;
 
     // Checks a failover that cut the keyspace: no write of the former home above the cut is left.
     [[nodiscard]] std::vector<std::string> check_cut(const directory::Failover& failover) const;
@@ -52,10 +47,10 @@ public:
 private:
     [[nodiscard]] bool is_repaired(const Write& write) const;
 
-    model::KeyspaceId keyspace_;
+    KeyspaceId keyspace_;
     std::function<std::int64_t()> now_;
     std::vector<Write> writes_;
-    std::map<model::SlotId, time::Hlc> closed_;  // In all regions, by a partition's first slot.
+    std::map<SlotId, Hlc> closed_;  // In all regions, by a partition's first slot.
     bool has_read_orphans_ = false;
     std::multimap<std::string, orphans::Listed> orphans_;  // By key.
 };

@@ -1,7 +1,5 @@
 #include "workloads/support/merged_keyspace.h"
 
-#include <array>
-
 #include "storage/version_walk.h"
 
 namespace distkv::workloads {

@@ -19,8 +19,8 @@ inline bool has_merged_journal(const ClusterRun& run) {
 }
 
 // Nothing is written after this time, so that all that is dead can be collected.
-inline time::Duration merges_end_at(const ClusterRun& run) {
-    return run.length - std::min<time::Duration>(std::chrono::minutes(1), run.length * 3 / 8);
+inline Duration merges_end_at(const ClusterRun& run) {
+    return run.length - std::min<Duration>(std::chrono::minutes(1), run.length * 3 / 8);
 }
 
 // Returns all cells and summaries of a replica, by key.

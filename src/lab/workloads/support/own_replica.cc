@@ -1,8 +1,5 @@
 #include "workloads/support/own_replica.h"
 
-#include <algorithm>
-#include <string>
-
 namespace distkv::workloads {
 
 std::optional<std::int64_t> count_at_own_replica(node::Running& node, const model::Context& context,
@@ -16,7 +13,7 @@ std::optional<std::int64_t> count_at_own_replica(node::Running& node, const mode
         note(value->bytes);
     }
     // The replicas of other partitions refuse the key.
-    for (const base::GroupId group : node.host.groups()) {
+    for (const GroupId group : node.host.groups()) {
         const partition::StoreMachine* const machine = node.partitions.replicas.store().find(group);
         if (machine == nullptr) {
             continue;

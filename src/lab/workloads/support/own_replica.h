@@ -1,9 +1,6 @@
 // Reads a counter from the replica on a node, without the delay of a network.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "node/assembly.h"
 
 namespace distkv::workloads {

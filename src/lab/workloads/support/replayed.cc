@@ -1,12 +1,9 @@
 #include "workloads/support/replayed.h"
 
-#include <algorithm>
-
 #include "model/slot.h"
 
 namespace distkv::workloads {
 
-using time::Hlc;
 using wire::RespValue;
 
 const RespValue& member_of(const RespValue& map, std::string_view name) {

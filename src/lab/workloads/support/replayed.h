@@ -1,11 +1,6 @@
 // What a consumer makes of the changes of a feed, which have come as RESP2.
 #pragma once
 
-#include <map>
-#include <set>
-#include <span>
-#include <string>
-
 #include "time/hlc.h"
 #include "workloads/support/application.h"
 
@@ -13,7 +8,7 @@ namespace distkv::workloads {
 
 // Returns null if the map has no such member.
 const wire::RespValue& member_of(const wire::RespValue& map, std::string_view name);
-time::Hlc stamp_of(const wire::RespValue& text);
+Hlc stamp_of(const wire::RespValue& text);
 
 // A key as a consumer has it.
 struct Replayed {

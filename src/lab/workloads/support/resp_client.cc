@@ -1,8 +1,5 @@
 #include "workloads/support/resp_client.h"
 
-#include <utility>
-
-#include "base/format.h"
 #include "world/deadline.h"
 
 namespace distkv::workloads {
@@ -23,7 +20,7 @@ Bytes encode(const std::vector<std::string>& words) {
 
 }  // namespace
 
-Task<Result<void>> RespClient::connect(std::string endpoint, time::Duration timeout) {
+Task<Result<void>> RespClient::connect(std::string endpoint, Duration timeout) {
     stream_.reset();
     replies_ = {};
     stream_ = CO_TRY(co_await world::with_deadline(world_.scheduler(), world_.mono_now() + timeout,
@@ -33,7 +30,7 @@ Task<Result<void>> RespClient::connect(std::string endpoint, time::Duration time
 
 Task<Result<void>> RespClient::send(Bytes requests) {
     if (!stream_) {
-        co_return base::fail(Errc::kUnknown, "the connection is lost");
+        co_return fail(Errc::kUnknown, "the connection is lost");
     }
     co_return co_await stream_->write(std::move(requests));
 }
@@ -45,7 +42,7 @@ Task<Result<RespValue>> RespClient::receive() {
         }
         const Bytes bytes = CO_TRY(co_await stream_->read(kReadBytes));
         if (bytes.empty()) {
-            co_return base::fail(Errc::kUnknown, "the server closed the connection");
+            co_return fail(Errc::kUnknown, "the server closed the connection");
         }
         replies_.feed(bytes);
     }
@@ -71,20 +68,20 @@ Task<Result<void>> RespClient::receive_push() {
     co_return Result<void>();
 }
 
-Task<void> RespClient::listen(time::Duration longest) {
+Task<void> RespClient::listen(Duration longest) {
     if (stream_) {
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + longest, receive_push()));
     }
 }
 
-Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, time::Duration timeout) {
+Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, Duration timeout) {
     co_return std::move((co_await ask_all({std::move(words)}, timeout)).front());
 }
 
 Task<std::vector<Result<RespValue>>> RespClient::ask_all(
-    std::vector<std::vector<std::string>> requests, time::Duration timeout) {
-    const time::MonoTime deadline = world_.mono_now() + timeout;
+    std::vector<std::vector<std::string>> requests, Duration timeout) {
+    const MonoTime deadline = world_.mono_now() + timeout;
     Bytes bytes;
     for (const std::vector<std::string>& words : requests) {
         bytes += encode(words);
@@ -92,7 +89,7 @@ Task<std::vector<Result<RespValue>>> RespClient::ask_all(
     std::vector<Result<RespValue>> outcomes;
     const auto sent =
         co_await world::with_deadline(world_.scheduler(), deadline, send(std::move(bytes)));
-    base::Error broken{Errc::kUnknown, sent ? "" : sent.error().detail};
+    Error broken{Errc::kUnknown, sent ? "" : sent.error().detail};
     while (outcomes.size() < requests.size()) {
         Result<RespValue> reply = std::unexpected(broken);
         if (broken.detail.empty()) {
@@ -104,7 +101,7 @@ Task<std::vector<Result<RespValue>>> RespClient::ask_all(
             outcomes.emplace_back(std::unexpected(broken));
         } else if (reply->kind == RespValue::Kind::kError) {
             const bool unknown = reply->text.starts_with("UNKNOWN");
-            outcomes.emplace_back(base::fail(unknown ? Errc::kUnknown : Errc::kRetry, reply->text));
+            outcomes.emplace_back(fail(unknown ? Errc::kUnknown : Errc::kRetry, reply->text));
         } else {
             outcomes.push_back(std::move(reply));
         }

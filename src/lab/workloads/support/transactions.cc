@@ -1,6 +1,5 @@
 #include "workloads/support/transactions.h"
 
-#include <algorithm>
 #include <charconv>
 
 #include "model/slot.h"
@@ -62,19 +61,19 @@ std::int64_t integer_of(const wire::RespValue& value) {
     return number;
 }
 
-Task<void> Transacting::rest(world::World& world, time::Duration longest) const {
-    const time::Duration more = std::min(10 * longest, bed_.time_until(bed_.quiet_from()));
+Task<void> Transacting::rest(World& world, Duration longest) const {
+    const Duration more = std::min(10 * longest, bed_.time_until(bed_.quiet_from()));
     return pause(world, is_healed() ? longest + more : longest);
 }
 
-Task<bool> Transacting::stay_connected(world::World& world, RespClient& client, std::string level) {
+Task<bool> Transacting::stay_connected(World& world, RespClient& client, std::string level) {
     if (client.is_connected() && world.rng().below(kReconnectsEvery) != 0) {
         co_return true;
     }
     std::vector<Words> greeting{Words{"CONSISTENCY", std::move(level)}};
     std::uint64_t server = world.rng().next() % bed_.layout.endpoints.size();
     // A removed node lets requests wait, and the last reads of a run have no time for that.
-    server += bed_.is_quiet() && base::NodeId{server + 1} == bed_.layout.leaver ? 1 : 0;
+    server += bed_.is_quiet() && NodeId{server + 1} == bed_.layout.leaver ? 1 : 0;
     co_return co_await connect(client, server, std::move(greeting));
 }
 

@@ -24,14 +24,13 @@ public:
 protected:
     // Pauses between two turns. After the healing it pauses longer, so that a run spends its time
     // on work that faults can strike.
-    Task<void> rest(world::World& world, time::Duration longest) const;
+    Task<void> rest(World& world, Duration longest) const;
     [[nodiscard]] bool is_healed() const {
         return bed_.planet.stage().now() > bed_.planet.heals_at();
     }
 
     // Connects to any server, unless the client is connected. Returns whether it is.
-    Task<bool> stay_connected(world::World& world, RespClient& client,
-                              std::string level = "default");
+    Task<bool> stay_connected(World& world, RespClient& client, std::string level = "default");
 
     // Returns the last reply. No request of these workloads is at fault, so an error that blames
     // one is a violation.

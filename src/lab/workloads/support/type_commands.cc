@@ -9,9 +9,6 @@
 //     $script, $copy     the scripts of the model
 #include "workloads/support/type_commands.h"
 
-#include <algorithm>
-#include <span>
-
 namespace distkv::workloads {
 
 namespace {

@@ -1,10 +1,8 @@
 #include "workloads/support/type_model.h"
 
-#include <algorithm>
 #include <bit>
 #include <ranges>
 #include <tuple>
-#include <utility>
 
 namespace distkv::workloads {
 

@@ -2,13 +2,6 @@
 // indexes, and supports only the forms of commands that type_commands.cc draws.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <set>
-#include <string>
-#include <variant>
-#include <vector>
-
 #include "workloads/support/application.h"
 
 namespace distkv::workloads {

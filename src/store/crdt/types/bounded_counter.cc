@@ -1,9 +1,6 @@
 #include "crdt/types/bounded_counter.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/mutant.h"
 
 namespace distkv::crdt {
 
@@ -43,7 +40,7 @@ bool awaits_heir(const Books& books, const Origin& origin, const EscrowRow& row)
 
 // If this region is dropped before its peers have heard of this, the next one takes the same
 // rights. So the slice does not grow until all peers have heard.
-void take_all_rights(Books& books, const Origin& origin, time::Hlc stamp) {
+void take_all_rights(Books& books, const Origin& origin, Hlc stamp) {
     EscrowRow& own = books.rows.at(books.self);
     own.taken[origin] = std::min(kEscrowMax, share_of(own.taken, origin) + books.rights(origin));
     own.raised_at = stamp;
@@ -141,7 +138,7 @@ bool Books::grant_frozen(std::int64_t amount) {
 
 // No rights may be taken twice. An heir takes its part first, and nothing is adopted if a dropped
 // heir may have done so unheard.
-void Books::adopt(time::Hlc stamp, const std::function<bool(const Origin&)>& may_be_dropped) {
+void Books::adopt(Hlc stamp, const std::function<bool(const Origin&)>& may_be_dropped) {
     if (!peers.empty() && peers.front() < self) {
         return;
     }
@@ -160,9 +157,9 @@ void Books::adopt(time::Hlc stamp, const std::function<bool(const Origin&)>& may
 
 // Another origin becomes the least only by a change of the members. It is fenced only once it has
 // all that its peers wrote before that change, so it finds these rights taken.
-Result<std::int64_t> Books::release(time::Hlc stamp, model::RegionId region, std::int64_t agreed) {
+Result<std::int64_t> Books::release(Hlc stamp, model::RegionId region, std::int64_t agreed) {
     if (!peers.empty() && peers.front() < self) {
-        return base::fail(Errc::kRetry, "the region that takes frozen units does not serve");
+        return fail(Errc::kRetry, "the region that takes frozen units does not serve");
     }
     rows.try_emplace(self);
     std::vector<Origin> lost;
@@ -173,7 +170,7 @@ Result<std::int64_t> Books::release(time::Hlc stamp, model::RegionId region, std
             continue;
         }
         if (awaits_heir(*this, origin, row)) {
-            return base::fail(Errc::kRetry, "a region is still taking over what was not frozen");
+            return fail(Errc::kRetry, "a region is still taking over what was not frozen");
         }
         lost.push_back(origin);
         units += rights(origin);
@@ -194,7 +191,7 @@ bool Books::spend(std::int64_t amount) {
     return true;
 }
 
-void Books::tend(time::Hlc stamp, const std::map<Origin, time::Hlc>& delivered) {
+void Books::tend(Hlc stamp, const std::map<Origin, Hlc>& delivered) {
     EscrowRow& own = rows[self];
     if (!std::ranges::equal(own.witnesses, peers)) {
         // An heir that knows an earlier list would not miss the new witnesses.
@@ -224,7 +221,7 @@ void Books::tend(time::Hlc stamp, const std::map<Origin, time::Hlc>& delivered) 
     const std::int64_t held = rights(self);
     const std::int64_t wanted =
         std::min(kEscrowMax, own.used() + std::min(held, std::max(needed, (held + 1) / 2)));
-    if (own.raised_at == time::Hlc{} && wanted > own.slice) {
+    if (own.raised_at == Hlc{} && wanted > own.slice) {
         own.next_slice = wanted;
         own.raised_at = stamp;
     }

@@ -17,10 +17,6 @@
 // Rows must be merged in causal order.
 #pragma once
 
-#include <functional>
-#include <map>
-#include <span>
-
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
@@ -38,7 +34,7 @@ struct EscrowRow {
     // Invariant: used <= slice <= next_slice <= used + rights.
     std::int64_t slice = 0;
     std::int64_t next_slice = 0;
-    time::Hlc raised_at = {};  // The write that has announced `next_slice`; 0 once that counts.
+    Hlc raised_at = {};  // The write that has announced `next_slice`; 0 once that counts.
     // Its peers then. The first is its heir, and takes nothing if another of them is dropped too:
     // that one alone may have heard of a greater slice.
     std::vector<model::Origin> witnesses = {};
@@ -72,14 +68,14 @@ struct Books {
 
     // Moves rights to where they are needed, as a write with that stamp. `delivered` says up to
     // which stamp each peer has this origin's writes.
-    void tend(time::Hlc stamp, const std::map<model::Origin, time::Hlc>& delivered);
+    void tend(Hlc stamp, const std::map<model::Origin, Hlc>& delivered);
     // Call it only if no more writes of dropped regions can arrive.
     void inherit();
     // Likewise.
-    void adopt(time::Hlc stamp, const std::function<bool(const model::Origin&)>& may_be_dropped);
+    void adopt(Hlc stamp, const std::function<bool(const model::Origin&)>& may_be_dropped);
     // Likewise. Returns the frozen rights of that region's former origins, and takes them unless
     // they are more than `agreed`. kRetry: this origin may not take them, or not yet.
-    Result<std::int64_t> release(time::Hlc stamp, model::RegionId region, std::int64_t agreed);
+    Result<std::int64_t> release(Hlc stamp, model::RegionId region, std::int64_t agreed);
 };
 
 }  // namespace distkv::crdt

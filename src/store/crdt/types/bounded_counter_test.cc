@@ -4,7 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
 #include "base/rng.h"
 
 namespace distkv::crdt {
@@ -14,7 +13,7 @@ struct EscrowRegion {
     Books books;
     std::vector<model::Origin> peers = {};
     model::VersionVector seen = {};
-    std::map<model::Origin, time::Hlc> delivered = {};
+    std::map<model::Origin, Hlc> delivered = {};
 };
 
 struct EscrowPlanet {
@@ -144,7 +143,7 @@ TEST(Escrow, ReleasedUnitsAreSoldOnlyOnceAllPeersHaveHeard) {
     const std::int64_t held = least.rights(least.self);
     const std::int64_t all = held + least.release({++planet.clock}, {4}, 300).value();
     least.rows[least.self].wants = all;
-    std::map<model::Origin, time::Hlc> delivered;
+    std::map<model::Origin, Hlc> delivered;
     for (const model::Origin& peer : least.peers) {
         EXPECT_FALSE(least.spend(held + 1));
         delivered[peer] = time::kHlcMax;

@@ -19,7 +19,7 @@ Result<Outcome<bool>> flag_disable(const KeyState& state, const Writer& writer) 
     return Outcome<bool>{true, {remove_value(state, Tag::kFlag, {}, writer)}};
 }
 
-Result<bool> flag_is_enabled(const KeyState& state, time::Hlc now) {
+Result<bool> flag_is_enabled(const KeyState& state, Hlc now) {
     return exists_as(state, Type::kFlag, now);
 }
 

@@ -10,6 +10,6 @@ namespace distkv::crdt {
 Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer);
 Result<Outcome<bool>> flag_disable(const KeyState& state, const Writer& writer);
 
-Result<bool> flag_is_enabled(const KeyState& state, time::Hlc now);
+Result<bool> flag_is_enabled(const KeyState& state, Hlc now);
 
 }  // namespace distkv::crdt

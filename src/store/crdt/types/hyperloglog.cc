@@ -33,7 +33,7 @@ Result<Sketch> own_of(const KeyState& state, const Writer& writer) {
 
 }  // namespace
 
-Result<Sketch> sketch_of(const KeyState& state, time::Hlc now) {
+Result<Sketch> sketch_of(const KeyState& state, Hlc now) {
     return TRY(exists_as(state, Type::kHyperLogLog, now)) ? joined(state) : Sketch{};
 }
 

@@ -12,7 +12,7 @@
 namespace distkv::crdt {
 
 // To count several keys, join their sketches. Returns an empty one if there is no such key.
-Result<Sketch> sketch_of(const KeyState& state, time::Hlc now);
+Result<Sketch> sketch_of(const KeyState& state, Hlc now);
 
 // Reply: whether the estimate may have changed, or the key is new.
 Result<Outcome<bool>> sketch_merge(const KeyState& state, const Sketch& other,

@@ -1,4 +1,3 @@
-#include <set>
 
 #include "crdt/subjects_test.h"
 #include "crdt/types/hyperloglog.h"
@@ -14,14 +13,14 @@ class HyperLogLogSubject final : public TypedSubject<std::optional<std::set<Byte
         for (std::uint64_t i = rng.below(4); i > 0; --i) {
             added.add(elements.emplace_back(std::to_string(rng.below(40))));
         }
-        return {texts_of(sketch_merge, added), [=, this](time::Hlc) {
+        return {texts_of(sketch_merge, added), [=, this](Hlc) {
                     const auto before = content_;
                     content_ = before.value_or(std::set<Bytes>());
                     content_->insert(elements.begin(), elements.end());
                     return text_of(content_ != before);
                 }};
     }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+    [[nodiscard]] std::string read_own(const KeyState& state, Hlc now) const override {
         return text_of(sketch_of(state, now)->estimate());
     }
     [[nodiscard]] std::string show(const std::optional<std::set<Bytes>>& content) const override {

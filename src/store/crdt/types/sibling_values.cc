@@ -1,9 +1,6 @@
 #include "crdt/types/sibling_values.h"
 
-#include <algorithm>
-
 #include "base/fields.h"
-#include "base/limits.h"
 
 namespace distkv::crdt {
 
@@ -11,7 +8,7 @@ using Group = KeyState::Group;
 
 // All values have the origin of their cell, and the last one has its stamp.
 void fields(auto& f, base::Like<SiblingValues> auto& values, model::Dot cell) {
-    time::Hlc last;
+    Hlc last;
     f.version(1);
     f.list(values, base::kUnbounded, "sibling", [&](auto& f, auto& sibling) {
         f(sibling.dot.hlc);

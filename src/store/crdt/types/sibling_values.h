@@ -11,8 +11,6 @@
 //             8 bytes stamp, varint length and bytes
 #pragma once
 
-#include <vector>
-
 #include "crdt/liveness.h"
 
 namespace distkv::crdt {

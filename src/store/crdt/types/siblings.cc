@@ -2,15 +2,12 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "base/format.h"
-#include "base/limits.h"
 #include "crdt/command.h"
 #include "crdt/elements.h"
 #include "crdt/types/sibling_values.h"
 
 namespace distkv::crdt {
 
-using base::fail;
 using model::VersionVector;
 
 namespace {
@@ -37,9 +34,10 @@ Result<void> check_arrived(const VersionVector& context, const KeyState& state,
     if (known.covers(context)) {
         return {};
     }
-    return fail(Errc::kRetry, fmt::format("the context covers writes that have not arrived here "
-                                          "yet: it says {}, and here is seen {}",
-                                          to_string(context), to_string(known)));
+    return fail(Errc::kRetry,
+                "the context covers writes that have not arrived here "
+                "yet: it says {}, and here is seen {}",
+                to_string(context), to_string(known));
 }
 
 }  // namespace
@@ -74,7 +72,7 @@ Result<VersionVector> decode_context(ByteView token, ByteView key) {
     return covered;
 }
 
-Result<Siblings> read_siblings(const KeyState& state, ByteView key, time::Hlc now) {
+Result<Siblings> read_siblings(const KeyState& state, ByteView key, Hlc now) {
     const auto group = state.group(Tag::kSiblings);
     Siblings siblings{.context = encode_context(seen_by_siblings(group), key)};
     if (!TRY(exists_as(state, Type::kSiblings, now))) {
@@ -116,9 +114,9 @@ Result<Written> write(const KeyState& state, const SiblingWrite& write,
                   {.dot = writer.dot, .kind = Kind::kValue, .value = encode_siblings(own)}};
     if (effect.cell.value.size() > base::limits::kValueBytesMax) {
         return fail(Errc::kInvalid,
-                    fmt::format("the concurrent values of this region would take {} bytes "
-                                "together, and the limit is {}",
-                                effect.cell.value.size(), base::limits::kValueBytesMax));
+                    "the concurrent values of this region would take {} bytes "
+                    "together, and the limit is {}",
+                    effect.cell.value.size(), base::limits::kValueBytesMax);
     }
     if (const Cell* const before = state.find(effect.field)) {
         effect.cell.clears = before->clears;

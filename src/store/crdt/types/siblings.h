@@ -11,10 +11,6 @@
 //              before (a token of another key would replace what its holder never saw)
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <vector>
-
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
@@ -25,7 +21,7 @@ struct Siblings {
 };
 
 // `key` is the key's name in the cluster; the context is tied to it.
-Result<Siblings> read_siblings(const KeyState& state, ByteView key, time::Hlc now);
+Result<Siblings> read_siblings(const KeyState& state, ByteView key, Hlc now);
 
 struct SiblingWrite {
     ByteView key;

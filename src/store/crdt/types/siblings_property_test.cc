@@ -1,4 +1,3 @@
-#include <deque>
 
 #include "crdt/subjects_test.h"
 #include "crdt/types/siblings.h"
@@ -19,7 +18,7 @@ class SiblingsSubject final : public TypedSubject<Numbered, 200> {
                         return Outcome<std::string>{testing::PrintToString(found.values), {}};
                     },
                     .model =
-                        [this](time::Hlc) {
+                        [this](Hlc) {
                             covered_.push_back(last_);
                             return show(content_);
                         }};
@@ -35,14 +34,14 @@ class SiblingsSubject final : public TypedSubject<Numbered, 200> {
             context = contexts_[which];
         }
         return {.run = texts_of(write_sibling, SiblingWrite{"key", value, context}),
-                .model = [this, value, blind, which](time::Hlc) {
+                .model = [this, value, blind, which](Hlc) {
                     const std::uint64_t covered = blind ? 0 : covered_[which];
                     std::erase_if(content_, [&](const auto& old) { return old.first <= covered; });
                     content_.emplace(++last_, value);
                     return std::to_string(content_.size());
                 }};
     }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+    [[nodiscard]] std::string read_own(const KeyState& state, Hlc now) const override {
         return testing::PrintToString(read_siblings(state, "key", now)->values);
     }
     [[nodiscard]] std::string show(const Numbered& content) const override {

@@ -1,11 +1,7 @@
 #include "crdt/types/siblings.h"
 
-#include <set>
-
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "crdt/replica_test.h"
 #include "crdt/types/sibling_values.h"

@@ -1,16 +1,12 @@
 #include "crdt/types/sketch.h"
 
-#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <limits>
-#include <string>
 
 #include "base/codec.h"
 
 namespace distkv::crdt {
-
-using base::fail;
 
 namespace {
 
@@ -148,7 +144,7 @@ namespace {
 
 using Ranks = Sketch::Ranks;
 
-std::unexpected<base::Error> bad(std::string_view what) {
+std::unexpected<Error> bad(std::string_view what) {
     return fail(Errc::kCorrupt, "a HyperLogLog " + std::string(what));
 }
 

@@ -17,12 +17,7 @@
 // square roots, which IEEE 754 rounds the same everywhere, and nothing of it is stored.
 #pragma once
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "base/prelude.h"
 
 namespace distkv::crdt {
 

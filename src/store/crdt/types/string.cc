@@ -1,7 +1,5 @@
 #include "crdt/types/string.h"
 
-#include <utility>
-
 #include "crdt/command.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
@@ -74,7 +72,7 @@ Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet o
     });
 }
 
-Result<std::optional<Bytes>> string_get(const KeyState& state, time::Hlc now) {
+Result<std::optional<Bytes>> string_get(const KeyState& state, Hlc now) {
     if (!TRY(exists_as(state, Type::kString, now))) {
         return std::optional<Bytes>();
     }

@@ -3,9 +3,6 @@
 // added to the winning value. This file also has DEL, for a key of any type.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
@@ -19,7 +16,7 @@ struct StringSet {
 Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet options,
                                  const Writer& writer);
 
-Result<std::optional<Bytes>> string_get(const KeyState& state, time::Hlc now);
+Result<std::optional<Bytes>> string_get(const KeyState& state, Hlc now);
 
 Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
                                                const Writer& writer);

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/limits.h"
 #include "crdt/counted.h"
 #include "crdt/elements_test.h"
 #include "crdt/expiry.h"
@@ -171,7 +170,7 @@ TEST(String, OverAnotherTypeAnExpiryIsBroughtOrKept) {
 TEST_F(StringTest, TooLongAValueIsRefused) {
     const auto refused = a.run(setting(Bytes(base::limits::kValueBytesMax + 1, 'x')));
     EXPECT_EQ(refused.error(),
-              (base::Error{Errc::kInvalid, "a value of 16777217 bytes, at most 16777216"}));
+              (Error{Errc::kInvalid, "a value of 16777217 bytes, at most 16777216"}));
 }
 
 TEST(String, AMillionIncrementsStaySmall) {
