@@ -11,7 +11,7 @@ from cpp_text import LITERAL, blank
 # of release 1.0 keep their names.
 PRIVATE = re.compile(
     r"""(?<![\w/.$-])(?!(?<=[`"'])\w+\\?[`"'])
-    (?:(?i:stamp(?:s|ed|ing)?|branch(?:es)?|(?:reign|tenure|convoy|voucher|errand|scout|stand-in)s?)|GUARDED)
+    (?:(?i:stamp(?:s|ed|ing)?|branch(?:es)?|(?:reign|tenure|convoy|errand|scout|stand-in)s?)|GUARDED)
     (?![\w/(]|\.\w)""", re.VERBOSE)
 # What users read, and the places among it that are for those who work on DistKV.
 PAGES = ["README.md", "CHANGELOG.md", "docs/**/*.md", "docs/examples/*", "console/*.html", "monitoring/*"]

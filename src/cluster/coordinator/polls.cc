@@ -13,9 +13,9 @@ constexpr auto kPollFields = [](auto& f, auto& groups) {
     f.list(groups, base::kUnbounded, "group");
 };
 
-constexpr auto kVoucherFields = [](auto& f, auto& vouchers) {
+constexpr auto kReportFields = [](auto& f, auto& reports) {
     f.version(1);
-    f.table(vouchers, base::kUnbounded, "voucher", [](auto& f, auto& one) {
+    f.table(reports, base::kUnbounded, "report", [](auto& f, auto& one) {
         f(one.epoch, one.index);
         f.number(one.fresh.age, INT64_MAX, "age");
         f.number(one.fresh.safe_age, INT64_MAX, "age of the safe time");
@@ -33,12 +33,12 @@ Result<std::vector<GroupId>> decode_poll(ByteView bytes) {
     return base::from_bytes<std::vector<GroupId>>(bytes, "a poll", kPollFields);
 }
 
-Bytes encode_vouchers(const Vouchers& vouchers) {
-    return base::to_bytes(vouchers, kVoucherFields);
+Bytes encode_freshness_reports(const FreshnessReports& reports) {
+    return base::to_bytes(reports, kReportFields);
 }
 
-Result<Vouchers> decode_vouchers(ByteView bytes) {
-    return base::from_bytes<Vouchers>(bytes, "the answer to a poll", kVoucherFields);
+Result<FreshnessReports> decode_freshness_reports(ByteView bytes) {
+    return base::from_bytes<FreshnessReports>(bytes, "the answer to a poll", kReportFields);
 }
 
 Polls::Polls(World& world, peer::Calls& calls, partition::Recency& recency, LeaderOf leader_of)
@@ -74,21 +74,22 @@ Task<void> Polls::ask(world::Address leader, std::vector<GroupId> groups) {
     const auto answer =
         co_await calls_.ask(leader, peer::Service::kPolls, encode_poll(groups), timeout);
     if (answer) {
-        for (const auto& [group, voucher] : decode_vouchers(*answer).value_or(Vouchers())) {
-            recency_.take(group, voucher, asked_at);
+        for (const auto& [group, report] :
+             decode_freshness_reports(*answer).value_or(FreshnessReports())) {
+            recency_.take(group, report, asked_at);
         }
     }
 }
 
 Task<Result<Bytes>> Polls::serve(Bytes poll) {
     const std::vector<GroupId> groups = CO_TRY(decode_poll(poll));
-    Vouchers vouchers;
+    FreshnessReports reports;
     for (const GroupId group : groups) {
-        if (const auto voucher = recency_.vouch(group)) {
-            vouchers[group] = *voucher;
+        if (const auto report = recency_.report(group)) {
+            reports[group] = *report;
         }
     }
-    co_return encode_vouchers(vouchers);
+    co_return encode_freshness_reports(reports);
 }
 
 }  // namespace distkv::coordinator

@@ -6,7 +6,7 @@
 //     varint  number of groups, then each
 // Its answer:
 //     byte    version, 1
-//     varint  number of vouchers, then of each, ascending: varint group, epoch, index; age and age
+//     varint  number of reports, then of each, ascending: varint group, epoch, index; age and age
 //             of the safe time in nanoseconds; 8 bytes each: closed, acknowledged and safe stamp
 #pragma once
 
@@ -15,12 +15,12 @@
 
 namespace distkv::coordinator {
 
-using Vouchers = std::map<GroupId, partition::Voucher>;
+using FreshnessReports = std::map<GroupId, partition::FreshnessReport>;
 
 Bytes encode_poll(const std::vector<GroupId>& groups);
 Result<std::vector<GroupId>> decode_poll(ByteView bytes);
-Bytes encode_vouchers(const Vouchers& vouchers);
-Result<Vouchers> decode_vouchers(ByteView bytes);
+Bytes encode_freshness_reports(const FreshnessReports& reports);
+Result<FreshnessReports> decode_freshness_reports(ByteView bytes);
 
 class Polls {
 public:

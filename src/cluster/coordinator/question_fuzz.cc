@@ -18,9 +18,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (const auto groups = coordinator::decode_poll(bytes)) {
         CHECK(coordinator::decode_poll(coordinator::encode_poll(*groups)).value() == *groups);
     }
-    if (const auto vouchers = coordinator::decode_vouchers(bytes)) {
-        CHECK(coordinator::decode_vouchers(coordinator::encode_vouchers(*vouchers)).value() ==
-              *vouchers);
+    if (const auto reports = coordinator::decode_freshness_reports(bytes)) {
+        CHECK(coordinator::decode_freshness_reports(coordinator::encode_freshness_reports(*reports))
+                  .value() == *reports);
     }
     return 0;
 }

@@ -138,7 +138,7 @@ class LeaderClock {
     MonoTime winds_down_until_{};  // See LocalReplicas::wind_down().
 };
 
-// What a branch has answered to a parcel of its home.
+// What a branch has answered to a replication batch of its home.
 struct Receipt {
     std::uint64_t epoch = 0;
     GroupId follower;

@@ -336,19 +336,19 @@ Task<LocalReplicas::Driven> LocalReplicas::drive(GroupId id, const model::Reques
 
 // ---- Waiting
 
-Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
+Task<Result<void>> LocalReplicas::wait(GroupId id, TryResult& tried,
                                        const model::Context& context) {
     const MonoTime began = world_.mono_now();
-    if (auto* needs = std::get_if<NeedsRows>(&attempt.result)) {
+    if (auto* needs = std::get_if<NeedsRows>(&tried.result)) {
         auto loading = needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
                                          : store_.load_rows(std::move(needs->rows));
         CO_TRY(co_await std::move(loading));
         explain(id, context, began, {.kind = model::StepKind::kLoadedKeys});
-    } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.result)) {
-        // The outcome is ignored: the next attempt sees it.
+    } else if (const auto* applied = std::get_if<AwaitApplied>(&tried.result)) {
+        // The outcome is ignored: the next try sees it.
         static_cast<void>(co_await host_.outcome(id, applied->at));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedWrite});
-    } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
+    } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&tried.result)) {
         const Hlc wanted = ceiling_for(id, ceiling->moment);
         if (Leading* const leading = leading_.find(id)) {
             leading->clock.ceiling_wanted_ = std::max(leading->clock.ceiling_wanted_, wanted);
@@ -356,32 +356,32 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
         host_.want_ceiling(id, wanted);
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
         explain(id, context, began, {.kind = model::StepKind::kAwaitedCeiling});
-    } else if (auto* lock = std::get_if<AwaitLock>(&attempt.result)) {
+    } else if (auto* lock = std::get_if<AwaitLock>(&tried.result)) {
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), began + kLookAtLockEvery,
             store_.key_waits().wait({id, std::move(lock->key), lock->age})));
         ++lock_counts_.waits;
         lock_counts_.waited += world_.mono_now() - began;
         explain(id, context, began, {.kind = model::StepKind::kAwaitedLock});
-    } else if (std::holds_alternative<AwaitClock>(attempt.result)) {
+    } else if (std::holds_alternative<AwaitClock>(tried.result)) {
         co_await clock_.ceiling_raised();
         explain(id, context, began, {.kind = model::StepKind::kAwaitedClock});
     } else {
-        CHECK(std::holds_alternative<Yield>(attempt.result));
+        CHECK(std::holds_alternative<Yield>(tried.result));
         co_await world_.yield();
         explain(id, context, began, {.kind = model::StepKind::kYielded});
     }
     co_return Result<void>();
 }
 
-Task<Result<void>> Attempts::wait(Attempt& attempt, const model::Context& context) {
-    constexpr int kAttemptsMax = 1000;
-    if (++failed_ == kAttemptsMax) {
-        co_return fail(Errc::kRetry, std::holds_alternative<NeedsRows>(attempt.result)
+Task<Result<void>> Tries::wait(TryResult& tried, const model::Context& context) {
+    constexpr int kTriesMax = 1000;
+    if (++failed_ == kTriesMax) {
+        co_return fail(Errc::kRetry, std::holds_alternative<NeedsRows>(tried.result)
                                          ? "the keys left the cache before they could be used"
                                          : "the request could not start after many attempts");
     }
-    co_return co_await replicas_.wait(group_, attempt, context);
+    co_return co_await replicas_.wait(group_, tried, context);
 }
 
 Task<Result<void>> LocalReplicas::await_true_time(GroupId id, const model::Context& context,

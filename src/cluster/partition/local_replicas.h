@@ -6,11 +6,11 @@
 #include "clock/durable_clock.h"
 #include "commands/source.h"
 #include "multiraft/host.h"
-#include "partition/attempt.h"
 #include "partition/commit_wait.h"
 #include "partition/leading.h"
 #include "partition/machine/machine.h"
 #include "partition/state/entry.h"
+#include "partition/try_result.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {
@@ -126,7 +126,7 @@ public:
     void unlock(GroupId id, Leading& leading, const AttemptId& attempt);
     void wake(GroupId id, const std::vector<Bytes>& keys);
 
-    // The driver runs a request as a transaction, with this group as its primary.
+    // The driver runs a request as a transaction, with this group as its decider.
     struct Drive {
         bool is_large = false;
         // A driver's lists are not serializable, because it cannot lock keys that do not exist yet.
@@ -148,8 +148,8 @@ public:
     };
     [[nodiscard]] const LockCounts& lock_counts() const { return lock_counts_; }
 
-    // Waits for what the attempt needs before the next one.
-    Task<Result<void>> wait(GroupId id, Attempt& attempt, const model::Context& context);
+    // Waits for what the try needs before the next one.
+    Task<Result<void>> wait(GroupId id, TryResult& tried, const model::Context& context);
     // Commit-wait for an answer that shows the writes up to that stamp.
     Task<Result<void>> await_true_time(GroupId id, const model::Context& context, Hlc stamp);
     // Adds a step to the explanation, if the client asked for one.
@@ -189,14 +189,14 @@ private:
     world::Signal loaded_{world_.scheduler()};
 };
 
-// The attempts at one request, with a wait between two. If it needs very many, something is wrong
+// The tries at one request, with a wait between two. If it needs very many, something is wrong
 // with the store or the network, and the client may retry.
-class Attempts {
+class Tries {
 public:
-    Attempts(LocalReplicas& replicas, GroupId group) : replicas_(replicas), group_(group) {}
+    Tries(LocalReplicas& replicas, GroupId group) : replicas_(replicas), group_(group) {}
 
-    // Waits for what the attempt needs before the next one. kRetry: there were too many.
-    Task<Result<void>> wait(Attempt& attempt, const model::Context& context = {});
+    // Waits for what the try needs before the next one. kRetry: there were too many.
+    Task<Result<void>> wait(TryResult& tried, const model::Context& context = {});
 
     [[nodiscard]] int failed() const { return failed_; }
     // For work in several steps: one is done, so the count begins again.

@@ -25,7 +25,7 @@ enum class Service : std::uint8_t {
     kNews = 4,
     kPassOn = 5,      // Asks the third node to relay a question to the node named.
     kForAnother = 6,  // A relayed question, as its target gets it from the third node.
-    kParcels = 7,
+    kReplicationBatches = 7,
     kCopies = 8,
     kRelays = 9,
     kRegions = 10,

@@ -9,7 +9,7 @@ namespace {
 constexpr char kAsItWas = 0;
 constexpr char kCompressed = 1;
 constexpr std::size_t kWorthIt = 256;
-// The fastest level that still finds repetitions: parcels must not wait for better compression.
+// The fastest level that still finds repetitions: batches must not wait for better compression.
 constexpr int kLevel = 1;
 
 }  // namespace

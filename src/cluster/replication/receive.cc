@@ -8,13 +8,13 @@ namespace distkv::replication {
 using partition::BranchStatus;
 
 Task<Result<Bytes>> Replicator::serve(Bytes bytes) {
-    Parcel parcel = CO_TRY(decode_parcel(CO_TRY(packer_.unpack(bytes))));
+    ReplicationBatch batch = CO_TRY(decode_batch(CO_TRY(packer_.unpack(bytes))));
     const std::uint64_t life = parts_.clock.incarnation();
-    ParcelReply receipt;
-    receipt.parts.resize(parcel.parts.size());
+    BatchReceipt receipt;
+    receipt.parts.resize(batch.parts.size());
     const auto take = [&](std::size_t place) -> Task<void> {
-        const GroupId group = parcel.parts[place].group;
-        const auto standing = co_await take_part(std::move(parcel.parts[place]), parcel.echo);
+        const GroupId group = batch.parts[place].group;
+        const auto standing = co_await take_part(std::move(batch.parts[place]), batch.echo);
         if (standing) {
             receipt.parts[place] = *standing;
         } else {
@@ -24,7 +24,7 @@ Task<Result<Bytes>> Replicator::serve(Bytes bytes) {
         }
     };
     world::Scope all(parts_.world.scheduler());
-    for (std::size_t place = 0; place < parcel.parts.size(); ++place) {
+    for (std::size_t place = 0; place < batch.parts.size(); ++place) {
         all.spawn("part", take(place));
     }
     co_await all.join();

@@ -127,9 +127,9 @@ Task<Result<void>> RegionSums::take_snapshot(Round& round) {
         }
         const partition::StoreMachine& machine = *parts_.store.find(asked.group);
         const partition::GroupState& state = machine.now().state;
-        const auto voucher = parts_.partitions.recency.vouch(asked.group);
-        if (voucher && leading->active.news.is_fenced(state) &&
-            std::min(voucher->fresh.safe, leading->active.news.closed_by_all(state)) >= asked.at) {
+        const auto report = parts_.partitions.recency.report(asked.group);
+        if (report && leading->active.news.is_fenced(state) &&
+            std::min(report->fresh.safe, leading->active.news.closed_by_all(state)) >= asked.at) {
             CO_TRY(machine.check_past(asked.at));
             round.space = state.space();
             round.cells = partition::CellRange::all_of(parts_.store, asked.group);

@@ -60,8 +60,8 @@ void fields(auto& f, base::Like<Relayed> auto& relayed) {
     f.version(1);
     f.list(relayed.ages, base::limits::kGroupsMax, "age",
            [](auto& f, auto& age) { f.number(age, INT64_MAX); });
-    f.tail(relayed.parcel, decode_parcel);
-    f.check(relayed.parcel.parts.size() == relayed.ages.size(),
+    f.tail(relayed.batch, decode_batch);
+    f.check(relayed.batch.parts.size() == relayed.ages.size(),
             "the numbers of parts and ages differ");
 }
 
@@ -108,7 +108,7 @@ Task<Result<Bytes>> Relay::serve(peer::Call& call, Bytes question) {
                 continue;
             }
             bytes += bytes_of(*part);
-            if (bytes > kPartsBytesMax && !relayed.parcel.parts.empty()) {
+            if (bytes > kPartsBytesMax && !relayed.batch.parts.empty()) {
                 break;  // The rest waits for the next question.
             }
             part->is_all = part->is_all && fresh.has_value();
@@ -117,11 +117,11 @@ Task<Result<Bytes>> Relay::serve(peer::Call& call, Bytes question) {
             part->settled = part->is_all ? std::min(fresh->safe, fresh->closed) : Hlc{};
             const bool claims_more = MUTANT(replication_relays_as_current);
             relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : Duration{0});
-            relayed.parcel.parts.push_back(*std::move(part));
+            relayed.batch.parts.push_back(*std::move(part));
             break;
         }
     }
-    CHECK(relayed.ages.size() == relayed.parcel.parts.size());
+    CHECK(relayed.ages.size() == relayed.batch.parts.size());
     co_return packer_.pack(encode(relayed));
 }
 
@@ -146,7 +146,7 @@ Task<Result<Part>> Relay::entries_after(const CatchUpRequest& lacking, GroupId m
         CHECK(index > 0);
         const auto entries = CO_TRY(co_await parts_.host.committed(mine, index - 1, bytes_max));
         const std::uint64_t next = CO_TRY(add_followed(entries, index, bytes_max, part.what));
-        places_[lacking.group] = {
+        resume_points_[lacking.group] = {
             .life = life, .source = lacking.source, .after = part.what.until, .index = next};
     }
     CHECK(part.what.entries.size() == part.what.until - part.what.after);
@@ -158,7 +158,7 @@ Task<Result<Part>> Relay::entries_after(const CatchUpRequest& lacking, GroupId m
 // binary search: positions ascend along the log.
 Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint64_t after) {
     const multiraft::GroupView* const group = parts_.host.find(mine);
-    for (const auto& [asks, place] : places_) {
+    for (const auto& [asks, place] : resume_points_) {
         if (group != nullptr && place.life == group->life && place.source == source &&
             place.after == after && place.index > 0) {
             co_return place.index;
@@ -301,8 +301,8 @@ Task<Result<bool>> Relay::take(Bytes answer, MonoTime asked_at,
                                const std::vector<CatchUpRequest>& lacking) {
     Relayed relayed = CO_TRY(decode_relayed(CO_TRY(packer_.unpack(answer))));
     bool more = false;
-    for (std::size_t i = 0; i < relayed.parcel.parts.size(); ++i) {
-        Part& part = relayed.parcel.parts[i];
+    for (std::size_t i = 0; i < relayed.batch.parts.size(); ++i) {
+        Part& part = relayed.batch.parts[i];
         if (std::ranges::find(lacking, part.group, &CatchUpRequest::group) == lacking.end()) {
             co_return fail(Errc::kCorrupt,
                            "the reply names a region's copy that was not requested");

@@ -18,11 +18,11 @@
 //
 //     byte    version, 1
 //     varint  number of ages, one for each part, in nanoseconds
-//     ...     a parcel (parcel.h)
+//     ...     a batch (batch.h)
 #pragma once
 
+#include "replication/batch.h"
 #include "replication/packer.h"
-#include "replication/parcel.h"
 #include "replication/parts.h"
 #include "world/scope.h"
 
@@ -42,7 +42,7 @@ Result<std::vector<CatchUpRequest>> decode_catch_up_requests(ByteView bytes);
 
 struct Relayed {
     std::vector<Duration> ages;  // One per part; meaningful only if the part is_all.
-    Parcel parcel;
+    ReplicationBatch batch;
 
     bool operator==(const Relayed&) const = default;
 };
@@ -58,7 +58,7 @@ public:
 
 private:
     // Caches where a branch's own log continues after a position of the home's log.
-    struct Place {
+    struct ResumePoint {
         std::uint64_t life = 0;
         GroupId source;           // The home.
         std::uint64_t after = 0;  // A position in the home's log.
@@ -86,9 +86,9 @@ private:
 
     Parts parts_;
     Packer packer_;
-    std::map<GroupId, Place> places_;      // By the group that asks.
-    std::map<GroupId, MonoTime> relayed_;  // Until when each branch goes on asking.
-    std::set<world::Address> asked_;       // Nodes that have not answered yet.
+    std::map<GroupId, ResumePoint> resume_points_;  // By the group that asks.
+    std::map<GroupId, MonoTime> relayed_;           // Until when each branch goes on asking.
+    std::set<world::Address> asked_;                // Nodes that have not answered yet.
     std::map<GroupId, Kept> kept_;
     std::size_t turn_ = 0;    // Rotates among the branches that can be asked.
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.

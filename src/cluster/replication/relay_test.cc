@@ -11,7 +11,7 @@ std::vector<CatchUpRequest> lacking() {
 
 Relayed relayed() {
     return {.ages = {300ns},
-            .parcel = {
+            .batch = {
                 .echo = {},
                 .parts = {
                     {.group = {8}, .what = {{7}, 20, 21, {"a"}}, .is_all = true, .closed = {9}}}}};
@@ -20,7 +20,7 @@ Relayed relayed() {
 // Nodes of one cluster may run different programs: never change these expectations.
 TEST(Relay, GoldenBytes) {
     EXPECT_EQ(encode(lacking()), Bytes("\x01\x02\x08\x07\x14\x03\x0a\x09\0\0", 10));
-    EXPECT_EQ(encode(relayed()), Bytes("\x01\x01\xac\x02", 4) + encode(relayed().parcel));
+    EXPECT_EQ(encode(relayed()), Bytes("\x01\x01\xac\x02", 4) + encode(relayed().batch));
     EXPECT_EQ(decode_catch_up_requests(encode(lacking())).value(), lacking());
     EXPECT_EQ(decode_relayed(encode(relayed())).value(), relayed());
 }

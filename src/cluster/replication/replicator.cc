@@ -9,16 +9,16 @@ using partition::BranchStatus;
 namespace {
 
 constexpr Duration kGather = 5ms;        // New commits are batched for this long.
-constexpr Duration kQuiet = 50ms;        // The interval of parcels without writes.
+constexpr Duration kQuiet = 50ms;        // The interval of batches without writes.
 constexpr Duration kIdlePoll = 500ms;    // The poll interval without any branch to feed.
 constexpr Duration kAgainAfter = 100ms;  // The pause after a part was not taken.
 constexpr Duration kSoon = 20ms;
-constexpr Duration kParcelTimeout = 5s;
-constexpr Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
+constexpr Duration kBatchTimeout = 5s;
+constexpr Duration kGatherForStandby = 1ms;  // Clients wait for these batches.
 constexpr Duration kAskAgainAfter = 500ms;
-constexpr int kInFlightMax = 256;  // Parcels in flight to one node; enough to cross an ocean.
+constexpr int kInFlightMax = 256;  // Batches in flight to one node; enough to cross an ocean.
 constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
-constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
+constexpr std::size_t kBatchBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
 // No branch gets a copy before the home's log says that the home needs permission. No twin gets one
 // before each write names the one before it.
@@ -41,8 +41,8 @@ Replicator::Replicator(Parts parts)
       history_(parts_),
       relay_(parts_),
       under_way_(parts_.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kParcels,
-                       [this](peer::Call&, Bytes parcel) { return serve(std::move(parcel)); });
+    parts_.calls.serve(peer::Service::kReplicationBatches,
+                       [this](peer::Call&, Bytes batch) { return serve(std::move(batch)); });
     parts_.calls.serve(peer::Service::kCopies,
                        [this](peer::Call&, Bytes piece) { return serve_copy(std::move(piece)); });
 }
@@ -183,15 +183,15 @@ Task<bool> Replicator::round() {
         }
         // Read before anything else: "that is all" must be true of a later moment.
         const Moment said = window.said;
-        auto parcels = co_await pack(at, followers);
-        for (Packed& packed : parcels) {
-            // After a parcel without entries, an idle home would look for more in vain.
+        auto batches = co_await pack(at, followers);
+        for (Packed& packed : batches) {
+            // After a batch without entries, an idle home would look for more in vain.
             const auto has_entries = [](const Part& part) { return !part.what.entries.empty(); };
-            if (std::ranges::any_of(packed.parcel.parts, has_entries)) {
+            if (std::ranges::any_of(packed.batch.parts, has_entries)) {
                 is_busy = true;
                 window.sent_at = now;
             }
-            packed.parcel.echo = said;
+            packed.batch.echo = said;
             ++window.in_flight;
             window.bytes += packed.bytes;
             under_way_.spawn("parcel", deliver(at, std::move(packed)));
@@ -201,14 +201,14 @@ Task<bool> Replicator::round() {
 }
 
 // Packs a part for each branch that has new entries, or has heard nothing for a while. Returns one
-// parcel, or more if a large entry would make it exceed a frame.
+// batch, or more if a large entry would make it exceed a frame.
 Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
                                                        const std::vector<GroupId>& followers) {
     std::vector<Packed> packed;
     std::size_t bytes = 0;
     for (const GroupId follower : followers) {
         std::optional<Part> part =
-            co_await next_part(follower, kParcelBytes - std::min(kParcelBytes, bytes));
+            co_await next_part(follower, kBatchBytes - std::min(kBatchBytes, bytes));
         const auto target = targets_.find(follower);
         if (!part || target == targets_.end()) {
             continue;
@@ -245,7 +245,7 @@ Task<std::vector<Replicator::Packed>> Replicator::pack(world::Address at,
                                       .at = now,
                                       .last = last,
                                       .closed = part->closed});
-        packed.back().parcel.parts.push_back(*std::move(part));
+        packed.back().batch.parts.push_back(*std::move(part));
     }
     co_return packed;
 }
@@ -292,7 +292,7 @@ Task<std::optional<Part>> Replicator::next_part(GroupId follower, std::size_t by
         for (const raft::Entry& entry : *entries) {
             CHECK(entry.index == part.what.until + 1, "replication skips no entry");
             bytes += entry.body.size();
-            if (bytes > kParcelBytes && part.what.until > after) {
+            if (bytes > kBatchBytes && part.what.until > after) {
                 break;  // The last entry read may be very large, and is then sent alone.
             }
             part.what.entries.emplace_back(
@@ -340,20 +340,21 @@ std::optional<Hlc> Replicator::add_promises(Part& part) {
 Task<void> Replicator::deliver(world::Address at, Packed packed) {
     const std::vector<Sent>& sent = packed.sent;
     CHECK(!sent.empty());
-    CHECK(sent.size() == packed.parcel.parts.size());
+    CHECK(sent.size() == packed.batch.parts.size());
     std::vector<GroupId> about(sent.size());
     std::ranges::transform(sent, about.begin(), &Sent::source);
-    const auto answer = co_await parts_.calls.ask(
-        at, peer::Service::kParcels, packer_.pack(encode(packed.parcel)), kParcelTimeout, about);
-    Result<ParcelReply> receipt =
-        answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
+    const auto answer =
+        co_await parts_.calls.ask(at, peer::Service::kReplicationBatches,
+                                  packer_.pack(encode(packed.batch)), kBatchTimeout, about);
+    Result<BatchReceipt> receipt =
+        answer ? decode_batch_receipt(*answer) : std::unexpected(answer.error());
     Window& window = windows_[at];
     CHECK(window.in_flight > 0);
     CHECK(window.bytes >= packed.bytes);
     --window.in_flight;
     window.bytes -= packed.bytes;
     if (!receipt || receipt->parts.size() != sent.size()) {
-        receipt = ParcelReply{.now = {}, .parts = {}};
+        receipt = BatchReceipt{.now = {}, .parts = {}};
         receipt->parts.resize(sent.size());
     }
     const bool is_first = window.said == Moment{} && receipt->now != Moment{};

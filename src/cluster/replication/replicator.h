@@ -1,7 +1,7 @@
 // Replication between regions. Sends the committed entries of the homes that this node leads to
 // their branches, in log order, and passes the entries from other regions to the branches led here.
 //
-//     home's leader ── parcel: entries, "that is all", echo of your clock ──► branch's leader
+//     home's leader ── batch: entries, "that is all", echo of your clock ──► branch's leader
 //                   ◄── receipt: taken over up to, expected next, my clock ──  one entry of its log
 //
 // A branch that has nothing yet, or was away for longer than the log reaches back, first gets a
@@ -18,8 +18,8 @@
 
 #include "replication/active/exchange.h"
 #include "replication/anti_entropy.h"
+#include "replication/batch.h"
 #include "replication/history.h"
-#include "replication/parcel.h"
 #include "replication/position_history.h"
 #include "replication/relay.h"
 #include "world/scope.h"
@@ -91,7 +91,7 @@ private:
     };
 
     // receive.cc
-    Task<Result<Bytes>> serve(Bytes parcel);
+    Task<Result<Bytes>> serve(Bytes batch);
     Task<Result<partition::BranchStatus>> take_part(Part part, Moment echo);
     [[nodiscard]] NotTaken not_taken(GroupId group) const;
     Task<Result<Bytes>> serve_copy(Bytes piece);
@@ -103,7 +103,7 @@ private:
     [[nodiscard]] std::map<world::Address, std::vector<GroupId>> due();
     void find_leader(GroupId follower, Target& target) const;
     struct Packed {
-        Parcel parcel;
+        ReplicationBatch batch;
         std::vector<Sent> sent;  // One for each part.
         std::size_t bytes = 0;
     };

@@ -44,7 +44,7 @@ private:
     }
 };
 
-TEST(Replicator, ABranchSkipsNothingAfterALostParcel) {
+TEST(Replicator, ABranchSkipsNothingAfterALostBatch) {
     TwoRegions regions(kAsync);
     regions.cut(regions.home, kBranches);
     regions.say_at_home("SET c 1");
@@ -107,7 +107,7 @@ TEST(Replicator, AHomeThatHearsNoStandbyStopsAnswering) {
     EXPECT_EQ(regions.say(regions.home, "GET c", {.timeout = 500ms}), "not done");
 }
 
-// The parcels still arrive, but the branch cannot tell how long they were under way.
+// The batches still arrive, but the branch cannot tell how long they were under way.
 TEST(Replicator, ABranchIsOnlyAsFreshAsItsLastRoundTrip) {
     TwoRegions regions(kAsync);
     const TwoRegions::Asking bounded{

@@ -175,7 +175,7 @@ Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner
     prepare.needs_room = needs_room();
     prepare.intent = {.attempt = options_.id,
                       .request = share.changes.request,
-                      .primary = primary_,
+                      .decider = primary_,
                       .first = start_.first.hlc,
                       .last = run_->last(),
                       .keys = std::move(share.keys),

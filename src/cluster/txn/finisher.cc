@@ -52,7 +52,7 @@ void Finisher::look_at(GroupId group) {
     for (const auto& [attempt, intent] : record.transactions.intents()) {
         here.attempt = attempt;
         if (is_due({group, attempt})) {
-            tasks_.spawn("inquire", inquire(group, here, intent.primary));
+            tasks_.spawn("inquire", inquire(group, here, intent.decider));
         }
     }
     std::vector<partition::AttemptId> finished;

@@ -1,4 +1,4 @@
-// Bounds by versions, at the leader of a home. With a parcel the home *promises* a branch: "for a
+// Bounds by versions, at the leader of a home. With a replication batch the home *promises* a branch: "for a
 // second, you will lack at most N acknowledged writes". It holds answers back to keep that.
 #pragma once
 

@@ -141,7 +141,7 @@ Result<void> RedisWriter::add_part(const parts::Part& part) {
 }
 
 void RedisWriter::add_entry(const parts::Entry& entry) {
-    add_stand_ins(entry.id);
+    add_placeholders(entry.id);
     Words words{"XADD", *key_, entry.id.text()};
     words.insert(words.end(), entry.words.begin(), entry.words.end());
     command(words);
@@ -154,7 +154,7 @@ void RedisWriter::add_entry(const parts::Entry& entry) {
 }
 
 // An entry may be pending though it is deleted. XCLAIM needs it, so it is there for a moment.
-void RedisWriter::add_stand_ins(std::optional<Id> below) {
+void RedisWriter::add_placeholders(std::optional<Id> below) {
     auto& pending = stream_.pending;
     for (auto each = stream_.written ? pending.upper_bound(*stream_.written) : pending.begin();
          each != pending.end() && (!below || each->first < *below); ++each) {
@@ -164,7 +164,7 @@ void RedisWriter::add_stand_ins(std::optional<Id> below) {
 
 // XDEL raises the highest deleted id, and XTRIM does not.
 void RedisWriter::end_stream() {
-    add_stand_ins(std::nullopt);
+    add_placeholders(std::nullopt);
     const Stream stream = std::exchange(stream_, {});
     if (stream.length == 0) {
         command({"XGROUP", "CREATE", *key_, "", "0", "MKSTREAM"});

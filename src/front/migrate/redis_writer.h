@@ -37,7 +37,7 @@ private:
     void add_elements(const model::Change& change);
     Result<void> add_part(const commands::stream_parts::Part& part);
     void add_entry(const commands::stream_parts::Entry& entry);
-    void add_stand_ins(std::optional<Id> below);
+    void add_placeholders(std::optional<Id> below);
     void end_stream();
 
     Bytes out_;

@@ -117,7 +117,8 @@
     X(partition_checks_permission_once, "a write is acknowledged after permission has run out")    \
     X(control_permits_too_briefly, "permission does not outlast an election of the directory")     \
     X(partition_needs_no_permission, "a home that is cut off goes on answering strongly")          \
-    X(partition_follows_old_epochs, "a branch still takes parcels from a deposed home")            \
+    X(partition_follows_old_epochs,                                                                \
+      "a branch still takes replication batches from a deposed home")                              \
     X(partition_copies_before_listing, "a copy replaces lost writes that are not listed")          \
     X(partition_skips_the_cut, "a successor keeps its writes above the cut of the keyspace")       \
     X(partition_trims_before_it_is_firm, "a branch removes rows that a cut may need")              \
@@ -176,7 +177,7 @@
     X(partition_ignores_missing_elements, "an element that is not in memory passes for absent")    \
     X(listener_is_not_told_of_gaps, "a listener is not told that events are missing")              \
     X(partition_safe_time_passes_locks, "a snapshot is read where a transaction may yet write")    \
-    X(partition_trusts_a_voucher_early, "a replica passes for as fresh as a leader that it lags")  \
+    X(partition_trusts_a_report_early, "a replica passes for as fresh as a leader that it lags")   \
     X(partition_asks_no_majority, "a follower answers a quorum read from its own state")           \
     X(partition_outruns_its_promise, "a home acknowledges more than a branch may lack")            \
     X(journal_passes_the_safe_time, "a page of the journal ends at the closed time")               \

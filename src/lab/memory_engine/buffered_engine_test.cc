@@ -52,7 +52,7 @@ TEST(BufferedEngine, WritersOfAKeyNeverHoldUpItsReaders) {
             EXPECT_TRUE(put_into(*engine, name));
             const auto cursor = engine->cursor(rows, nullptr).value();
             int seen = 0;
-            for (auto at = cursor->seek(rows.from); at.value() == Cursor::Place::kAtKey;
+            for (auto at = cursor->seek(rows.from); at.value() == Cursor::SeekResult::kAtKey;
                  at = cursor->next()) {
                 ++seen;
             }
@@ -88,10 +88,10 @@ std::string values_in(Engine& engine, const Range& rows, const storage::Snapshot
     const auto cursor = engine.cursor(rows, at).value();
     std::string values;
     auto place = cursor->seek(rows.from).value();
-    for (; place == Cursor::Place::kAtKey; place = cursor->next().value()) {
+    for (; place == Cursor::SeekResult::kAtKey; place = cursor->next().value()) {
         values += cursor->value();
     }
-    return place == Cursor::Place::kEnd ? values : "would block";
+    return place == Cursor::SeekResult::kEnd ? values : "would block";
 }
 
 TEST(BufferedEngine, OnlyReadersOfFoldedRowsWaitAndNotThroughAStall) {

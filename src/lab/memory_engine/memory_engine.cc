@@ -21,10 +21,10 @@ public:
     MemoryCursor(MemoryEngine& engine, Range range, std::uint64_t sequence)
         : engine_(engine), range_(std::move(range)), pin_(engine.table_, sequence) {}
 
-    Result<Place> seek(ByteView key) override {
+    Result<SeekResult> seek(ByteView key) override {
         return go(std::max(key, ByteView(range_.from)), false);
     }
-    Result<Place> next() override {
+    Result<SeekResult> next() override {
         CHECK(entry_.has_value());
         return go(*entry_->key, true);
     }
@@ -38,17 +38,17 @@ public:
     }
 
 private:
-    Place go(ByteView from, bool beyond) {
+    SeekResult go(ByteView from, bool beyond) {
         auto found = engine_.table_.find_from(from, beyond, pin_.sequence());
         if (found && !range_.until.empty() && *found->key >= range_.until) {
             found.reset();
         }
         entry_.reset();
         if (engine_.would_block() && !engine_.warm_.covers(from, reached(found))) {
-            return Place::kWouldBlock;
+            return SeekResult::kWouldBlock;
         }
         entry_ = found;
-        return found ? Place::kAtKey : Place::kEnd;
+        return found ? SeekResult::kAtKey : SeekResult::kEnd;
     }
 
     // How far a step has to look.

@@ -10,8 +10,8 @@ namespace distkv::node {
 
 namespace {
 
-std::string name_of(KeyspaceId stand_in) {
-    return service::database_name(stand_in.value - model::kKeyspaceIdMax);
+std::string name_of(KeyspaceId alias) {
+    return service::database_name(alias.value - model::kKeyspaceIdMax);
 }
 
 // Earlier than any write to the database.

@@ -1,6 +1,6 @@
 // The databases of service/database.h: which keyspaces they are, and how they are created.
 //
-// A client that has selected one holds a stand-in for the id of its keyspace: the keyspace may not
+// A client that has selected one holds an alias for the id of its keyspace: the keyspace may not
 // exist yet, and a dropped one comes back under another id. Each request looks it up again.
 #pragma once
 
@@ -18,9 +18,9 @@ public:
               const control::Probes& probes)
         : world_(world), clock_(clock), directory_(directory), probes_(probes) {}
 
-    static KeyspaceId stand_in(std::uint64_t number) { return {model::kKeyspaceIdMax + number}; }
+    static KeyspaceId alias(std::uint64_t number) { return {model::kKeyspaceIdMax + number}; }
 
-    // Looks a stand-in up in this node's copy of the directory; a real id is returned as it is.
+    // Looks an alias up in this node's copy of the directory; a real id is returned as it is.
     // Returns nullopt if the copy knows no such keyspace.
     [[nodiscard]] std::optional<KeyspaceId> known(KeyspaceId chosen) const;
 

@@ -275,10 +275,10 @@ Result<service::Keyspace> ServedCluster::find_keyspace(ByteView name) {
         return fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     if (const auto number = service::database_named(name); number && *number != 0) {
-        const KeyspaceId stand_in = Databases::stand_in(*number);
-        const auto known = databases_.known(stand_in);
+        const KeyspaceId alias = Databases::alias(*number);
+        const auto known = databases_.known(alias);
         return service::Keyspace{
-            .id = stand_in,
+            .id = alias,
             .name = std::string(name),
             .level = known
                          ? directory.find(*known)->level

@@ -1,10 +1,10 @@
-// The leader of the directory gathers what the sundials need, and carries out their moves.
+// The leader of the directory gathers what the choosers of homes need, and carries out their moves.
 #include <ranges>
 
 #include "directory/places/pins.h"
 #include "model/slot.h"
+#include "node/places/home_chooser.h"
 #include "node/places/places.h"
-#include "node/places/sundial.h"
 
 namespace distkv::node {
 
@@ -84,7 +84,7 @@ Task<void> follow_sun(Running& node, admin::RegionWatch& watch) {
     const auto budget = [&node] {
         return time::Budget::starting(node.world.mono_now(), kLookAtSunEvery);
     };
-    std::map<KeyspaceId, Sundial> sundials;
+    std::map<KeyspaceId, HomeChooser> choosers;
     std::map<KeyspaceId, RegionId> announced;  // By dry runs.
     for (; node.directory.leads_in_term() != 0 && std::ranges::any_of(all, follows_sun);
          co_await node.world.sleep_for(kLookAtSunEvery)) {
@@ -99,7 +99,7 @@ Task<void> follow_sun(Running& node, admin::RegionWatch& watch) {
                 continue;
             }
             const Daylight seen = daylight_of(node, id, reports, heat);
-            const RegionId to = sundials[id].look(keyspace, seen).value_or(RegionId{});
+            const RegionId to = choosers[id].look(keyspace, seen).value_or(RegionId{});
             const bool is_news = std::exchange(announced[id], to) != to;
             if (to != RegionId{} && is_news) {
                 node.world.log().info(

@@ -43,21 +43,21 @@ public:
     RocksCursor(StateRef state, Range range)
         : state_(std::move(state)), range_(std::move(range)), until_(range_.until) {}
 
-    Result<Place> seek(ByteView key) override {
+    Result<SeekResult> seek(ByteView key) override {
         const ByteView from = std::max(key, ByteView(range_.from));
         if (++seeks_ == kSeeksOfLongWalk) {
             steps_ = true;
             walk_.reset();
         }
         if (steps_) {
-            if (const Place place = TRY(step_to(from)); place != Place::kWouldBlock) {
+            if (const SeekResult place = TRY(step_to(from)); place != SeekResult::kWouldBlock) {
                 return place;
             }
             steps_ = false;
         }
         return jump_to(from);
     }
-    Result<Place> next() override {
+    Result<SeekResult> next() override {
         CHECK(at_key());
         return steps_ ? seek(Bytes(key()) + '\0') : step();
     }
@@ -74,22 +74,23 @@ private:
     static constexpr std::uint64_t kSeeksOfLongWalk = 8;
     static constexpr std::uint64_t kRemovedInStepMax = 64;
 
-    Result<Place> step() {
+    Result<SeekResult> step() {
         const std::uint64_t misses = cache().misses();
         walk_->Next();
         return place(misses);
     }
 
-    Result<Place> step_to(ByteView from) {
+    Result<SeekResult> step_to(ByteView from) {
         if (at_key() && key() < from) {
-            if (const Place place = TRY(step()); place != Place::kAtKey || key() >= from) {
+            if (const SeekResult place = TRY(step());
+                place != SeekResult::kAtKey || key() >= from) {
                 return place;
             }
         }
         return jump_to(from);
     }
 
-    Result<Place> jump_to(ByteView from) {
+    Result<SeekResult> jump_to(ByteView from) {
         const std::uint64_t misses = cache().misses();
         // Use the same options as a prefetch of the remaining range, so both visit the same blocks.
         const bool in_one_part = may_be_filtered(from, range_.until);
@@ -108,18 +109,18 @@ private:
     [[nodiscard]] const WatchedCache& cache() const { return state_->store().cache(); }
 
     // See WatchedCache for why a miss overrules what the iterator says.
-    Result<Place> place(std::uint64_t misses_before) {
+    Result<SeekResult> place(std::uint64_t misses_before) {
         const rocksdb::Status status = walk_->status();
         if (status.IsIncomplete() || cache().misses() != misses_before) {
             // An iterator that found no index in memory keeps that error for ever.
             walk_.reset();
-            return Place::kWouldBlock;
+            return SeekResult::kWouldBlock;
         }
         if (!status.ok()) {
             walk_.reset();
             return std::unexpected(to_error(status));
         }
-        return walk_->Valid() ? Place::kAtKey : Place::kEnd;
+        return walk_->Valid() ? SeekResult::kAtKey : SeekResult::kEnd;
     }
 
     StateRef state_;

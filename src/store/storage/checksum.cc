@@ -8,7 +8,7 @@
 
 namespace distkv::storage {
 
-using Place = VersionWalk::Place;
+using WalkResult = VersionWalk::WalkResult;
 
 void Checksum::add(const Checksum& other) {
     low += other.low;
@@ -72,19 +72,20 @@ Checksum Summer::finish() {
 Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector* as_of,
                               const Snapshot& at, std::size_t cells_max, Summer& into) {
     auto walk = TRY(VersionWalk::over(engine, range, &at, as_of));
-    Place place = TRY(walk.seek(range.from));
-    for (std::size_t cells = 0; place == Place::kAtCell || place == Place::kAtSummary; ++cells) {
+    WalkResult place = TRY(walk.seek(range.from));
+    for (std::size_t cells = 0; place == WalkResult::kAtCell || place == WalkResult::kAtSummary;
+         ++cells) {
         if (cells == cells_max) {
             return ChecksumStep{.next = Bytes(walk.raw_key())};
         }
-        if (place == Place::kAtCell) {
+        if (place == WalkResult::kAtCell) {
             into.add(walk.raw_key().substr(0, TRY(extents_of(walk.raw_key())).key),
                      TRY(walk.cell()));
         }
         place = TRY(walk.next());
     }
-    return place == Place::kEnd ? ChecksumStep{}
-                                : ChecksumStep{walk.missing().from, walk.missing()};
+    return place == WalkResult::kEnd ? ChecksumStep{}
+                                     : ChecksumStep{walk.missing().from, walk.missing()};
 }
 
 }  // namespace distkv::storage

@@ -53,7 +53,7 @@ struct Range {
 // position is undefined: seek() again.
 class Cursor {
 public:
-    enum class Place : std::uint8_t { kAtKey, kEnd, kWouldBlock };
+    enum class SeekResult : std::uint8_t { kAtKey, kEnd, kWouldBlock };
 
     Cursor() = default;
     virtual ~Cursor() = default;
@@ -61,8 +61,8 @@ public:
     Cursor& operator=(const Cursor&) = delete;
 
     // Moves to the first key that is not below `key`.
-    virtual Result<Place> seek(ByteView key) = 0;
-    virtual Result<Place> next() = 0;
+    virtual Result<SeekResult> seek(ByteView key) = 0;
+    virtual Result<SeekResult> next() = 0;
 
     // Valid until the cursor moves.
     [[nodiscard]] virtual ByteView key() const = 0;

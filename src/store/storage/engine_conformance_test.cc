@@ -300,13 +300,13 @@ private:
     }
 
     // Advances by one key, and prefetches as often as that would block.
-    Task<Cursor::Place> advance(Engine& engine, std::unique_ptr<Cursor>& cursor, Range rest,
-                                const Snapshot* at, bool seek) {
-        Result<Cursor::Place> place = seek ? cursor->seek(rest.from) : cursor->next();
-        for (int tries = 0; place && *place == Cursor::Place::kWouldBlock; ++tries) {
+    Task<Cursor::SeekResult> advance(Engine& engine, std::unique_ptr<Cursor>& cursor, Range rest,
+                                     const Snapshot* at, bool seek) {
+        Result<Cursor::SeekResult> place = seek ? cursor->seek(rest.from) : cursor->next();
+        for (int tries = 0; place && *place == Cursor::SeekResult::kWouldBlock; ++tries) {
             if (tries == kTriesMax) {
                 ledger_.problem("a cursor would block for ever");
-                co_return Cursor::Place::kEnd;
+                co_return Cursor::SeekResult::kEnd;
             }
             count("cursor would block");
             co_await prefetch_range(engine, rest, at);
@@ -317,7 +317,7 @@ private:
         }
         if (!place) {
             ledger_.problem("cursor: " + to_string(place.error()));
-            co_return Cursor::Place::kEnd;
+            co_return Cursor::SeekResult::kEnd;
         }
         co_return *place;
     }
@@ -335,14 +335,15 @@ private:
         for (auto entry = expected.begin();; ++entry) {
             const auto place = co_await advance(engine, *cursor, rest, at, seek);
             const bool ends = entry == expected.end();
-            if (ends != (place == Cursor::Place::kEnd) ||
+            if (ends != (place == Cursor::SeekResult::kEnd) ||
                 (!ends &&
                  ((*cursor)->key() != entry->first || (*cursor)->value() != entry->second))) {
-                ledger_.problem(when + ": expected " + (ends ? "the end" : shown(entry->first)) +
-                                ", there is " +
-                                (place == Cursor::Place::kEnd ? "the end"
-                                                              : shown((*cursor)->key()) + " = " +
-                                                                    shown((*cursor)->value())));
+                ledger_.problem(
+                    when + ": expected " + (ends ? "the end" : shown(entry->first)) +
+                    ", there is " +
+                    (place == Cursor::SeekResult::kEnd
+                         ? "the end"
+                         : shown((*cursor)->key()) + " = " + shown((*cursor)->value())));
                 co_return;
             }
             if (ends) {
@@ -376,7 +377,7 @@ private:
         Range rest{walk_->position, walk_->range.until};
         const auto place =
             co_await advance(*engine_, walk_->cursor, rest, walk_->snapshot.get(), seek);
-        if (place == Cursor::Place::kEnd) {
+        if (place == Cursor::SeekResult::kEnd) {
             if (!walk_->left.empty()) {
                 ledger_.problem("a walk ended before " + shown(walk_->left.begin()->first));
             }

@@ -10,7 +10,7 @@ namespace distkv::storage {
 using crdt::KeyState;
 using crdt::Tag;
 using model::KeyName;
-using Place = VersionWalk::Place;
+using WalkResult = VersionWalk::WalkResult;
 
 namespace {
 
@@ -24,19 +24,20 @@ void put_unless_void(KeyState& state, crdt::Effect cell) {
 // are not in memory.
 Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& load,
                        std::size_t cells_max = SIZE_MAX) {
-    Place place = TRY(walk.seek(from));
-    while (place != Place::kEnd && place != Place::kWouldBlock && walk.raw_key() < until) {
+    WalkResult place = TRY(walk.seek(from));
+    while (place != WalkResult::kEnd && place != WalkResult::kWouldBlock &&
+           walk.raw_key() < until) {
         if (load.state->all().size() > cells_max) {
             return true;
         }
-        if (place == Place::kAtSummary) {
+        if (place == WalkResult::kAtSummary) {
             load.state->summary = TRY(crdt::decode_summary(walk.raw_value()));
         } else {
             put_unless_void(*load.state, TRY(walk.cell()));
         }
         place = TRY(walk.next());
     }
-    if (place == Place::kWouldBlock) {
+    if (place == WalkResult::kWouldBlock) {
         load.missing = walk.missing();
         load.state.reset();
     }

@@ -5,15 +5,17 @@
 
 namespace distkv::storage {
 
-using Place = VersionWalk::Place;
+using WalkResult = VersionWalk::WalkResult;
 
 namespace {
 
 // Reads the core of the key that the walk is at. Returns the walk's place afterwards.
-Result<Place> read_core(VersionWalk& walk, Place place, ByteView key, crdt::KeyState& state) {
-    while (place != Place::kEnd && place != Place::kWouldBlock && walk.raw_key().starts_with(key)) {
+Result<WalkResult> read_core(VersionWalk& walk, WalkResult place, ByteView key,
+                             crdt::KeyState& state) {
+    while (place != WalkResult::kEnd && place != WalkResult::kWouldBlock &&
+           walk.raw_key().starts_with(key)) {
         const VersionKey at = TRY(walk.key());
-        if (place == Place::kAtSummary) {
+        if (place == WalkResult::kAtSummary) {
             state.summary = TRY(crdt::decode_summary(walk.raw_value()));
         } else if (crdt::has_element(at.field.tag)) {
             return place;
@@ -32,9 +34,10 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, Hlc now,
                                    const std::function<bool(const model::KeyName&)>& skips) {
     Page<ScannedKey> page;
     auto walk = TRY(VersionWalk::over(engine, range, at, nullptr));
-    Place place = TRY(walk.seek(range.from));
+    WalkResult place = TRY(walk.seek(range.from));
     Bytes key(range.from);
-    for (std::size_t looked = 0; place != Place::kEnd && place != Place::kWouldBlock; ++looked) {
+    for (std::size_t looked = 0; place != WalkResult::kEnd && place != WalkResult::kWouldBlock;
+         ++looked) {
         const Bytes prefix(walk.raw_key().substr(0, TRY(extents_of(walk.raw_key())).key));
         key = prefix;
         if (looked == limit.looked_at || page.items.size() == limit.items) {
@@ -47,7 +50,7 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, Hlc now,
         if (!skips || !skips(name.name)) {
             place = TRY(read_core(walk, place, prefix, state));
         }
-        if (place == Place::kWouldBlock) {
+        if (place == WalkResult::kWouldBlock) {
             break;  // The next page reads this key again.
         }
         const crdt::Type type = crdt::type_at(state, {});
@@ -60,11 +63,11 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, Hlc now,
                                   header.fields});
         }
         key = behind(prefix);
-        if (place != Place::kEnd && walk.raw_key().starts_with(prefix)) {
+        if (place != WalkResult::kEnd && walk.raw_key().starts_with(prefix)) {
             place = TRY(walk.next_key());
         }
     }
-    if (place == Place::kWouldBlock) {
+    if (place == WalkResult::kWouldBlock) {
         page.next = std::move(key);
         page.missing = walk.missing();
     }
@@ -81,8 +84,8 @@ Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name, B
     }
     const auto cursor = TRY(engine.cursor(range, at));
     Bytes wanted = range.from;
-    Cursor::Place place = TRY(cursor->seek(wanted));
-    while (place == Cursor::Place::kAtKey) {
+    Cursor::SeekResult place = TRY(cursor->seek(wanted));
+    while (place == Cursor::SeekResult::kAtKey) {
         wanted = Bytes(cursor->key());
         if (page.items.size() == limit.items) {
             page.next = std::move(wanted);
@@ -95,7 +98,7 @@ Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name, B
         wanted += '\0';
         place = TRY(cursor->next());
     }
-    if (place == Cursor::Place::kWouldBlock) {
+    if (place == Cursor::SeekResult::kWouldBlock) {
         page.missing = {wanted, range.until};
         page.next = std::move(wanted);
     }

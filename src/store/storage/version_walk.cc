@@ -4,7 +4,7 @@
 
 namespace distkv::storage {
 
-using Place = VersionWalk::Place;
+using WalkResult = VersionWalk::WalkResult;
 
 VersionWalk::VersionWalk(std::unique_ptr<Cursor> cursor, Range range,
                          const model::VersionVector* as_of)
@@ -23,24 +23,24 @@ Result<VersionWalk> VersionWalk::over(Engine& engine, Range range, const Snapsho
     return VersionWalk(std::move(cursor), std::move(range), as_of);
 }
 
-Result<Place> VersionWalk::seek(ByteView from) {
+Result<WalkResult> VersionWalk::seek(ByteView from) {
     wanted_ = Bytes(from);
-    const Cursor::Place place = TRY(cursor_->seek(wanted_));
-    if (place != Cursor::Place::kAtKey) {
-        return place == Cursor::Place::kEnd ? Place::kEnd : Place::kWouldBlock;
+    const Cursor::SeekResult place = TRY(cursor_->seek(wanted_));
+    if (place != Cursor::SeekResult::kAtKey) {
+        return place == Cursor::SeekResult::kEnd ? WalkResult::kEnd : WalkResult::kWouldBlock;
     }
     return settle();
 }
 
 // Moves the cursor from the first version or summary that may count to the one that does.
-Result<Place> VersionWalk::settle() {
+Result<WalkResult> VersionWalk::settle() {
     for (;;) {
         const VersionKey at = TRY(key());
         if (at.is_summary()) {
-            return Place::kAtSummary;
+            return WalkResult::kAtSummary;
         }
         if (as_of_ == nullptr || as_of_->covers(at.dot)) {
-            return Place::kAtCell;
+            return WalkResult::kAtCell;
         }
         const ByteView field = raw_key().substr(0, TRY(extents_of(raw_key())).field);
         // For an owned cell the wanted version is known exactly. For a shared cell, only the stamp
@@ -51,7 +51,7 @@ Result<Place> VersionWalk::settle() {
         if (stamp == Hlc{}) {
             target = behind(Bytes(field));
         }
-        Cursor::Place place = Cursor::Place::kEnd;
+        Cursor::SeekResult place = Cursor::SeekResult::kEnd;
         if (target <= raw_key()) {
             wanted_ = Bytes(raw_key()) + '\0';
             place = TRY(cursor_->next());
@@ -59,17 +59,17 @@ Result<Place> VersionWalk::settle() {
             wanted_ = std::move(target);
             place = TRY(cursor_->seek(wanted_));
         }
-        if (place != Cursor::Place::kAtKey) {
-            return place == Cursor::Place::kEnd ? Place::kEnd : Place::kWouldBlock;
+        if (place != Cursor::SeekResult::kAtKey) {
+            return place == Cursor::SeekResult::kEnd ? WalkResult::kEnd : WalkResult::kWouldBlock;
         }
     }
 }
 
-Result<Place> VersionWalk::next() {
+Result<WalkResult> VersionWalk::next() {
     return seek(behind(Bytes(raw_key().substr(0, TRY(extents_of(raw_key())).field))));
 }
 
-Result<Place> VersionWalk::next_key() {
+Result<WalkResult> VersionWalk::next_key() {
     return seek(behind(Bytes(raw_key().substr(0, TRY(extents_of(raw_key())).key))));
 }
 

@@ -9,22 +9,22 @@
 
 namespace distkv::storage {
 
+enum class WalkResult : std::uint8_t { kAtCell, kAtSummary, kEnd, kWouldBlock };
+
 class VersionWalk {
 public:
-    enum class Place : std::uint8_t { kAtCell, kAtSummary, kEnd, kWouldBlock };
-
     // A null `as_of` means the newest. It must outlive the walk, as the engine must.
     static Result<VersionWalk> over(Engine& engine, Range range, const Snapshot* at,
                                     const model::VersionVector* as_of);
 
     // Moves to the first cell whose name is not below `from`.
-    Result<Place> seek(ByteView from);
-    Result<Place> next();      // Moves to the next cell.
-    Result<Place> next_key();  // Moves to the next cell of another key.
+    Result<WalkResult> seek(ByteView from);
+    Result<WalkResult> next();      // Moves to the next cell.
+    Result<WalkResult> next_key();  // Moves to the next cell of another key.
 
     // After kWouldBlock: bring missing() into memory, then call resume().
     [[nodiscard]] Range missing() const { return {wanted_, range_.until}; }
-    Result<Place> resume() { return seek(wanted_); }
+    Result<WalkResult> resume() { return seek(wanted_); }
 
     // The current row. The views are valid until the walk moves.
     [[nodiscard]] ByteView raw_key() const { return cursor_->key(); }
@@ -35,7 +35,7 @@ public:
 private:
     VersionWalk(std::unique_ptr<Cursor> cursor, Range range, const model::VersionVector* as_of);
 
-    Result<Place> settle();
+    Result<WalkResult> settle();
 
     std::unique_ptr<Cursor> cursor_;
     Range range_;

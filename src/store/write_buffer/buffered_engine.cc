@@ -46,13 +46,13 @@ class Firsts : public Cursor {
 public:
     Firsts(Engine& engine, ByteView until) : engine_(engine), until_(until) {}
 
-    Result<Place> seek(ByteView key) override {
+    Result<SeekResult> seek(ByteView key) override {
         first_ = TRY(engine_.first(key, until_));
-        return first_.presence == Presence::kFound    ? Place::kAtKey
-               : first_.presence == Presence::kAbsent ? Place::kEnd
-                                                      : Place::kWouldBlock;
+        return first_.presence == Presence::kFound    ? SeekResult::kAtKey
+               : first_.presence == Presence::kAbsent ? SeekResult::kEnd
+                                                      : SeekResult::kWouldBlock;
     }
-    Result<Place> next() override { return seek(Bytes(first_.key) + '\0'); }
+    Result<SeekResult> next() override { return seek(Bytes(first_.key) + '\0'); }
     [[nodiscard]] ByteView key() const override { return first_.key; }
     [[nodiscard]] ByteView value() const override { return first_.value; }
 
@@ -67,12 +67,12 @@ class Traced : public Cursor {
 public:
     explicit Traced(std::unique_ptr<Cursor> cursor) : cursor_(std::move(cursor)) {}
 
-    Result<Place> seek(ByteView key) override { return cursor_->seek(wanted_.assign(key)); }
-    Result<Place> next() override {
+    Result<SeekResult> seek(ByteView key) override { return cursor_->seek(wanted_.assign(key)); }
+    Result<SeekResult> next() override {
         wanted_.assign(key()).push_back('\0');
-        const Place place = TRY(cursor_->next());
+        const SeekResult place = TRY(cursor_->next());
         // A prefetch brings in what a seek needs. A step may need other blocks.
-        return place == Place::kWouldBlock ? cursor_->seek(wanted_) : place;
+        return place == SeekResult::kWouldBlock ? cursor_->seek(wanted_) : place;
     }
     [[nodiscard]] ByteView key() const override { return cursor_->key(); }
     [[nodiscard]] ByteView value() const override { return cursor_->value(); }
@@ -85,8 +85,8 @@ private:
 
 class Blocked : public Cursor {
 public:
-    Result<Place> seek(ByteView /*key*/) override { return Place::kWouldBlock; }
-    Result<Place> next() override { return Place::kWouldBlock; }
+    Result<SeekResult> seek(ByteView /*key*/) override { return SeekResult::kWouldBlock; }
+    Result<SeekResult> next() override { return SeekResult::kWouldBlock; }
     [[nodiscard]] ByteView key() const override { return {}; }
     [[nodiscard]] ByteView value() const override { return {}; }
 };
@@ -168,12 +168,12 @@ public:
         // What the cursor shows lies in a buffer or below, and so outlives it.
         const auto cursor =
             lay_over(std::make_unique<Firsts>(*below_, until), layers, {{}, Bytes(until)});
-        const Cursor::Place place = TRY(cursor->seek(from));
-        if (place == Cursor::Place::kAtKey) {
+        const Cursor::SeekResult place = TRY(cursor->seek(from));
+        if (place == Cursor::SeekResult::kAtKey) {
             return First{Presence::kFound, cursor->key(), cursor->value()};
         }
-        return First{.presence =
-                         place == Cursor::Place::kEnd ? Presence::kAbsent : Presence::kWouldBlock};
+        return First{.presence = place == Cursor::SeekResult::kEnd ? Presence::kAbsent
+                                                                   : Presence::kWouldBlock};
     }
 
     Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) override {
@@ -317,12 +317,12 @@ private:
         const Traced& traced = *owned;
         const auto cursor = lay_over(std::move(owned), state.layers, range);
         for (int pass = 0; pass < kPassesMax; ++pass) {
-            Cursor::Place place = CO_TRY(cursor->seek(range.from));
-            if (place != Cursor::Place::kWouldBlock) {
+            Cursor::SeekResult place = CO_TRY(cursor->seek(range.from));
+            if (place != Cursor::SeekResult::kWouldBlock) {
                 break;
             }
             for (Bytes from = range.from;
-                 place == Cursor::Place::kWouldBlock && traced.wanted() > from;) {
+                 place == Cursor::SeekResult::kWouldBlock && traced.wanted() > from;) {
                 from = traced.wanted();
                 std::vector<Range> rest(1, {from, range.until});
                 CO_TRY(co_await below_->prefetch_ranges(std::move(rest), bytes_max,

@@ -14,22 +14,22 @@ public:
     Merged(Layer layer, std::unique_ptr<Cursor> below, storage::Range range)
         : layer_(std::move(layer)), below_(std::move(below)), range_(std::move(range)) {}
 
-    Result<Place> seek(ByteView key) override {
+    Result<SeekResult> seek(ByteView key) override {
         const ByteView from = std::max(key, ByteView(range_.from));
         // If the cursor below is there already, a seek would pass the same removed rows again.
-        const bool is_there =
-            shows_own_ && own_->key < from && (below_is_ == Place::kEnd || from <= below_->key());
+        const bool is_there = shows_own_ && own_->key < from &&
+                              (below_is_ == SeekResult::kEnd || from <= below_->key());
         shows_own_ = false;
         name_ = layer_.buffer->names().lower_bound(from);
         find_own();
         below_is_ = is_there ? below_is_ : TRY(below_->seek(from));
         return settle();
     }
-    Result<Place> next() override {
+    Result<SeekResult> next() override {
         if (shows_own_) {
             TRY(pass_own());
         } else {
-            CHECK(below_is_ == Place::kAtKey);
+            CHECK(below_is_ == SeekResult::kAtKey);
             below_is_ = TRY(below_->next());
         }
         return settle();
@@ -58,7 +58,7 @@ private:
     // Passes what the own change replaces too.
     Result<void> pass_own() {
         shows_own_ = false;
-        if (below_is_ == Place::kAtKey && below_->key() == own_->key) {
+        if (below_is_ == SeekResult::kAtKey && below_->key() == own_->key) {
             below_is_ = TRY(below_->next());
         }
         ++name_;
@@ -67,23 +67,23 @@ private:
     }
 
     // Passes what is removed, and picks the side whose key comes first.
-    Result<Place> settle() {
-        while (below_is_ != Place::kWouldBlock) {
-            shows_own_ = own_ && (below_is_ == Place::kEnd || own_->key <= below_->key());
+    Result<SeekResult> settle() {
+        while (below_is_ != SeekResult::kWouldBlock) {
+            shows_own_ = own_ && (below_is_ == SeekResult::kEnd || own_->key <= below_->key());
             if (shows_own_ && own_->kind == Kind::kPut) {
-                return Place::kAtKey;
+                return SeekResult::kAtKey;
             }
             if (shows_own_) {
                 TRY(pass_own());
                 continue;
             }
-            const auto until = below_is_ == Place::kAtKey
+            const auto until = below_is_ == SeekResult::kAtKey
                                    ? layer_.buffer->removed_until(below_->key(), layer_.count)
                                    : std::nullopt;
             if (!until) {
                 break;
             }
-            below_is_ = is_beyond(*until) ? Place::kEnd : TRY(below_->seek(*until));
+            below_is_ = is_beyond(*until) ? SeekResult::kEnd : TRY(below_->seek(*until));
         }
         shows_own_ = false;
         return below_is_;
@@ -92,7 +92,7 @@ private:
     Layer layer_;
     std::unique_ptr<Cursor> below_;
     storage::Range range_;
-    Place below_is_ = Place::kEnd;
+    SeekResult below_is_ = SeekResult::kEnd;
     Buffer::Names::const_iterator name_;
     std::optional<Buffer::Change> own_;  // Of name_. Nothing: the layer has no more in the range.
     bool shows_own_ = false;

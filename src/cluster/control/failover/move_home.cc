@@ -23,7 +23,7 @@ namespace {
 constexpr Duration kNearlyAll = 1s;        // A branch that lags more does not become the home.
 constexpr Duration kHandOver = 2s;         // The longest that a handover blocks writes.
 constexpr Duration kNextStandbys = 500ms;  // The wait for the receipts of the next standbys.
-// Any other branch needs no copy if the last parcel reaches it before the news of the move does.
+// Any other branch needs no copy if the last replication batch reaches it before the news of the move does.
 // Both travel equally far, so this head start need not grow with the distance.
 constexpr Duration kOthers = 150ms;
 constexpr Duration kLook = 5ms;

@@ -198,7 +198,7 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, Write write
 }
 
 Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiece piece) {
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         Leading& leading = *CO_TRY(lead_to_merge(id, peer));
         ActiveLead& lead = leading.active;
         Peering next = lead.proposed;
@@ -222,16 +222,16 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
             return keys.merge(key, {crdt::set_value(key.core, crdt::Tag::kRegister, {},
                                                     keys.writer(), piece.cells)});
         };
-        Attempt attempt =
+        TryResult tried =
             CO_TRY(writes_.try_merged(id, piece.until.newest(), make, {}, piece.causes));
-        if (std::holds_alternative<PendingWrite>(attempt.result)) {
+        if (std::holds_alternative<PendingWrite>(tried.result)) {
             lead.backlog_attempt = piece.attempt;
             lead.backlog_held_until =
                 piece.is_last ? MonoTime{} : world_.mono_now() + kSenderSilentAfter;
             counts_.backlogs += piece.is_last ? 1 : 0;
             co_return co_await await_commit(id);
         }
-        CO_TRY(co_await attempts.wait(attempt));
+        CO_TRY(co_await tries.wait(tried));
     }
 }
 
@@ -239,25 +239,25 @@ Task<Result<void>> Merger::lay_aside(GroupId id, model::Origin peer, BacklogPiec
 Task<Result<void>> Merger::drain(GroupId id) {
     std::size_t cells_max = kCellsOfDrainStep;
     bool labels_later = false;
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         DrainStep step{*CO_TRY(replicas_.lead_now(id)), cells_max, labels_later};
         if (!step.leading.active.proposed.needs_draining()) {
             co_return Result<void>();
         }
-        Result<Attempt> tried = writes_.try_merged(id, {}, std::ref(step));
-        if (!tried && tried.error().code == Errc::kInvalid && !labels_later) {
+        Result<TryResult> stepped = writes_.try_merged(id, {}, std::ref(step));
+        if (!stepped && stepped.error().code == Errc::kInvalid && !labels_later) {
             labels_later = cells_max == 1;
             cells_max = (cells_max + 1) / 2;
             continue;
         }
-        Attempt attempt = CO_TRY(std::move(tried));
-        if (!std::holds_alternative<PendingWrite>(attempt.result)) {
+        TryResult tried = CO_TRY(std::move(stepped));
+        if (!std::holds_alternative<PendingWrite>(tried.result)) {
             cells_max =
-                (attempts.failed() + 1) % kLoadsOfDrainStep == 0 ? (cells_max + 1) / 2 : cells_max;
-            CO_TRY(co_await attempts.wait(attempt));
+                (tries.failed() + 1) % kLoadsOfDrainStep == 0 ? (cells_max + 1) / 2 : cells_max;
+            CO_TRY(co_await tries.wait(tried));
             continue;
         }
-        attempts.note_progress();
+        tries.note_progress();
         labels_later = false;
         cells_max = std::min(2 * cells_max, kCellsOfDrainStep);
         CO_TRY(co_await upkeep_.remove_keys(id, store_.find(id)->now().state,

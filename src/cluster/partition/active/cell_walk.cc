@@ -6,7 +6,7 @@
 
 namespace distkv::partition {
 
-using WalkPlace = storage::VersionWalk::Place;
+using storage::WalkResult = storage::VersionWalk::Place;
 
 namespace {
 
@@ -14,14 +14,16 @@ constexpr std::size_t kCellsOfStep = 250;
 constexpr std::size_t kBytesOfStep = std::size_t{256} << 10;
 
 // Moves `rows.from` to where the next step begins.
-Result<WalkPlace> walk_one_step(storage::Engine& engine, CellRange& range, const EachCell& each) {
+Result<storage::WalkResult> walk_one_step(storage::Engine& engine, CellRange& range,
+                                          const EachCell& each) {
     auto& [at, rows, as_of, has_conflicts] = range;
     auto walk = TRY(storage::VersionWalk::over(engine, rows, at.get(), as_of ? &*as_of : nullptr));
-    WalkPlace place = TRY(walk.seek(rows.from));
-    for (std::size_t cells = 0, bytes = 0; place != WalkPlace::kEnd; ++cells) {
-        if (place == WalkPlace::kWouldBlock || cells == kCellsOfStep || bytes > kBytesOfStep) {
-            rows.from =
-                place == WalkPlace::kWouldBlock ? walk.missing().from : Bytes(walk.raw_key());
+    storage::WalkResult place = TRY(walk.seek(rows.from));
+    for (std::size_t cells = 0, bytes = 0; place != storage::WalkResult::kEnd; ++cells) {
+        if (place == storage::WalkResult::kWouldBlock || cells == kCellsOfStep ||
+            bytes > kBytesOfStep) {
+            rows.from = place == storage::WalkResult::kWouldBlock ? walk.missing().from
+                                                                  : Bytes(walk.raw_key());
             break;
         }
         storage::VersionKey key = TRY(walk.key());
@@ -49,13 +51,13 @@ CellRange CellRange::all_of(Store& store, GroupId id) {
 Task<Result<void>> walk_cells(Store& store, CellRange cells, EachCell each,
                               std::function<Task<Result<void>>()> between) {
     for (;;) {
-        const WalkPlace place = CO_TRY(walk_one_step(store.engine(), cells, each));
+        const storage::WalkResult place = CO_TRY(walk_one_step(store.engine(), cells, each));
         CO_TRY(co_await between());
-        if (place == WalkPlace::kEnd) {
+        if (place == storage::WalkResult::kEnd) {
             co_return Result<void>();
         }
         co_await store.world().pace(world::Share::kHalf);
-        if (place == WalkPlace::kWouldBlock) {
+        if (place == storage::WalkResult::kWouldBlock) {
             CO_TRY(co_await store.engine().prefetch_ranges({cells.rows}, kBytesOfStep,
                                                            cells.at.get()));
         }

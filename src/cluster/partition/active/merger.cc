@@ -11,7 +11,7 @@ using model::Origin;
 
 namespace {
 
-// An earlier parcel may still be waiting for the disk.
+// An earlier replication batch may still be waiting for the disk.
 constexpr Duration kAwaitsDependenciesFor = std::chrono::seconds(2);
 constexpr std::size_t kMergesInOneTurn = 128;
 constexpr int kLoadsOfMergeMax = 32;  // A write that needs more takes the way of the backlog.
@@ -180,7 +180,7 @@ Result<bool> Merger::is_next(Leading& leading, const Origin& peer, const Write& 
 
 // kInvalid: it takes more than one entry. A sweep must end before the next merge, or it would no
 // longer know which amounts its deletion has seen.
-Result<Attempt> Merger::try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept) {
+Result<TryResult> Merger::try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept) {
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         for (const storage::KeyChange& change : write.cells.keys) {
             if (const auto key = commands::open_to_merge(keys, change.name.key, change.effects);
@@ -225,19 +225,19 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
             continue;
         }
         std::vector<Bytes> unswept;
-        Result<Attempt> attempt = try_merge(id, write, unswept);
-        if (attempt && std::holds_alternative<PendingWrite>(attempt->result)) {
+        Result<TryResult> tried = try_merge(id, write, unswept);
+        if (tried && std::holds_alternative<PendingWrite>(tried->result)) {
             ++counts_.writes;
             co_return Result<void>();
         }
-        if (++loads > kLoadsOfMergeMax || (!attempt && attempt.error().code == Errc::kInvalid)) {
+        if (++loads > kLoadsOfMergeMax || (!tried && tried.error().code == Errc::kInvalid)) {
             co_return co_await lay_aside(id, peer, std::move(write));
         }
         if (!unswept.empty()) {
             CO_TRY(
                 co_await upkeep_.remove_keys(id, store_.find(id)->now().state, std::move(unswept)));
         } else {
-            Attempt needs = CO_TRY(std::move(attempt));
+            TryResult needs = CO_TRY(std::move(tried));
             CO_TRY(co_await replicas_.wait(id, needs, {}));
         }
     }

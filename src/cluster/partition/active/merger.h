@@ -77,7 +77,7 @@ private:
     Result<Leading*> lead_to_merge(GroupId id, const model::Origin& peer);
     Result<void> check_stamp(Leading& leading, Hlc stamp);
     Result<bool> is_next(Leading& leading, const model::Origin& peer, const Write& write);
-    Result<Attempt> try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept);
+    Result<TryResult> try_merge(GroupId id, const Write& write, std::vector<Bytes>& unswept);
     Task<Result<void>> merge_one(GroupId id, model::Origin peer, Write write);
     Task<Result<void>> lay_aside(GroupId id, model::Origin peer, Write write);
     Task<Result<void>> await_commit(GroupId id);

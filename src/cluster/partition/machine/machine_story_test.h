@@ -159,7 +159,7 @@ inline std::size_t rows_of(Store& store, const storage::Range& range = {"", Byte
     const auto cursor = store.engine().cursor(range, nullptr);
     EXPECT_TRUE(cursor.has_value());
     std::size_t rows = 0;
-    for (auto place = *(*cursor)->seek(""); place == storage::Cursor::Place::kAtKey;
+    for (auto place = *(*cursor)->seek(""); place == storage::Cursor::SeekResult::kAtKey;
          place = *(*cursor)->next()) {
         ++rows;
     }

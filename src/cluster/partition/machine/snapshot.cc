@@ -113,8 +113,8 @@ Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows, co
     const storage::Snapshot& snapshot = *whole.snapshot;
     const auto cursor = CO_TRY(store.engine().cursor(rows, &snapshot));
     auto place = CO_TRY(cursor->seek(rows.from));
-    for (int n = 1; place != storage::Cursor::Place::kEnd; ++n) {
-        if (place == storage::Cursor::Place::kWouldBlock) {
+    for (int n = 1; place != storage::Cursor::SeekResult::kEnd; ++n) {
+        if (place == storage::Cursor::SeekResult::kWouldBlock) {
             CO_TRY(co_await store.engine().prefetch_ranges({rows}, kSnapshotLoadBytes, &snapshot));
             place = CO_TRY(cursor->seek(rows.from));
             continue;

@@ -26,8 +26,8 @@ PastKeys::PastKeys(Store& store, const StoreMachine& machine, const LastWrites& 
     }
 }
 
-Attempt PastKeys::needs() {
-    return present_.is_complete() ? Attempt{NeedsRows{std::move(missing_)}} : present_.needs();
+TryResult PastKeys::needs() {
+    return present_.is_complete() ? TryResult{NeedsRows{std::move(missing_)}} : present_.needs();
 }
 
 Result<void> PastKeys::take(storage::Load load, KeyState& into) {

@@ -25,7 +25,7 @@ public:
     [[nodiscard]] bool is_complete() const override {
         return missing_.empty() && present_.is_complete();
     }
-    [[nodiscard]] Attempt needs();
+    [[nodiscard]] TryResult needs();
 
     Result<void> core(model::KeyName& name, crdt::KeyState& into) override;
     Result<void> element(const model::KeyName& name, crdt::Tag tag, ByteView element,

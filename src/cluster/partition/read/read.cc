@@ -191,11 +191,11 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
         return std::nullopt;
     }
     Progress progress{next_seed_};
-    Result<Attempt> attempt = try_read(id, *replica, request, way, progress);
-    if (!attempt) {
-        return std::unexpected(std::move(attempt).error());
+    Result<TryResult> tried = try_read(id, *replica, request, way, progress);
+    if (!tried) {
+        return std::unexpected(std::move(tried).error());
     }
-    if (auto* answered = std::get_if<Answered>(&attempt->result)) {
+    if (auto* answered = std::get_if<Answered>(&tried->result)) {
         // Only on success: otherwise read() reuses the seed, so random picks do not favor memory.
         ++next_seed_;
         return std::move(answered->reply);
@@ -212,28 +212,28 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     CHECK(!request.writes());
     const consistency::Need need = consistency::need_of(request.context);
     Progress progress{next_seed_++};
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         const Way way = way_for(id, CO_TRY(replicas_.here(id)), need);
         CO_TRY(co_await prepare(id, request.context, way));
-        Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, way, progress));
-        if (progress.waits.needs_driver(attempt)) {
+        TryResult tried = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, way, progress));
+        if (progress.waits.needs_driver(tried)) {
             CO_TRY(check_takes_writes(store_.find(id)->now().state));
             static_cast<void>(CO_TRY(replicas_.lead_now(id)));
             if (need.is_snapshot) {
                 co_return co_await snapshot_at_home(id, request);
             }
-            const LocalReplicas::Drive how{attempt.is_large(),
+            const LocalReplicas::Drive how{tried.is_large(),
                                            !progress.waits.lists_keys() && !request.replay};
             if (auto reply = CO_TRY(co_await replicas_.drive(id, request, how))) {
                 co_return *std::move(reply);
             }
             progress.waits.note_listing();
-            attempt = {Yield{}};
+            tried = {Yield{}};
         }
-        if (auto* answered = std::get_if<Answered>(&attempt.result)) {
+        if (auto* answered = std::get_if<Answered>(&tried.result)) {
             co_return std::move(answered->reply);
         }
-        if (auto* held = std::get_if<HeldBack>(&attempt.result)) {
+        if (auto* held = std::get_if<HeldBack>(&tried.result)) {
             const GroupState& state = store_.find(id)->now().state;
             const bool for_time = CommitWait::holds_back(state, need);
             if (StandbyGate::holds_reads_back(state, need) && !need.is_snapshot) {
@@ -247,7 +247,7 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
             }
             co_return std::move(held->reply);
         }
-        CO_TRY(co_await attempts.wait(attempt, request.context));
+        CO_TRY(co_await tries.wait(tried, request.context));
     }
 }
 
@@ -263,8 +263,8 @@ Task<Result<void>> Reads::await_held_back(GroupId id, Hlc at, Way way) {
 
 // A strong read waits for every writer of its keys. A weaker one waits only for the intents that it
 // found at first, or that its session has seen: later ones may follow each other without a gap.
-std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here, const Basis& basis,
-                                        Evaluation& evaluation, Progress& progress) {
+std::optional<TryResult> Reads::find_lock(GroupId id, const LocalReplica& here, const Basis& basis,
+                                          Evaluation& evaluation, Progress& progress) {
     const Record& record = here.machine.now();
     const auto& keys = evaluation.workspace().keys();
     progress.began_at = progress.began_at.value_or(record.seen.newest());
@@ -277,20 +277,20 @@ std::optional<Attempt> Reads::find_lock(GroupId id, const LocalReplica& here, co
             const auto holder = replicas_.writer_of(id, *basis.leading, record, name);
             if (holder && (keys.size() > 1 || key.is_gone() || key.header.depends_on_time() ||
                            !progress.waits.has_met_another(*holder))) {
-                return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
+                return TryResult{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
             }
         } else if (const Intent* const intent = record.transactions.intent_on(name);
                    intent != nullptr && intent->at <= until) {
             // If the home regains its permission, this intent must not pass for a later holder.
             progress.waits = {};
-            return Attempt{AwaitLock{name}};
+            return TryResult{AwaitLock{name}};
         }
     }
     return std::nullopt;
 }
 
-Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Request& request,
-                                Way way, Progress& progress) {
+Result<TryResult> Reads::try_read(GroupId id, const LocalReplica& here, const Request& request,
+                                  Way way, Progress& progress) {
     TRY(check_route(here.machine.now().state, request));
     if (way == Way::kLease) {
         TRY(standbys_.check_permission(id, here));
@@ -301,21 +301,20 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     if (!request.watched.empty() && (basis.leading == nullptr || basis.need.is_snapshot)) {
         return fail(Errc::kRedirect, "only the leader knows whether a key has changed");
     }
-    Result<Attempt> attempt = basis.need.is_snapshot
+    Result<TryResult> tried = basis.need.is_snapshot
                                   ? try_snapshot(id, here, request, basis, progress.seed)
                                   : try_present(id, here, request, basis, progress);
     if (basis.leading != nullptr) {
         basis.leading->traffic.note(here.machine.now().state.slots, request);
     }
-    if (basis.leading != nullptr ||
-        (attempt && std::holds_alternative<Answered>(attempt->result))) {
+    if (basis.leading != nullptr || (tried && std::holds_alternative<Answered>(tried->result))) {
         count(basis);
     }
-    return attempt;
+    return tried;
 }
 
-Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const Request& request,
-                                   const Basis& basis, Progress& progress) {
+Result<TryResult> Reads::try_present(GroupId id, const LocalReplica& here, const Request& request,
+                                     const Basis& basis, Progress& progress) {
     const Record& record = here.machine.now();
     const GroupState& state = record.state;
     Leading* const leading = basis.leading;
@@ -339,12 +338,12 @@ Result<Attempt> Reads::try_present(GroupId id, const LocalReplica& here, const R
     return standbys_.finish_read(here, request, basis.fresh.acknowledged, std::move(reply));
 }
 
-// Adds the answers to `reply`, or returns another outcome of the attempt. Only the leader answers a
+// Adds the answers to `reply`, or returns another outcome of the try. Only the leader answers a
 // strong read, because only it knows the locks. It reports a key as expired only if every later
 // leader will agree.
-Result<std::optional<Attempt>> Reads::evaluate_present(GroupId id, const LocalReplica& here,
-                                                       const Request& request, const Basis& basis,
-                                                       Progress& progress, Reply& reply) {
+Result<std::optional<TryResult>> Reads::evaluate_present(GroupId id, const LocalReplica& here,
+                                                         const Request& request, const Basis& basis,
+                                                         Progress& progress, Reply& reply) {
     const Record& record = here.machine.now();
     const GroupState& state = record.state;
     Leading* const leading = basis.leading;
@@ -394,7 +393,7 @@ Result<std::optional<Attempt>> Reads::evaluate_present(GroupId id, const LocalRe
     const Hlc gone = evaluation.gone_since();
     if (basis.way == Way::kLease && gone != Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
         !replicas_.ceiling_covers(id, here, *leading, gone)) {
-        return Attempt{AwaitCeiling{gone}};
+        return TryResult{AwaitCeiling{gone}};
     }
     if (counts_uses && !evaluation.has_shown_uses()) {
         replicas_.note_read(*leading, record, evaluation);

@@ -19,7 +19,7 @@ storage::Range rows_after(Hlc after, const StoreMachine& machine) {
 // Returns what must come from the disk; nullopt once the walk has a page.
 Result<std::optional<storage::Range>> walk_journal(storage::Engine& engine, storage::Range rows,
                                                    JournalWalk& walk) {
-    using enum storage::Cursor::Place;
+    using enum storage::Cursor::SeekResult;
     const auto cursor = TRY(engine.cursor(rows, nullptr));
     auto place = TRY(cursor->seek(rows.from));
     for (; place == kAtKey; place = TRY(cursor->next())) {
@@ -40,25 +40,25 @@ Result<std::optional<storage::Range>> walk_journal(storage::Engine& engine, stor
 Task<Result<model::JournalPage>> Reads::read_journal(GroupId id, model::JournalQuery query) {
     const Way way = way_for(id, CO_TRY(replicas_.here(id)), consistency::need_of(query.context));
     CO_TRY(co_await prepare(id, query.context, way));
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         model::JournalPage page;
-        Attempt attempt = CO_TRY(try_journal(id, query, way, page));
-        if (attempts.failed() == 0 && way == Way::kLease && page.until == Hlc{}) {
-            attempt = {AwaitCeiling{Hlc::at(clock_.stamping_wall())}};  // It was idle.
+        TryResult tried = CO_TRY(try_journal(id, query, way, page));
+        if (tries.failed() == 0 && way == Way::kLease && page.until == Hlc{}) {
+            tried = {AwaitCeiling{Hlc::at(clock_.stamping_wall())}};  // It was idle.
         }
-        if (std::holds_alternative<Scanned>(attempt.result)) {
+        if (std::holds_alternative<Scanned>(tried.result)) {
             counts_.journal_changes += page.changes.size();
             if (store_.find(id)->now().state.commit_wait && !page.changes.empty()) {
                 CO_TRY(co_await replicas_.commit_wait().await(page.changes.back().at));
             }
             co_return page;
         }
-        CO_TRY(co_await attempts.wait(attempt));
+        CO_TRY(co_await tries.wait(tried));
     }
 }
 
-Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query, Way way,
-                                   model::JournalPage& page) {
+Result<TryResult> Reads::try_journal(GroupId id, const model::JournalQuery& query, Way way,
+                                     model::JournalPage& page) {
     const LocalReplica replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, query.context.keyspace, query.policy_version));
@@ -80,7 +80,7 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
     }
     const bool names_entries = record.state.rules().merges;
     if (page.until < query.after || (page.until == query.after && !names_entries)) {
-        return Attempt{Scanned{}};
+        return TryResult{Scanned{}};
     }
     JournalWalk walk(query, record.state.slots, page);
     auto missing = walk_journal(store_.engine(), rows_after(query.after, replica.machine), walk);
@@ -88,11 +88,11 @@ Result<Attempt> Reads::try_journal(GroupId id, const model::JournalQuery& query,
         missing.error().code = record.state.is_home() ? Errc::kInvalid : Errc::kRedirect;
     }
     if (std::optional<storage::Range> rows = TRY(std::move(missing))) {
-        return Attempt{NeedsRows{{*std::move(rows)}}};
+        return TryResult{NeedsRows{{*std::move(rows)}}};
     }
     page = std::move(walk).page();
     page.entries.resize(names_entries ? page.entries.size() : 0);
-    return Attempt{Scanned{}};
+    return TryResult{Scanned{}};
 }
 
 // A query beyond all stamps is admitted like any other, and tells the safe time.
@@ -100,7 +100,7 @@ Task<Result<OwnPage>> read_own_journal(Partitions& partitions, GroupId id,
                                        model::JournalQuery query) {
     model::JournalQuery beyond = query;
     beyond.after = time::kHlcMax;
-    for (Attempts attempts(partitions.replicas, id);;) {
+    for (Tries tries(partitions.replicas, id);;) {
         const model::JournalPage safe = CO_TRY(co_await partitions.reads.read_journal(id, beyond));
         if (safe.until <= query.after) {
             co_return OwnPage{safe};
@@ -115,8 +115,8 @@ Task<Result<OwnPage>> read_own_journal(Partitions& partitions, GroupId id,
         if (!missing || !*missing) {
             co_return OwnPage{std::move(walk).page()};
         }
-        Attempt attempt{NeedsRows{{**missing}}};
-        CO_TRY(co_await attempts.wait(attempt));
+        TryResult tried{NeedsRows{{**missing}}};
+        CO_TRY(co_await tries.wait(tried));
     }
 }
 

@@ -23,7 +23,7 @@ Task<Result<Hlc>> Reads::close_past(GroupId id, Hlc as_of) {
     }
     Leading* leading = CO_TRY(replicas_.lead_now(id));
     if (as_of > host_.find(id)->core.ceiling()) {
-        Attempt ceiling{AwaitCeiling{as_of}};
+        TryResult ceiling{AwaitCeiling{as_of}};
         CO_TRY(co_await replicas_.wait(id, ceiling, {}));
         leading = CO_TRY(replicas_.lead_now(id));
         if (as_of > host_.find(id)->core.ceiling()) {
@@ -49,30 +49,30 @@ Task<Result<Hlc>> Reads::close_past(GroupId id, Hlc as_of) {
 Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
     CHECK(request.context.as_of.has_value());
     Hlc as_of = request.context.as_of->end_of_micro();
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         const Hlc moment = CO_TRY(replicas_.here(id)).machine.now().spans.moment_for(as_of);
         if (moment != as_of) {
             as_of = CO_TRY(co_await close_past(id, moment));
             continue;
         }
-        Attempt attempt = CO_TRY(try_read_past(id, request, as_of));
-        if (auto* answered = std::get_if<Answered>(&attempt.result)) {
+        TryResult tried = CO_TRY(try_read_past(id, request, as_of));
+        if (auto* answered = std::get_if<Answered>(&tried.result)) {
             // A transaction's entry is later than its rows, and a failover might still lose it.
             if (const Hlc at = answered->reply.transacted; at > answered->reply.at) {
                 CO_TRY(co_await standbys_.await_standbys(id, at));
             }
             co_return std::move(answered->reply);
         }
-        if (std::holds_alternative<NeedsDriver>(attempt.result)) {
+        if (std::holds_alternative<NeedsDriver>(tried.result)) {
             co_return CO_TRY(co_await replicas_.drive(id, request, {})).value();
         }
-        CO_TRY(co_await attempts.wait(attempt));
+        CO_TRY(co_await tries.wait(tried));
     }
 }
 
 // A transaction may yet put rows into the closed past, if it locked their key before it was closed.
-std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, ByteView key,
-                                              Hlc as_of) {
+std::optional<TryResult> Reads::find_lock_as_of(GroupId id, const Record& record, ByteView key,
+                                                Hlc as_of) {
     const Intent* const intent = record.transactions.intent_on(key);
     const Result<Leading*> leading = replicas_.lead_now(id);
     const Locks::Holder* const holder = leading && replicas_.writer_of(id, **leading, record, key)
@@ -80,10 +80,10 @@ std::optional<Attempt> Reads::find_lock_as_of(GroupId id, const Record& record, 
                                             : nullptr;
     const bool waits =
         holder != nullptr ? holder->floor < as_of : intent != nullptr && intent->first <= as_of;
-    return waits ? std::optional(Attempt{AwaitLock{Bytes(key)}}) : std::nullopt;
+    return waits ? std::optional(TryResult{AwaitLock{Bytes(key)}}) : std::nullopt;
 }
 
-Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, Hlc as_of) {
+Result<TryResult> Reads::try_read_past(GroupId id, const Request& request, Hlc as_of) {
     const LocalReplica replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, request));
@@ -106,19 +106,19 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request, Hlc as_
         reply.transacted = std::max(reply.transacted, replica.machine.last_transacted(key));
     }
     CHECK(model::fits(reply, request));
-    return Attempt{Answered{std::move(reply)}};
+    return TryResult{Answered{std::move(reply)}};
 }
 
 // Nothing up to the safe time is locked or unacknowledged, so any replica reads it without waiting.
-Result<Attempt> Reads::try_snapshot(GroupId id, const LocalReplica& here, const Request& request,
-                                    const Basis& basis, std::uint64_t seed) {
+Result<TryResult> Reads::try_snapshot(GroupId id, const LocalReplica& here, const Request& request,
+                                      const Basis& basis, std::uint64_t seed) {
     const Record& record = here.machine.now();
     const bool is_chosen = request.context.moment != Hlc{};
     const Hlc moment = is_chosen ? request.context.moment : basis.fresh.safe;
     if (judge(basis.need, basis.fresh) != consistency::Verdict::kAnswer ||
         !here.machine.check_past(moment)) {
         if (basis.way == Way::kLease) {
-            return Attempt{NeedsDriver{}};
+            return TryResult{NeedsDriver{}};
         }
         return fail(Errc::kRedirect, "this replica's history begins after the snapshot");
     }
@@ -141,7 +141,7 @@ Result<Attempt> Reads::try_snapshot(GroupId id, const LocalReplica& here, const 
         }
     }
     const bool waits = record.state.commit_wait && reply.at > replicas_.commit_wait().passed();
-    return waits ? Attempt{HeldBack{std::move(reply)}} : Attempt{Answered{std::move(reply)}};
+    return waits ? TryResult{HeldBack{std::move(reply)}} : TryResult{Answered{std::move(reply)}};
 }
 
 // The home can go beyond its safe time. It closes the past, and waits only for the locks on these

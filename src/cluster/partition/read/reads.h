@@ -57,14 +57,14 @@ public:
     // at or below it, and all writes up to it are applied here, but for those of transactions.
     Task<Result<Hlc>> close_past(GroupId id, Hlc as_of);
     // Returns what to wait for, if a transaction may yet write the key as of that moment.
-    [[nodiscard]] std::optional<Attempt> find_lock_as_of(GroupId id, const Record& record,
-                                                         ByteView key, Hlc as_of);
+    [[nodiscard]] std::optional<TryResult> find_lock_as_of(GroupId id, const Record& record,
+                                                           ByteView key, Hlc as_of);
 
 private:
-    // What the attempts of one read share.
+    // What the tries of one read share.
     struct Progress {
         std::uint64_t seed = 0;
-        std::optional<Hlc> began_at = {};  // The newest write at its first attempt.
+        std::optional<Hlc> began_at = {};  // The newest write at its first try.
         LockWaits waits = {};
     };
 
@@ -74,7 +74,7 @@ private:
         kMajority,   // It has all that a majority of the home has.
         kFreshness,  // It goes by what it has been told.
     };
-    // What one attempt rests on. admit() fills in the last two.
+    // What one try rests on. admit() fills in the last two.
     struct Basis {
         consistency::Need need;
         Way way = Way::kLease;
@@ -103,14 +103,15 @@ private:
                                                          const Basis& basis);
 
     // read.cc
-    Result<Attempt> try_read(GroupId id, const LocalReplica& here, const model::Request& request,
-                             Way way, Progress& progress);
-    Result<Attempt> try_present(GroupId id, const LocalReplica& here, const model::Request& request,
-                                const Basis& basis, Progress& progress);
-    Result<std::optional<Attempt>> evaluate_present(GroupId id, const LocalReplica& here,
-                                                    const model::Request& request,
-                                                    const Basis& basis, Progress& progress,
-                                                    model::Reply& reply);
+    Result<TryResult> try_read(GroupId id, const LocalReplica& here, const model::Request& request,
+                               Way way, Progress& progress);
+    Result<TryResult> try_present(GroupId id, const LocalReplica& here,
+                                  const model::Request& request, const Basis& basis,
+                                  Progress& progress);
+    Result<std::optional<TryResult>> evaluate_present(GroupId id, const LocalReplica& here,
+                                                      const model::Request& request,
+                                                      const Basis& basis, Progress& progress,
+                                                      model::Reply& reply);
     bool get_all_now(const LocalReplica& here, const model::Request& request, const Basis& basis,
                      model::Reply& reply);
     std::optional<model::ValueView> string_now(const LocalReplica& here, const Basis& basis,
@@ -119,17 +120,17 @@ private:
                                                 SlotId slot, ByteView key);
     [[nodiscard]] static bool may_show_now(const LocalReplica& here, const Basis& basis, Hlc seen,
                                            ByteView key);
-    std::optional<Attempt> find_lock(GroupId id, const LocalReplica& here, const Basis& basis,
-                                     Evaluation& evaluation, Progress& progress);
+    std::optional<TryResult> find_lock(GroupId id, const LocalReplica& here, const Basis& basis,
+                                       Evaluation& evaluation, Progress& progress);
     Task<Result<void>> await_held_back(GroupId id, Hlc at, Way way);
     void count(const Basis& basis);
 
     // read_past.cc
     Task<Result<model::Reply>> read_closed(GroupId id, const model::Request& request);
-    Result<Attempt> try_read_past(GroupId id, const model::Request& request, Hlc as_of);
-    Result<Attempt> try_snapshot(GroupId id, const LocalReplica& here,
-                                 const model::Request& request, const Basis& basis,
-                                 std::uint64_t seed);
+    Result<TryResult> try_read_past(GroupId id, const model::Request& request, Hlc as_of);
+    Result<TryResult> try_snapshot(GroupId id, const LocalReplica& here,
+                                   const model::Request& request, const Basis& basis,
+                                   std::uint64_t seed);
     Task<Result<model::Reply>> snapshot_at_home(GroupId id, model::Request request);
 
     // versions.cc
@@ -140,12 +141,12 @@ private:
     Task<Result<void>> check_recent(GroupId id, const model::EventQuery& query);
 
     // read_journal.cc
-    Result<Attempt> try_journal(GroupId id, const model::JournalQuery& query, Way way,
-                                model::JournalPage& page);
+    Result<TryResult> try_journal(GroupId id, const model::JournalQuery& query, Way way,
+                                  model::JournalPage& page);
 
     // scan.cc
     Task<Result<void>> await_intents(GroupId id, Hlc until);
-    Result<Attempt> try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk);
+    Result<TryResult> try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;

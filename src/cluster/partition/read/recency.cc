@@ -10,8 +10,8 @@ namespace {
 
 constexpr Duration kPolledFor = std::chrono::seconds(2);  // After the last read.
 // A replica that has lost touch with its leader would keep every promise, but be needlessly stale.
-constexpr Duration kVoucherLasts = std::chrono::milliseconds(250);
-constexpr Duration kFarVoucherLasts = std::chrono::seconds(1);  // It crosses oceans.
+constexpr Duration kReportLasts = std::chrono::milliseconds(250);
+constexpr Duration kFarReportLasts = std::chrono::seconds(1);  // It crosses oceans.
 
 // A transaction puts its rows above the floor of its locks. A holder without a floor, and any later
 // one, gets a floor above the closed time.
@@ -28,9 +28,9 @@ Hlc settled_below(Hlc closed, const Leading& leading, const Record& record) {
     return last_whole_tick(MUTANT(partition_safe_time_passes_locks) ? closed : settled);
 }
 
-bool has_reached(const Record& record, const Voucher& voucher) {
-    return record.state.epoch == voucher.epoch &&
-           (record.mark.at.index >= voucher.index || MUTANT(partition_trusts_a_voucher_early));
+bool has_reached(const Record& record, const FreshnessReport& report) {
+    return record.state.epoch == report.epoch &&
+           (record.mark.at.index >= report.index || MUTANT(partition_trusts_a_report_early));
 }
 
 }  // namespace
@@ -85,8 +85,8 @@ Freshness Recency::of_leader(GroupId id, const LocalReplica& here, Leading& lead
 }
 
 // A deposed home would close time in which its successor writes. A branch that has not heard its
-// new home may still take back what it would vouch for.
-std::optional<Voucher> Recency::vouch(GroupId id) {
+// new home may still take back what it would report.
+std::optional<FreshnessReport> Recency::report(GroupId id) {
     const Result<Leading*> leading = replicas_.lead_now(id);
     if (!leading || !replicas_.host().lease_index(id)) {
         return std::nullopt;
@@ -97,12 +97,12 @@ std::optional<Voucher> Recency::vouch(GroupId id) {
     if (is_home ? !standbys_.has_permission(id) : !(*leading)->following.current_at()) {
         return std::nullopt;
     }
-    return Voucher{record.state.epoch, record.mark.at.index,
-                   of_leader(id, here, **leading, is_home)};
+    return FreshnessReport{record.state.epoch, record.mark.at.index,
+                           of_leader(id, here, **leading, is_home)};
 }
 
 void Recency::Polled::catch_up(const Record& record) {
-    if (latest && has_reached(record, latest->voucher)) {
+    if (latest && has_reached(record, latest->report)) {
         applied = latest;
     }
 }
@@ -121,11 +121,11 @@ std::optional<Freshness> Recency::of_follower(GroupId id, const LocalReplica& he
         begin_polls_();
     }
     polled.catch_up(record);
-    if (!polled.applied || !has_reached(record, polled.applied->voucher) ||
+    if (!polled.applied || !has_reached(record, polled.applied->report) ||
         polled.read_at - polled.applied->asked_at > lifetime(id)) {
         return std::nullopt;
     }
-    Freshness fresh = polled.applied->voucher.fresh;
+    Freshness fresh = polled.applied->report.fresh;
     fresh.closed = std::max(fresh.closed, record.seen.newest());
     // An age of 0 would pass for the answer of the home's leader.
     return fresh.older_by(std::max(polled.read_at - polled.applied->asked_at, Duration(1)));
@@ -133,7 +133,7 @@ std::optional<Freshness> Recency::of_follower(GroupId id, const LocalReplica& he
 
 Duration Recency::lifetime(GroupId id) const {
     const StoreMachine* const machine = replicas_.store().find(id);
-    return machine != nullptr && machine->now().state.is_global ? kFarVoucherLasts : kVoucherLasts;
+    return machine != nullptr && machine->now().state.is_global ? kFarReportLasts : kReportLasts;
 }
 
 std::vector<GroupId> Recency::wanted() {
@@ -147,7 +147,7 @@ std::vector<GroupId> Recency::wanted() {
     return groups;
 }
 
-void Recency::take(GroupId id, const Voucher& voucher, MonoTime asked_at) {
+void Recency::take(GroupId id, const FreshnessReport& report, MonoTime asked_at) {
     const auto found = polled_.find(id);
     const Result<LocalReplica> here = replicas_.here(id);
     if (found == polled_.end() || !here) {
@@ -156,7 +156,7 @@ void Recency::take(GroupId id, const Voucher& voucher, MonoTime asked_at) {
     Polled& polled = found->second;
     polled.catch_up(here->machine.now());
     if (!polled.latest || polled.latest->asked_at < asked_at) {
-        polled.latest = {voucher, asked_at};
+        polled.latest = {report, asked_at};
     }
 }
 

@@ -7,12 +7,12 @@
 namespace distkv::partition {
 
 // A leader's answer to a poll. It holds for each replica in that epoch that has applied that index.
-struct Voucher {
+struct FreshnessReport {
     std::uint64_t epoch = 0;
     std::uint64_t index = 0;
     consistency::Freshness fresh;
 
-    bool operator==(const Voucher&) const = default;
+    bool operator==(const FreshnessReport&) const = default;
 };
 
 class Recency {
@@ -33,25 +33,25 @@ public:
     consistency::Freshness of_leader(GroupId id, const LocalReplica& here, Leading& leading,
                                      bool is_current);
     // Returns nullopt unless this node is certain that it leads the group.
-    std::optional<Voucher> vouch(GroupId id);
+    std::optional<FreshnessReport> report(GroupId id);
 
     // ---- At another replica
 
-    // Returns nullopt without a recent voucher. In any case, the group is polled for a while.
+    // Returns nullopt without a recent report. In any case, the group is polled for a while.
     std::optional<consistency::Freshness> of_follower(GroupId id, const LocalReplica& here);
 
     // `begin` is called when the first group needs polls.
     void set_poller(std::function<void()> begin) { begin_polls_ = std::move(begin); }
     // Returns the groups to poll. Once that is none, the polls end.
     std::vector<GroupId> wanted();
-    // Returns how long after the question a voucher for that group is of use.
+    // Returns how long after the question a report for that group is of use.
     [[nodiscard]] Duration lifetime(GroupId id) const;
-    void take(GroupId id, const Voucher& voucher, MonoTime asked_at);
+    void take(GroupId id, const FreshnessReport& report, MonoTime asked_at);
 
 private:
     struct Polled {
         struct Answer {
-            Voucher voucher;
+            FreshnessReport report;
             MonoTime asked_at;
         };
         void catch_up(const Record& record);

@@ -15,7 +15,7 @@ Task<Result<void>> Reads::await_intents(GroupId id, Hlc until) {
         if (found == intents.end()) {
             co_return Result<void>();
         }
-        Attempt lock{AwaitLock{found->second.first_key()}};
+        TryResult lock{AwaitLock{found->second.first_key()}};
         CO_TRY(co_await replicas_.wait(id, lock, {}));
     }
 }
@@ -34,13 +34,13 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     const Hlc until = strong ? newest : Basis{need}.intents_until(newest);
     CO_TRY(co_await await_intents(id, until));
     ScanWalk walk(scan);
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         const Bytes before = walk.at;
-        Attempt attempt = CO_TRY(try_scan(id, scan, way, walk));
+        TryResult tried = CO_TRY(try_scan(id, scan, way, walk));
         if (walk.at > before) {  // A page reads all of a slot, however large that is.
-            attempts.note_progress();
+            tries.note_progress();
         }
-        if (std::holds_alternative<Scanned>(attempt.result)) {
+        if (std::holds_alternative<Scanned>(tried.result)) {
             CHECK(walk.page.keys.size() <= model::kScanKeysMax);
             const GroupState& state = store_.find(id)->now().state;
             const bool for_time = CommitWait::holds_back(state, need);
@@ -56,12 +56,12 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
             }
             co_return std::move(walk.page);
         }
-        CO_TRY(co_await attempts.wait(attempt));
+        CO_TRY(co_await tries.wait(tried));
     }
 }
 
 // The leader of a following branch answers a strong scan that only counts.
-Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk) {
+Result<TryResult> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk) {
     const LocalReplica replica = TRY(replicas_.here(id));
     const bool strong = way == Way::kLease;
     const Record& record = replica.machine.now();
@@ -83,12 +83,12 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
                        .bytes = record.counts.size(),
                        .evicted = static_cast<std::uint64_t>(record.counts.evicted)};
     if (scan.keys_min == 0 || (scan.hidden && record.counts.hidden == 0)) {
-        return Attempt{Scanned{}};
+        return TryResult{Scanned{}};
     }
     if (walk.as_of == Hlc{}) {
         if (scan.is_in_advance && walk.page.keys_there > scan.keys_min) {
             walk.page.next = scan.from;
-            return Attempt{Scanned{}};
+            return TryResult{Scanned{}};
         }
         walk.as_of =
             leading != nullptr ? replicas_.expiry_time(*leading) : Hlc::at(clock_.stamping_wall());
@@ -100,7 +100,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, Way way, Sc
     CHECK(!strong || leading != nullptr);
     if (strong && record.counts.expiring > 0 &&
         !replicas_.ceiling_covers(id, replica, *leading, walk.as_of)) {
-        return Attempt{AwaitCeiling{walk.as_of}};
+        return TryResult{AwaitCeiling{walk.as_of}};
     }
     return walk.go_on(store_.engine(), record.state.slots.until);
 }

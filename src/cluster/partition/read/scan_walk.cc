@@ -27,7 +27,7 @@ storage::PageLimit ScanWalk::next_look() {
     return {.items = std::min(lacking, most - ahead) + ahead, .looked_at = kLookAtOnce.looked_at};
 }
 
-Result<Attempt> ScanWalk::go_on(storage::Engine& engine, SlotId until) {
+Result<TryResult> ScanWalk::go_on(storage::Engine& engine, SlotId until) {
     for (int n = 0; n < (scan_.hidden ? kSeeksAtOnce : 1); ++n) {
         storage::Range rows = storage::slots(space, {slot_, until});
         if (!at.empty()) {
@@ -52,10 +52,10 @@ Result<Attempt> ScanWalk::go_on(storage::Engine& engine, SlotId until) {
         }
         at = *std::move(found.next);
         if (!found.missing.from.empty()) {
-            return Attempt{NeedsRows{{std::move(found.missing)}}};
+            return TryResult{NeedsRows{{std::move(found.missing)}}};
         }
     }
-    return Attempt{Yield{}};
+    return TryResult{Yield{}};
 }
 
 bool ScanWalk::take(storage::ScannedKey key) {
@@ -143,11 +143,11 @@ void ScanWalk::close_slot() {
     }
 }
 
-Result<Attempt> ScanWalk::end() {
+Result<TryResult> ScanWalk::end() {
     if (std::exchange(finds_, false)) {
         at.clear();
         slot_ = scan_.from.slot();
-        return Attempt{Yield{}};
+        return TryResult{Yield{}};
     }
     if (of_slot_.size() > model::kScanKeysMax ||
         (!of_slot_.empty() && bytes_ > kPositionBytesMax)) {
@@ -156,7 +156,7 @@ Result<Attempt> ScanWalk::end() {
                         " has more keys with the same hash than a page holds; list them with KEYS");
     }
     close_slot();
-    return Attempt{Scanned{}};
+    return TryResult{Scanned{}};
 }
 
 }  // namespace distkv::partition

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "model/scan.h"
-#include "partition/attempt.h"
+#include "partition/try_result.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {
@@ -15,13 +15,13 @@ public:
           finds_(!scan.is_by_position && scan.from.hash() != 0) {}
 
     // Looks at some more keys of the slots below `until`. Returns Scanned if the page is complete.
-    Result<Attempt> go_on(storage::Engine& engine, SlotId until);
+    Result<TryResult> go_on(storage::Engine& engine, SlotId until);
 
     // Takes the next key in the order of the store. Returns false if the page ends before this key.
     bool take(storage::ScannedKey key);
 
     // Call at the end of the keys. Returns Yield if the resume key is gone; its slot starts over.
-    Result<Attempt> end();
+    Result<TryResult> end();
 
     // Where to resume in the store; empty means at the beginning of slot().
     Bytes at;

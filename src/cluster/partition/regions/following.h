@@ -6,7 +6,7 @@
 
 namespace distkv::partition {
 
-// A standby's receipt permits its home to answer for this long after the parcel was sent. It equals
+// A standby's receipt permits its home to answer for this long after the replication batch was sent. It equals
 // the silence that starts a failover, so it has run out by then if the home is dead.
 inline constexpr Duration kStandbyPermission = std::chrono::seconds(2);
 

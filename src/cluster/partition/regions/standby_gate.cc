@@ -195,14 +195,14 @@ bool StandbyGate::holds_reads_back(const GroupState& state, const consistency::N
 
 // Ends a read. It is held back only if a key that it may have read has an unacknowledged write,
 // or one that is still in its commit-wait.
-Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& request, Hlc acknowledged,
-                                 Reply reply) {
+TryResult StandbyGate::finish_read(const LocalReplica& here, const Request& request,
+                                   Hlc acknowledged, Reply reply) {
     const Record& record = here.machine.now();
     const consistency::Need need = consistency::need_of(request.context);
     const bool for_standbys = holds_reads_back(record.state, need);
     const bool for_time = CommitWait::holds_back(record.state, need);
     if (!for_standbys && !for_time) {
-        return Attempt{Answered{std::move(reply)}};
+        return TryResult{Answered{std::move(reply)}};
     }
     Hlc safe = for_time ? replicas_.commit_wait().passed() : time::kHlcMax;
     if (for_standbys) {
@@ -218,8 +218,8 @@ Attempt StandbyGate::finish_read(const LocalReplica& here, const Request& reques
         }
     }
     reply.transacted = std::min(reply.transacted, reply.at);
-    return reply.at <= safe ? Attempt{Answered{std::move(reply)}}
-                            : Attempt{HeldBack{std::move(reply)}};
+    return reply.at <= safe ? TryResult{Answered{std::move(reply)}}
+                            : TryResult{HeldBack{std::move(reply)}};
 }
 
 // Waits until the standbys have what is applied here up to that stamp. Fails if another home or a

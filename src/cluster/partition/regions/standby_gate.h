@@ -25,7 +25,7 @@ public:
     void set_history(std::function<History(GroupId)> of) { history_of_ = std::move(of); }
     [[nodiscard]] History history_of(GroupId id) const { return history_of_(id); }
 
-    // Tells a home that is led here what a branch has answered to a parcel.
+    // Tells a home that is led here what a branch has answered to a replication batch.
     void take_receipt(GroupId id, const Receipt& receipt);
     // Tells a following branch that is led here up to which stamp its home's standbys have come.
     void take_acknowledged(GroupId id, Leading& leading, Hlc until);
@@ -47,8 +47,8 @@ public:
                                                const consistency::Need& need);
 
     // The last steps of a read, and of a write at a home with branches.
-    Attempt finish_read(const LocalReplica& here, const model::Request& request, Hlc acknowledged,
-                        model::Reply reply);
+    TryResult finish_read(const LocalReplica& here, const model::Request& request, Hlc acknowledged,
+                          model::Reply reply);
     Task<Result<void>> acknowledge(GroupId id, const GroupState& state,
                                    const model::Context& context, model::Reply& reply);
 

@@ -99,7 +99,7 @@ struct Outcome {
 
     // Whether its changes are a transaction's. Their stamps are then below that of the entry.
     [[nodiscard]] bool commits() const { return !steps.empty() && steps.front().commits(); }
-    // The rows of a finish have the origin of their primary, which may be new here.
+    // The rows of a finish have the origin of their decider, which may be new here.
     void raise_by_finish(model::VersionVector& seen) const;
 
     bool operator==(const Outcome&) const = default;

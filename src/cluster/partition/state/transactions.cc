@@ -27,7 +27,7 @@ constexpr auto kKeptStepsFields = [](auto& f, auto& kept) {
 void fields(auto& f, Like<Intent> auto& intent) {
     f(intent.attempt.coordinator, intent.attempt.incarnation, intent.attempt.sequence);
     f(intent.request.coordinator, intent.request.incarnation, intent.request.sequence);
-    f.number(intent.primary, model::kSlots - 1, "slot");
+    f.number(intent.decider, model::kSlots - 1, "slot");
     f(intent.first, intent.last, intent.at);
     f.list(intent.keys.all, kUnbounded, "key", [](auto& f, auto& key) {
         f.bytes(key.name, base::limits::kKeyBytesMax);

@@ -1,5 +1,5 @@
 // The replicated state of two-phase commit at one partition (decision 36): the intents that it has
-// prepared as an owner, and the decisions that it has made as a primary. Both normally last for a
+// prepared as an owner, and the decisions that it has made as a decider. Both normally last for a
 // few round trips. They are part of the record, so copies and snapshots have them.
 //
 // An entry changes them by *steps*. Each step carries all that it adds or removes, so a cut can
@@ -7,10 +7,10 @@
 //
 //     step              at          adds or removes
 //     prepare           an owner    adds an intent
-//     decide            the primary adds a decision; the entry has the primary's changes
+//     decide            the decider adds a decision; the entry has the decider's changes
 //     finish            an owner    removes the intent; the entry has its changes
 //     abort             an owner    removes the intent
-//     forget            the primary removes the decision
+//     forget            the decider removes the decision
 #pragma once
 
 #include "base/codec.h"
@@ -41,11 +41,11 @@ struct WrittenKeys {
     bool operator==(const WrittenKeys&) const = default;
 };
 
-// An owner's promise to apply these changes if the primary says so. It keeps their keys locked.
+// An owner's promise to apply these changes if the decider says so. It keeps their keys locked.
 struct Intent {
     AttemptId attempt;
     model::ProposalId request;  // The one that the changes name.
-    SlotId primary;
+    SlotId decider;
     Hlc first;        // The rows carry stamps from this one, the commit stamp,
     model::Dot last;  // up to this one. Invariant: first <= last.hlc < at.
     Hlc at;           // The stamp of the entry that prepared it.
@@ -54,7 +54,7 @@ struct Intent {
 
     [[nodiscard]] Bytes first_key() const { return keys.all.empty() ? "" : keys.all[0].name; }
     [[nodiscard]] Intent without_changes() const {
-        return {attempt, request, primary, first, last, at, keys, {}};
+        return {attempt, request, decider, first, last, at, keys, {}};
     }
     [[nodiscard]] std::size_t bytes() const;
     void encode(base::Encoder& out) const;

@@ -27,10 +27,10 @@ Hlc last_change_in(const Fetched& fetched, const LastWrites& removed) {
 }  // namespace
 
 // Keeps the locks that it gets while it waits for others, so the oldest attempt gets all.
-std::optional<Attempt> Participant::lock_all(const Home& home, Locks::Holder& holder,
-                                             const Fetch& fetch) {
+std::optional<TryResult> Participant::lock_all(const Home& home, Locks::Holder& holder,
+                                               const Fetch& fetch) {
     Locks& locks = home.leading.locks;
-    std::optional<Attempt> waits;
+    std::optional<TryResult> waits;
     for (const auto& [key, wanted] : fetch.keys) {
         const std::span<const AttemptId> holders = locks.holders_of(key);
         if (std::ranges::count(holders, holder.attempt) > 0) {
@@ -50,14 +50,14 @@ std::optional<Attempt> Participant::lock_all(const Home& home, Locks::Holder& ho
         if (!other) {
             locks.lock(holder, key);
         } else if (!waits) {
-            waits = Attempt{AwaitLock{key, *other, holder.age}};
+            waits = TryResult{AwaitLock{key, *other, holder.age}};
         }
     }
     return waits;
 }
 
-Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
-                                      TxnReply& reply) {
+Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
+                                        TxnReply& reply) {
     const GroupState& state = home.record().state;
     for (const auto& [key, wanted] : fetch.keys) {
         TRY(check_slot(state, model::slot_of(key)));
@@ -68,7 +68,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         if (Locks::Holder* const holder = home.holder(call.attempt, fetch.hold)) {
             holder->lapses_at = world_.mono_now() + kLockLapse;
         }
-        return Attempt{Answered{}};
+        return TryResult{Answered{}};
     }
     // After a wait, the call must still have the locks that it took before.
     Fetched& fetched = reply.fetched;
@@ -78,10 +78,10 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         known != Hold() ? home.holder(call.attempt, known) : locks.find(call.attempt);
     if (holder == nullptr ? known != Hold() : holder->is_firm) {
         reply.status = TxnReply::Status::kLost;
-        return Attempt{Answered{}};
+        return TryResult{Answered{}};
     }
     if (holder == nullptr && world_.mono_now() < locks.barred_until) {
-        return Attempt{AwaitLock{.key = fetch.keys.begin()->first, .age = fetch.age}};
+        return TryResult{AwaitLock{.key = fetch.keys.begin()->first, .age = fetch.age}};
     }
     if (const auto clear = home.leading.writes.pending_clear(home.record().mark.at.index)) {
         return home.await(*clear);
@@ -123,7 +123,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         }
     }
     home.leading.requests += fetch.hold == Hold() ? 1 : 0;
-    return Attempt{Answered{}};
+    return TryResult{Answered{}};
 }
 
 std::optional<crdt::KeyState> Participant::peek(GroupId id, const AttemptId& attempt,
@@ -162,8 +162,8 @@ Task<Result<void>> Participant::close_past(GroupId id, Hlc as_of) {
     co_return fail(code == Errc::kInvalid ? Errc::kRetry : code, detail);
 }
 
-Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
-                                      const FetchPast& fetch, TxnReply& reply) {
+Result<TryResult> Participant::try_step(const Home& home, const TxnCall& /*call*/,
+                                        const FetchPast& fetch, TxnReply& reply) {
     Hlc shown = fetch.as_of;
     for (const auto& [key, wanted] : fetch.keys) {
         TRY(check_slot(home.record().state, model::slot_of(key)));
@@ -176,7 +176,7 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& /*call*/,
     if (const Hlc moment = home.record().spans.moment_for(fetch.as_of);
         moment > fetch.as_of.end_of_micro()) {
         reply = {.status = TxnReply::Status::kLost, .at = moment};
-        return Attempt{Answered{}};
+        return TryResult{Answered{}};
     }
     PastKeys past(replicas_.store(), home.here.machine, home.leading.writes.removed(), fetch.as_of);
     reply.fetched = {.floor = fetch.as_of,

@@ -2,14 +2,14 @@
 
 namespace distkv::partition {
 
-Task<Result<void>> KeyWaits::wait(Place place) {
+Task<Result<void>> KeyWaits::wait(Waiter waiter) {
     struct Listed {
         decltype(waiters_)& all;
         decltype(waiters_)::iterator place;
         ~Listed() { all.erase(place); }
     };
     world::Signal woken(scheduler_);
-    const Listed listed{waiters_, waiters_.emplace(std::move(place), &woken)};
+    const Listed listed{waiters_, waiters_.emplace(std::move(waiter), &woken)};
     co_await woken.wait();
     co_return Result<void>();
 }

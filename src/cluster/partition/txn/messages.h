@@ -76,7 +76,7 @@ struct Abort {
     bool operator==(const Abort&) const = default;
 };
 
-// Asks the primary whether the attempt may commit, or has.
+// Asks the decider whether the attempt may commit, or has.
 struct Inquire {
     bool operator==(const Inquire&) const = default;
 };

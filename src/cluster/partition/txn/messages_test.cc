@@ -15,7 +15,7 @@ using namespace std::string_literals;
 Intent example_intent() {
     return {.attempt = {1, 2, 3},
             .request = {4, 5, 6},
-            .primary = {7},
+            .decider = {7},
             .first = {8},
             .last = {{9}, {{1}, 2}},
             .at = {10},
@@ -27,7 +27,7 @@ const Decision kExampleDecision{
     .attempt = {1, 2, 4}, .at = {12}, .owners = {{5}}, .is_strong = true};
 
 Bytes intent_bytes() {
-    return "\1\2\3\4\5\6\7"         // Attempt, request, primary.
+    return "\1\2\3\4\5\6\7"         // TryResult, request, decider.
            "\10\0\0\0\0\0\0\0"      // First.
            "\11\0\0\0\0\0\0\0\1\2"  // Last.
            "\12\0\0\0\0\0\0\0"      // At.

@@ -15,7 +15,7 @@ constexpr Duration kLapsedKeptFor = std::chrono::seconds(6);
 
 constexpr std::size_t kFreedAtOnce = 400;  // Locks.
 
-Attempt ending(TxnReply& reply, Status status) {
+TryResult ending(TxnReply& reply, Status status) {
     reply.status = status;
     return {Answered{}};
 }
@@ -52,7 +52,7 @@ Result<Participant::Home> Participant::home_for(GroupId id, const TxnCall& call)
 }
 
 // So a step sees the applied state only: its own earlier steps, and the group's state.
-std::optional<Attempt> Participant::earlier_entry(const Home& home, const AttemptId& attempt) {
+std::optional<TryResult> Participant::earlier_entry(const Home& home, const AttemptId& attempt) {
     if (home.leading.proposals.state()) {
         return home.await(home.leading.proposals.state_index());
     }
@@ -94,7 +94,7 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
         co_await world_.sleep_until(*turn);
     }
     TxnReply reply;
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         // The other steps may be answered without an entry, and are strong reads then.
         if (!is_abort && !std::holds_alternative<Fetch>(call.step)) {
             static_cast<void>(
@@ -102,11 +102,11 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
         }
         const Home home = CO_TRY(home_for(id, call));
         const auto step = [&](const auto& each) { return try_step(home, call, each, reply); };
-        std::optional<Attempt> attempt = earlier_entry(home, call.attempt);
-        if (!attempt) {
-            attempt = CO_TRY(std::visit(step, call.step));
+        std::optional<TryResult> tried = earlier_entry(home, call.attempt);
+        if (!tried) {
+            tried = CO_TRY(std::visit(step, call.step));
         }
-        if (auto* pending = std::get_if<PendingWrite>(&attempt->result)) {
+        if (auto* pending = std::get_if<PendingWrite>(&tried->result)) {
             const model::Context alone{.write_level = model::WriteLevel::kQuorum};
             CO_TRY(co_await writes_.await_step(
                 id, is_abort || MUTANT(txn_skips_the_standbys) ? alone : context, *pending));
@@ -114,22 +114,22 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
             reply.replicated_to = pending->reply.replicated_to;
             co_return reply;
         }
-        if (std::holds_alternative<AwaitLock>(attempt->result) &&
+        if (std::holds_alternative<AwaitLock>(tried->result) &&
             world_.mono_now() - began >= kBusyAfter) {
-            attempt = ending(reply, Status::kBusy);
+            tried = ending(reply, Status::kBusy);
         }
-        if (std::holds_alternative<Answered>(attempt->result)) {
+        if (std::holds_alternative<Answered>(tried->result)) {
             co_return reply;
         }
-        CO_TRY(co_await attempts.wait(*attempt));
+        CO_TRY(co_await tries.wait(*tried));
     }
 }
 
 // ---- Step 3
 
 // A finish is never refused, so all that it needs is checked here.
-Result<std::optional<Attempt>> Participant::check_room(const Home& home, bool needs_room,
-                                                       std::size_t record_bytes) {
+Result<std::optional<TryResult>> Participant::check_room(const Home& home, bool needs_room,
+                                                         std::size_t record_bytes) {
     if (home.record().transactions.bytes() + home.leading.locks.logged_bytes() + record_bytes >
         kTransactionsBytesMax) {
         return fail(Errc::kRetry, "the partition has too many unfinished transactions");
@@ -143,8 +143,8 @@ void Participant::note_logged(const Home& home, Locks::Holder& holder, const Wri
                    home.leading.locks.note_logged(holder, keys, pending.at.index, record_bytes));
 }
 
-Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
-                                      TxnReply& reply) {
+Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
+                                        const Prepare& prepare, TxnReply& reply) {
     if (const Intent* const prepared = home.record().transactions.intent_of(call.attempt)) {
         return home.rest_on(prepared->at);
     }
@@ -175,13 +175,13 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
                                 {outcome_of(call, {{.what = std::move(intent)}})}));
     note_logged(home, *holder, prepare.intent->keys, pending, bytes);
-    return Attempt{std::move(pending)};
+    return TryResult{std::move(pending)};
 }
 
 // The keys were only read. The next write to them must stamp above the transaction, and find the
 // same keys expired. The ceiling promises that for later leaders; where it is too low, an entry.
-Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
-                                     const Prepare& prepare) {
+Result<TryResult> Participant::confirm(const Home& home, const TxnCall& call,
+                                       const Prepare& prepare) {
     const Hlc promised = std::max(prepare.committed_until, prepare.expired_until);
     const Hlc ceiling = home.here.group.core.ceiling();
     if (promised != Hlc{}) {
@@ -204,7 +204,7 @@ Result<Attempt> Participant::confirm(const Home& home, const TxnCall& call,
     PendingWrite pending =
         TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome_of(call, {})}));
     replicas_.unlock(home.id, home.leading, call.attempt);
-    return Attempt{std::move(pending)};
+    return TryResult{std::move(pending)};
 }
 
 // ---- Step 4
@@ -259,20 +259,20 @@ Task<Result<PendingWrite>> Participant::decide(GroupId id, const TxnCall& call, 
         holder != nullptr && holder->keys.size() > decide.keys.all.size() + kFreedAtOnce) {
         CO_TRY(co_await free_read_keys(id, call, hold, decide));
     }
-    for (Attempts attempts(replicas_, id);;) {
+    for (Tries tries(replicas_, id);;) {
         const Home home = CO_TRY(home_for(id, call));
-        std::optional<Attempt> attempt = earlier_entry(home, call.attempt);
-        if (!attempt) {
-            attempt = CO_TRY(try_decide(home, hold, decide));
+        std::optional<TryResult> tried = earlier_entry(home, call.attempt);
+        if (!tried) {
+            tried = CO_TRY(try_decide(home, hold, decide));
         }
-        if (auto* pending = std::get_if<PendingWrite>(&attempt->result)) {
+        if (auto* pending = std::get_if<PendingWrite>(&tried->result)) {
             co_return std::move(*pending);
         }
-        CO_TRY(co_await attempts.wait(*attempt));
+        CO_TRY(co_await tries.wait(*tried));
     }
 }
 
-Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Decide& decide) {
+Result<TryResult> Participant::try_decide(const Home& home, const Hold& hold, Decide& decide) {
     Decision& decision = decide.decision;
     Locks::Holder* const holder = home.holder(decision.attempt, hold);
     if (holder == nullptr) {
@@ -304,13 +304,13 @@ Result<Attempt> Participant::try_decide(const Home& home, const Hold& hold, Deci
     PendingWrite pending = TRY(writes_.append_step(home.id, home.leading, decision.attempt,
                                                    decision.at, std::move(outcomes), decide.keys));
     note_logged(home, *holder, decide.keys, pending, decision.bytes());
-    return Attempt{std::move(pending)};
+    return TryResult{std::move(pending)};
 }
 
 // ---- Step 5
 
-Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Finish& finish,
-                                      TxnReply& /*reply*/) {
+Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, const Finish& finish,
+                                        TxnReply& /*reply*/) {
     const Intent* const intent = home.record().transactions.intent_of(call.attempt);
     if (intent == nullptr) {  // It is finished, but perhaps not at the standbys.
         return home.rest_on(home.record().seen.newest());
@@ -323,8 +323,8 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
     outcomes[0] = TRY(skim_outcome(intent->changes));
     outcomes[0].steps = {{.removes = true, .what = intent->without_changes()}};
     outcomes[0].decided_at = home.record().state.journal_ms > 0 ? finish.decided_at : Hlc{};
-    return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
-                                           std::move(outcomes), intent->keys))};
+    return TryResult{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
+                                             std::move(outcomes), intent->keys))};
 }
 
 Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts, Hlc finished_at) {
@@ -352,10 +352,10 @@ Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts
     return {};
 }
 
-// ---- Attempts that fail
+// ---- Tries that fail
 
-Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, const Abort& /*abort*/,
-                                      TxnReply& reply) {
+Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
+                                        const Abort& /*abort*/, TxnReply& reply) {
     replicas_.unlock(home.id, home.leading, call.attempt);
     const Intent* const intent = home.record().transactions.intent_of(call.attempt);
     if (intent == nullptr) {
@@ -366,12 +366,12 @@ Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call, con
         return *std::move(waits);
     }
     const Outcome outcome{.steps = {{.removes = true, .what = *intent}}};
-    return Attempt{TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome}))};
+    return TryResult{TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome}))};
 }
 
 // Only an attempt with locks here can decide, and it keeps them until its decision is applied.
-Result<Attempt> Participant::try_step(const Home& home, const TxnCall& call,
-                                      const Inquire& /*inquire*/, TxnReply& reply) {
+Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
+                                        const Inquire& /*inquire*/, TxnReply& reply) {
     const bool lives = home.leading.locks.find(call.attempt) != nullptr ||
                        home.record().transactions.decisions().contains(call.attempt);
     reply.status = lives ? Status::kDone : Status::kLost;

@@ -1,5 +1,5 @@
 // A partition's part in transactions (decision 36): the steps that its leader takes as an owner of
-// keys, and as the primary. The driver (module `txn`) says which step comes next.
+// keys, and as the decider. The driver (module `txn`) says which step comes next.
 //
 // Only the leader of the home takes part. A step is answered when the standbys have it, and all
 // that it rests on; only a fetch and an abort do not wait for them.
@@ -11,7 +11,7 @@
 
 namespace distkv::partition {
 
-// Step 4. One entry has the primary's changes, the answers, and the decision.
+// Step 4. One entry has the decider's changes, the answers, and the decision.
 struct Decide {
     struct Answer {
         const model::Request* request;
@@ -34,7 +34,7 @@ public:
     // The call must stay alive and in place until it is answered.
     Task<Result<TxnReply>> serve(GroupId id, const TxnCall& call);
 
-    // ---- For the driver, which runs on the primary's leader. Its attempt counts as running for as
+    // ---- For the driver, which runs on the decider's leader. Its attempt counts as running for as
     // long as it has locks here.
 
     // Reads an element of a key that the attempt has locked in any home that is led here. Returns
@@ -68,43 +68,43 @@ private:
         [[nodiscard]] const Record& record() const { return here.machine.now(); }
         // Returns null if the attempt has lost those locks.
         [[nodiscard]] Locks::Holder* holder(const AttemptId& attempt, const Hold& hold) const;
-        [[nodiscard]] Attempt await(std::uint64_t index) const {
+        [[nodiscard]] TryResult await(std::uint64_t index) const {
             return {AwaitApplied{{index, leading.tenure.term}}};
         }
         // The step needs no entry. It is answered when the standbys have the writes up to `at`.
-        [[nodiscard]] Attempt rest_on(Hlc at) const {
+        [[nodiscard]] TryResult rest_on(Hlc at) const {
             return {PendingWrite{
                 .reply = {.at = at}, .life = leading.tenure.life, .epoch = leading.tenure.epoch}};
         }
     };
     Result<Home> home_for(GroupId id, const TxnCall& call);
     // Returns the entry that must be applied before the attempt's next step, if there is one.
-    static std::optional<Attempt> earlier_entry(const Home& home, const AttemptId& attempt);
+    static std::optional<TryResult> earlier_entry(const Home& home, const AttemptId& attempt);
 
     // Each returns Answered or PendingWrite if the reply is complete, else what to wait for.
     // fetch.cc
-    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
-                             TxnReply& reply);
-    Result<Attempt> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch,
-                             TxnReply& reply);
+    Result<TryResult> try_step(const Home& home, const TxnCall& call, const Fetch& fetch,
+                               TxnReply& reply);
+    Result<TryResult> try_step(const Home& home, const TxnCall& call, const FetchPast& fetch,
+                               TxnReply& reply);
     Task<Result<void>> close_past(GroupId id, Hlc as_of);
-    std::optional<Attempt> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
+    std::optional<TryResult> lock_all(const Home& home, Locks::Holder& holder, const Fetch& fetch);
     // participant.cc
     std::optional<MonoTime> turn_for(GroupId id, const TxnCall& call);
-    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
-                             TxnReply& reply);
-    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Finish& finish,
-                             TxnReply& reply);
-    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Abort& abort,
-                             TxnReply& reply);
-    Result<Attempt> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
-                             TxnReply& reply);
-    Result<Attempt> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
+    Result<TryResult> try_step(const Home& home, const TxnCall& call, const Prepare& prepare,
+                               TxnReply& reply);
+    Result<TryResult> try_step(const Home& home, const TxnCall& call, const Finish& finish,
+                               TxnReply& reply);
+    Result<TryResult> try_step(const Home& home, const TxnCall& call, const Abort& abort,
+                               TxnReply& reply);
+    Result<TryResult> try_step(const Home& home, const TxnCall& call, const Inquire& inquire,
+                               TxnReply& reply);
+    Result<TryResult> confirm(const Home& home, const TxnCall& call, const Prepare& prepare);
     Task<Result<void>> free_read_keys(GroupId id, const TxnCall& call, const Hold& hold,
                                       const Decide& decide);
-    Result<Attempt> try_decide(const Home& home, const Hold& hold, Decide& decide);
-    Result<std::optional<Attempt>> check_room(const Home& home, bool needs_room,
-                                              std::size_t record_bytes);
+    Result<TryResult> try_decide(const Home& home, const Hold& hold, Decide& decide);
+    Result<std::optional<TryResult>> check_room(const Home& home, bool needs_room,
+                                                std::size_t record_bytes);
     void note_logged(const Home& home, Locks::Holder& holder, const WrittenKeys& keys,
                      const PendingWrite& pending, std::size_t record_bytes);
 

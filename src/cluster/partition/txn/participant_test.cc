@@ -1,4 +1,4 @@
-// The rules of an owner and of a primary, one by one. The tests play the driver.
+// The rules of an owner and of a decider, one by one. The tests play the driver.
 #include "partition/txn/participant_test.h"
 
 namespace distkv::partition::test {

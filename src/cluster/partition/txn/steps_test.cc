@@ -98,8 +98,8 @@ TEST(TxnSteps, ADecisionCountsOnlyForItsOwnAttemptOfTheRequest) {
         PlayedAttempt decided{leader, 2};
         co_await aborted.prepare("a", "v");
         co_await decided.prepare("b", "v");
-        PlayedAttempt at_its_primary{leader, 2};
-        co_await decided.ask(Finish{co_await decide_for(at_its_primary, {})});
+        PlayedAttempt at_its_decider{leader, 2};
+        co_await decided.ask(Finish{co_await decide_for(at_its_decider, {})});
         EXPECT_NE(transactions_at(leader).intent_on("a"), nullptr);
         EXPECT_EQ(transactions_at(leader).intent_on("b"), nullptr);
         EXPECT_EQ((co_await aborted.ask(Inquire{})).status, Status::kLost);
@@ -113,8 +113,8 @@ TEST(TxnSteps, EachIsStampedAboveTheOneBefore) {
         attempt.fetched.floor = Hlc::at(leader.world.wall_now() + 10s);
         const Hlc prepared = (co_await attempt.ask(attempt.setting("k", "v"))).at;
         EXPECT_GT(prepared, attempt.commit_stamp());
-        PlayedAttempt primary{leader, 2};
-        const Hlc decided = co_await decide_for(primary, {.above = prepared.ahead_by(10s)});
+        PlayedAttempt decider{leader, 2};
+        const Hlc decided = co_await decide_for(decider, {.above = prepared.ahead_by(10s)});
         EXPECT_GT(decided, prepared.ahead_by(10s));
         const std::vector<AttemptId> finished{{9, 9, 2}};
         EXPECT_TRUE(leader.partitions.participant.forget(kGroup, finished, decided.ahead_by(10s)));

@@ -142,10 +142,10 @@ void Writes::run_one(Batch& batch, QueuedWrite& write) {
     if (write.request_.context.explanation != nullptr) {
         times_ = WriteTimes{.checking = world_.mono_now()};
     }
-    Result<Attempt> attempt = check_and_append(batch, write.request_, write.lock_waits_);
-    if (!attempt) {
-        answer(write, std::unexpected(std::move(attempt).error()));
-    } else if (auto* const pending = std::get_if<PendingWrite>(&attempt->result)) {
+    Result<TryResult> tried = check_and_append(batch, write.request_, write.lock_waits_);
+    if (!tried) {
+        answer(write, std::unexpected(std::move(tried).error()));
+    } else if (auto* const pending = std::get_if<PendingWrite>(&tried->result)) {
         write.pending_ = std::move(*pending);
         if (times_) {
             write.pending_.times.emplace(*times_).appended = world_.mono_now();
@@ -155,41 +155,41 @@ void Writes::run_one(Batch& batch, QueuedWrite& write) {
         }
         write.pending_.at.index == 0 ? after_entry(write) : watch_entry(batch, write);
     } else {
-        write.task_.spawn("wait", wait_outside(write, *std::move(attempt)));
+        write.task_.spawn("wait", wait_outside(write, *std::move(tried)));
     }
     times_.reset();
 }
 
-// Other tasks run between an attempt and the start of its wait. Returns whether what it needs has
+// Other tasks run between a try and the start of its wait. Returns whether what it needs has
 // come meanwhile, so that nothing would end the wait.
-bool Writes::has_come(GroupId id, const Attempt& attempt) {
+bool Writes::has_come(GroupId id, const TryResult& tried) {
     Leading* const leading = replicas_.lead_now(id).value_or(nullptr);
     if (leading == nullptr) {
         return true;  // The next batch says why.
     }
     const Record& record = store_.find(id)->now();
-    if (const auto* const entry = std::get_if<AwaitApplied>(&attempt.result)) {
+    if (const auto* const entry = std::get_if<AwaitApplied>(&tried.result)) {
         return entry->at.index <= record.mark.at.index || entry->at.term != leading->tenure.term;
     }
-    if (const auto* const lock = std::get_if<AwaitLock>(&attempt.result)) {
+    if (const auto* const lock = std::get_if<AwaitLock>(&tried.result)) {
         // A Clear may wait for a transaction that has no key here.
         return !lock->key.empty() && !replicas_.holder_of(id, *leading, record, lock->key);
     }
-    return std::holds_alternative<AwaitClock>(attempt.result) && clock_.stamp_now();
+    return std::holds_alternative<AwaitClock>(tried.result) && clock_.stamp_now();
 }
 
 // If a request waited within its batch, one locked key would stall the whole partition. Upkeep has
 // no id, and waits for locks however long it takes.
-Task<void> Writes::wait_outside(QueuedWrite& write, Attempt attempt) {
+Task<void> Writes::wait_outside(QueuedWrite& write, TryResult tried) {
     const model::Request& request = write.request_;
-    const bool may_drive = std::holds_alternative<NeedsDriver>(attempt.result) ||
+    const bool may_drive = std::holds_alternative<NeedsDriver>(tried.result) ||
                            (!request.clears && request.id.sequence != 0);
-    if (has_come(write.group_, attempt)) {
-        attempt = {Yield{}};
-    } else if (may_drive && write.lock_waits_.needs_driver(attempt)) {
+    if (has_come(write.group_, tried)) {
+        tried = {Yield{}};
+    } else if (may_drive && write.lock_waits_.needs_driver(tried)) {
         auto driven = co_await replicas_.drive(
             write.group_, request,
-            {attempt.is_large(), !write.lock_waits_.lists_keys() && !request.replay});
+            {tried.is_large(), !write.lock_waits_.lists_keys() && !request.replay});
         if (!driven) {
             co_return answer(write, std::unexpected(std::move(driven).error()));
         }
@@ -198,9 +198,9 @@ Task<void> Writes::wait_outside(QueuedWrite& write, Attempt attempt) {
             co_return answer(write, {});
         }
         write.lock_waits_.note_listing();
-        attempt = {Yield{}};
+        tried = {Yield{}};
     }
-    const Result<void> waited = co_await write.attempts_.wait(attempt, request.context);
+    const Result<void> waited = co_await write.tries_.wait(tried, request.context);
     waited ? enqueue(write) : answer(write, waited);
 }
 

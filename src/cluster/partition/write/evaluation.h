@@ -3,10 +3,10 @@
 
 #include "commands/workspace.h"
 #include "model/request.h"
-#include "partition/attempt.h"
 #include "partition/machine/store.h"
 #include "partition/state/group_state.h"
 #include "partition/state/key_counts.h"
+#include "partition/try_result.h"
 #include "partition/write/cache.h"
 #include "partition/write/gone_keys.h"
 
@@ -36,9 +36,9 @@ public:
     Result<bool> run(const model::Request& request, std::uint64_t seed, const LastWrites& gone,
                      model::Reply& reply);
     [[nodiscard]] bool is_complete() const override { return missing_.empty() && !needs_driver(); }
-    [[nodiscard]] Attempt needs() {
-        return needs_driver() ? Attempt{NeedsDriver{work_.is_exceeded()}}
-                              : Attempt{NeedsRows{missing()}};
+    [[nodiscard]] TryResult needs() {
+        return needs_driver() ? TryResult{NeedsDriver{work_.is_exceeded()}}
+                              : TryResult{NeedsRows{missing()}};
     }
     [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
     // If run() has met a large operation in a pipeline, returns a request of those before it. They

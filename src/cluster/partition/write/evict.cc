@@ -42,9 +42,9 @@ bool may_go(const commands::OpenKey& key, Hlc sampled, const model::MemoryLimit&
 }  // namespace
 
 // Returns nullopt if there is room, else what to wait for. `shrinks`: no write is waiting.
-Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
-                                                 const LocalReplica& here, const GroupState& state,
-                                                 bool shrinks) {
+Result<std::optional<TryResult>> Writes::make_room(GroupId id, Leading& leading,
+                                                   const LocalReplica& here,
+                                                   const GroupState& state, bool shrinks) {
     const model::MemoryLimit& limit = state.limit;
     CHECK(limit.is_set());
     const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
@@ -66,7 +66,7 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
     }
     CHECK(leading.cache.has_candidates());
     const std::uint64_t excess = counts.size() - limit.bytes + (limit.bytes / kSpareShare);
-    Attempt evicted = TRY(evict(id, leading, here, state, excess));
+    TryResult evicted = TRY(evict(id, leading, here, state, excess));
     const auto* const appended = std::get_if<PendingWrite>(&evicted.result);
     if (appended == nullptr) {
         return evicted;
@@ -74,13 +74,13 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
     CHECK(appended->at.index > 0);  // evict() finishes only requests that change something.
     const std::uint64_t size = counts_ahead(leading.cache, here.machine.now()).size();
     leading.cache.note_freed(counts.size() - size);
-    return has_room(size) ? std::nullopt : std::optional(Attempt{AwaitApplied{appended->at}});
+    return has_room(size) ? std::nullopt : std::optional(TryResult{AwaitApplied{appended->at}});
 }
 
 // Cycles through the keys. They are ordered by slot, which is as good as a random order. Returns
 // nullopt if there are candidates. An event stream is never one.
-Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
-                                              const GroupState& state) {
+Result<std::optional<TryResult>> Writes::sample(GroupId id, Leading& leading,
+                                                const GroupState& state) {
     Cache& cache = leading.cache;
     CHECK(state.is_home(), "only the home evicts");
     for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
@@ -98,7 +98,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
                    commands::is_event_stream(streams.workspace(), key.name.key).value_or(true);
         });
         if (!streams.is_complete()) {
-            return Attempt{NeedsRows{streams.missing(), true}};
+            return TryResult{NeedsRows{streams.missing(), true}};
         }
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone && !model::is_hidden(key.name.key) &&
@@ -110,7 +110,7 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
         }
         cache.cursor = page.next.value_or(Bytes());
         if (!page.missing.from.empty()) {
-            return Attempt{NeedsRows{{std::move(page.missing)}, true}};
+            return TryResult{NeedsRows{{std::move(page.missing)}, true}};
         }
         if (!page.next && cache.has_candidates()) {
             cache.forgive_samples();
@@ -118,15 +118,15 @@ Result<std::optional<Attempt>> Writes::sample(GroupId id, Leading& leading,
             if (leading.proposals.last_index() <= store_.find(id)->now().mark.at.index) {
                 return out_of_memory();
             }
-            return Attempt{AwaitApplied{{leading.proposals.last_index(), leading.tenure.term}}};
+            return TryResult{AwaitApplied{{leading.proposals.last_index(), leading.tenure.term}}};
         }
     }
-    return cache.has_candidates() ? std::nullopt : std::optional(Attempt{Yield{}});
+    return cache.has_candidates() ? std::nullopt : std::optional(TryResult{Yield{}});
 }
 
 // A key stays if it was written since it was sampled. One that has expired is reaped instead.
-Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& here,
-                              const GroupState& state, std::uint64_t bytes) {
+Result<TryResult> Writes::evict(GroupId id, Leading& leading, const LocalReplica& here,
+                                const GroupState& state, std::uint64_t bytes) {
     const auto chosen =
         leading.cache.choose(bytes, state.limit.eviction, replicas_.expiry_time(leading));
     CHECK(!chosen.empty(), "eviction makes progress");
@@ -136,7 +136,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
     }
     Evaluation evaluation(store_, state, id);
     if (!TRY(evaluation.open_keys(request))) {
-        return Attempt{NeedsRows{evaluation.missing(), true}};
+        return TryResult{NeedsRows{evaluation.missing(), true}};
     }
     model::Reply reply;
     if (auto first = TRY(take_stamps(leading, here, chosen.size(), reply.at))) {
@@ -155,13 +155,13 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
         const Result<model::OpReply> done =
             goes ? evaluation.evict(key) : keys.act(key, model::Reap{});
         if (auto missing = evaluation.missing(); !missing.empty()) {
-            return Attempt{NeedsRows{std::move(missing), true}};
+            return TryResult{NeedsRows{std::move(missing), true}};
         }
         static_cast<void>(TRY(done));
     }
     leading.cache.drop(chosen.size());
     if (!keys.has_changes()) {
-        return Attempt{Yield{}};
+        return TryResult{Yield{}};
     }
     return finish(id, leading, request, evaluation, std::move(reply));
 }

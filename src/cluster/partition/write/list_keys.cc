@@ -16,7 +16,7 @@ constexpr std::uint64_t kListedPageMax = 256;
 constexpr std::uint64_t kElementsOfKey = 2;
 constexpr std::uint64_t kOpenKeysOfElement = 64;  // A look at so many costs about one in the store.
 
-// Each attempt begins at the first key again, and a range brings in only its first rows. So a miss
+// Each try begins at the first key again, and a range brings in only its first rows. So a miss
 // asks for as many slots as it has passed. Else the time would grow with the square of the keys.
 void ask_ahead(model::SpaceId space, model::SlotRange passed, std::uint64_t keys,
                std::vector<storage::Range>& missing) {

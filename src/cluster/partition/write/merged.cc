@@ -61,9 +61,9 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
 }
 
 // No key expires here: a merge must do the same whenever it happens.
-Result<Attempt> Writes::try_merged(GroupId id, Hlc above, const MakeMerged& make,
-                                   const model::VersionVector& dependencies,
-                                   const model::RegionStamps& causes) {
+Result<TryResult> Writes::try_merged(GroupId id, Hlc above, const MakeMerged& make,
+                                     const model::VersionVector& dependencies,
+                                     const model::RegionStamps& causes) {
     const LocalReplica here = TRY(replicas_.here(id));
     Leading& leading = *TRY(replicas_.lead(id, here));
     const GroupState& state = here.machine.now().state;
@@ -72,7 +72,7 @@ Result<Attempt> Writes::try_merged(GroupId id, Hlc above, const MakeMerged& make
     }
     // A new epoch ends the tenure, which knows the pending entries.
     if (leading.proposals.state() && leading.proposals.state()->epoch != state.epoch) {
-        return Attempt{AwaitApplied{{leading.proposals.state_index(), leading.tenure.term}}};
+        return TryResult{AwaitApplied{{leading.proposals.state_index(), leading.tenure.term}}};
     }
     Hlc first;
     if (auto waits = TRY(stamp_step(leading, here, above, first))) {
@@ -112,16 +112,16 @@ Result<Attempt> Writes::try_merged(GroupId id, Hlc above, const MakeMerged& make
         leading.active.proposed = *merged.peering;
     }
     note_pending(id, leading, {leading.tenure.term, index, entry.header.hlc}, evaluation);
-    return Attempt{PendingWrite{.at = {index, leading.tenure.term}}};
+    return TryResult{PendingWrite{.at = {index, leading.tenure.term}}};
 }
 
 Task<Result<void>> Writes::write_merged(GroupId id, MakeMerged make) {
-    for (Attempts attempts(replicas_, id);;) {
-        Attempt attempt = CO_TRY(try_merged(id, {}, make));
-        if (const auto* const pending = std::get_if<PendingWrite>(&attempt.result)) {
+    for (Tries tries(replicas_, id);;) {
+        TryResult tried = CO_TRY(try_merged(id, {}, make));
+        if (const auto* const pending = std::get_if<PendingWrite>(&tried.result)) {
             co_return co_await host_.outcome(id, pending->at);
         }
-        CO_TRY(co_await attempts.wait(attempt));
+        CO_TRY(co_await tries.wait(tried));
     }
 }
 

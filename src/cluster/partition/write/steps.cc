@@ -26,8 +26,8 @@ Result<void> Writes::check_disks(GroupId id) const {
     return {};
 }
 
-Result<std::optional<Attempt>> Writes::admit_step(GroupId id, Leading& leading,
-                                                  const LocalReplica& here, bool needs_room) {
+Result<std::optional<TryResult>> Writes::admit_step(GroupId id, Leading& leading,
+                                                    const LocalReplica& here, bool needs_room) {
     const GroupState& state = here.machine.now().state;
     TRY(check_standby(state));
     if (needs_room) {
@@ -39,8 +39,8 @@ Result<std::optional<Attempt>> Writes::admit_step(GroupId id, Leading& leading,
 
 // A session may move stamps only a little. A step must be above the one before it at any price:
 // else a cut could keep it, and drop the other.
-Result<std::optional<Attempt>> Writes::stamp_step(Leading& leading, const LocalReplica& here,
-                                                  Hlc above, Hlc& at) {
+Result<std::optional<TryResult>> Writes::stamp_step(Leading& leading, const LocalReplica& here,
+                                                    Hlc above, Hlc& at) {
     leading.promises.raise_floor(above);
     return take_stamps(leading, here, 1, at);
 }

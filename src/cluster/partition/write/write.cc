@@ -16,7 +16,7 @@ using model::Request;
 
 namespace {
 
-// A request joins a bundle only up to this size, so that messages and parcels keep their bounds.
+// A request joins a bundle only up to this size, so that messages and replication batches keep their bounds.
 constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 
 // A session may move a group's stamps this far ahead of the clock. A write that needs more waits.
@@ -62,8 +62,8 @@ bool follows_true_time(const GroupState& state, const Request& request) {
     return state.commit_wait && request.id.sequence != 0;
 }
 
-Attempt pending(const Leading& leading, const GroupState& state, const Request& request,
-                std::uint64_t index, Reply&& reply) {
+TryResult pending(const Leading& leading, const GroupState& state, const Request& request,
+                  std::uint64_t index, Reply&& reply) {
     return {PendingWrite{.reply = std::move(reply),
                          .at = {index, leading.tenure.term},
                          .life = leading.tenure.life,
@@ -151,8 +151,8 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, Hlc
                     to_string(now.physical())));
 }
 
-Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
-                                         const LockWaits& waits) {
+Result<TryResult> Writes::check_and_append(Batch& batch, const Request& request,
+                                           const LockWaits& waits) {
     const GroupId id = batch.id;
     const LocalReplica& replica = batch.here;
     Leading* const leading = &batch.leading;
@@ -162,7 +162,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
     ++leading->requests;
     leading->traffic.note(state.slots, request);
     if (leading->proposals.state() && leading->proposals.state()->epoch != leading->tenure.epoch) {
-        return Attempt{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
+        return TryResult{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
     }
     TRY(std::as_const(batch.permitted));
     if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches &&
@@ -172,7 +172,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
                     "add one, or write at the level quorum");
     }
     if (const auto index = leading->writes.index_of(request.id)) {
-        return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
+        return TryResult{AwaitApplied{{*index, leading->tenure.term}}};
     }
     if (const auto logged = TRY(replica.machine.now().remembered.find(request.id))) {
         const std::optional<ByteView> answer =
@@ -200,7 +200,7 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
         TRY(std::as_const(batch.has_room));
     }
     if (leading->writes.clear_index_ > replica.machine.now().mark.at.index) {
-        return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
+        return TryResult{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
     }
     if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
         if (auto first = TRY(make_room(id, *leading, replica, state, request.ops.empty()))) {
@@ -209,28 +209,28 @@ Result<Attempt> Writes::check_and_append(Batch& batch, const Request& request,
     }
     TRY(stamp_above(*leading, replica, request.context.seen));
     if (request.replay) {
-        return Attempt{NeedsDriver{}};
+        return TryResult{NeedsDriver{}};
     }
     return request.clears ? clear(id, *leading, replica, request) : evaluate(batch, request, waits);
 }
 
 // A Clear or a split would pull the keys from under a transaction. So it takes the loose locks,
 // bars new ones, and waits for the others.
-std::optional<Attempt> Writes::end_transactions(GroupId id, Leading& leading,
-                                                const Record& record) {
+std::optional<TryResult> Writes::end_transactions(GroupId id, Leading& leading,
+                                                  const Record& record) {
     constexpr Duration kBarredFor = std::chrono::milliseconds(250);
-    std::optional<Attempt> waits;
+    std::optional<TryResult> waits;
     const auto& holders = leading.locks.holders();
     for (auto next = holders.begin(); next != holders.end();) {
         const Locks::Holder& holder = (next++)->second;
         if (!holder.is_firm) {
             replicas_.unlock(id, leading, holder.attempt);
         } else {
-            waits = Attempt{AwaitLock{holder.keys.empty() ? "" : holder.keys.front()}};
+            waits = TryResult{AwaitLock{holder.keys.empty() ? "" : holder.keys.front()}};
         }
     }
     if (const auto& intents = record.transactions.intents(); !intents.empty()) {
-        waits = Attempt{AwaitLock{intents.begin()->second.first_key()}};
+        waits = TryResult{AwaitLock{intents.begin()->second.first_key()}};
     }
     leading.locks.barred_until = waits ? world_.mono_now() + kBarredFor : MonoTime{};
     return waits;
@@ -238,8 +238,8 @@ std::optional<Attempt> Writes::end_transactions(GroupId id, Leading& leading,
 
 // All pending entries come before the Clear, and nothing is evaluated until it is applied. So the
 // leader need not know which keys will exist by then.
-Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& here,
-                              const Request& request) {
+Result<TryResult> Writes::clear(GroupId id, Leading& leading, const LocalReplica& here,
+                                const Request& request) {
     CHECK(request.clears.has_value());
     CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index, "one Clear at a time");
     if (auto waits = end_transactions(id, leading, here.machine.now())) {
@@ -324,8 +324,8 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, Entry& entry,
 // need no ceiling: a later leader either has the entry and begins above it, or the entry was never
 // seen. If the group is ahead of the clock, the clock does not follow, because it would pull all
 // other groups along.
-Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
-                                                   std::size_t count, Hlc& first) {
+Result<std::optional<TryResult>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
+                                                     std::size_t count, Hlc& first) {
     if (times_) {
         times_->stamping = world_.mono_now();
     }
@@ -334,7 +334,7 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
     now_ = batch_ != nullptr ? std::optional(now) : std::nullopt;
     const auto stamp = clock_.stamp_at(clock_.time_at(now));
     if (!stamp && stamp.error().code == Errc::kRetry) {
-        return Attempt{AwaitClock{}};
+        return TryResult{AwaitClock{}};
     }
     if (batch_ == nullptr || !std::exchange(batch_->has_expiry_time, true)) {
         leading.promises.raise_expired_until(replicas_.expiry_time(leading, now));
@@ -354,7 +354,7 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
 }
 
 // Nothing waits between the first stamp and the append, so no other request comes in between.
-Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const LockWaits& waits) {
+Result<TryResult> Writes::evaluate(Batch& batch, const Request& request, const LockWaits& waits) {
     const GroupId id = batch.id;
     const LocalReplica& here = batch.here;
     Leading& leading = batch.leading;
@@ -398,19 +398,20 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const Loc
     // not come from a key that a transaction has changed.
     for (const auto& [name, key] : evaluation.workspace().keys()) {
         if (const auto holder = has_locks ? lock_on(name) : std::nullopt) {
-            return Attempt{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
+            return TryResult{AwaitLock{name, evaluation.has_listed() ? AttemptId{} : *holder}};
         }
     }
     if (const auto key = evaluation.has_listed() ? leading.locks.any_firm_key() : std::nullopt) {
-        return Attempt{AwaitLock{*key}};  // A transaction's keys are never pending.
+        return TryResult{AwaitLock{*key}};  // A transaction's keys are never pending.
     }
     if (!ran && commands::is_failed_step(ran.error())) {
-        return Attempt{NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.
+        return TryResult{
+            NeedsDriver{}};  // It confirms errors. This one may rest on a pending write.
     }
     static_cast<void>(TRY(ran));
     if (!TRY(stays_in_tick(reply.at, evaluation.workspace().writer().dot.hlc))) {
         leading.promises.raise_floor(end_of_tick(reply.at));
-        return Attempt{Yield{}};
+        return TryResult{Yield{}};
     }
     CHECK(model::fits(reply, request));
     return finish(id, leading, request, evaluation, std::move(reply));
@@ -419,8 +420,8 @@ Result<Attempt> Writes::evaluate(Batch& batch, const Request& request, const Loc
 // A request that changed nothing is answered at once if a read would be: it depends on no pending
 // write and on no expiry that a later leader may not know of, and this node is certainly the
 // leader. Otherwise it goes into the log like any other.
-Result<Attempt> Writes::finish(GroupId id, Leading& leading, const Request& request,
-                               Evaluation& evaluation, Reply&& reply) {
+Result<TryResult> Writes::finish(GroupId id, Leading& leading, const Request& request,
+                                 Evaluation& evaluation, Reply&& reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
     const Hlc first = reply.at;
     reply.at = evaluation.workspace().writer().dot.hlc;

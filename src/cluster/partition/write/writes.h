@@ -34,7 +34,7 @@ public:
         : group_(group),
           request_(request),
           reply_to_(std::move(reply_to)),
-          attempts_(replicas, group),
+          tries_(replicas, group),
           task_(replicas.world().scheduler()) {}
 
 private:
@@ -44,7 +44,7 @@ private:
     const model::Request& request_;
     const model::Context* awaited_ = &request_.context;  // Says what the answer waits for.
     ReplyTo reply_to_;
-    Attempts attempts_;
+    Tries tries_;
     LockWaits lock_waits_;
     PendingWrite pending_;
     std::optional<Error> failure_;
@@ -89,15 +89,15 @@ public:
     // Says which writes a home that is led here has. Retries of the others get kOrphaned.
     Task<Result<std::vector<Fate>>> judge(GroupId id, std::vector<LostWrite> writes);
 
-    // ---- For the steps of transactions (steps.cc). Those with an Attempt return what to wait for.
+    // ---- For the steps of transactions (steps.cc). Those with an TryResult return what to wait for.
 
     // Returns a stamp above all that was stamped or promised here.
     [[nodiscard]] Hlc floor_for_locks(const Leading& leading, const LocalReplica& here);
     // Makes the checks of a client's write: for a standby, and for room.
-    Result<std::optional<Attempt>> admit_step(GroupId id, Leading& leading,
-                                              const LocalReplica& here, bool needs_room);
-    Result<std::optional<Attempt>> stamp_step(Leading& leading, const LocalReplica& here, Hlc above,
-                                              Hlc& at);
+    Result<std::optional<TryResult>> admit_step(GroupId id, Leading& leading,
+                                                const LocalReplica& here, bool needs_room);
+    Result<std::optional<TryResult>> stamp_step(Leading& leading, const LocalReplica& here,
+                                                Hlc above, Hlc& at);
     // `written` are the keys that the outcomes change.
     Result<PendingWrite> append_step(GroupId id, Leading& leading, const AttemptId& attempt, Hlc at,
                                      std::vector<Outcome> outcomes,
@@ -106,9 +106,9 @@ public:
     Task<Result<void>> await_step(GroupId id, const model::Context& context, PendingWrite& pending);
     // Appends a Merged entry above that stamp, with what `make` does. It never waits.
     using MakeMerged = std::function<Result<void>(commands::Workspace&, Merged&)>;
-    Result<Attempt> try_merged(GroupId id, Hlc above, const MakeMerged& make,
-                               const model::VersionVector& dependencies = {},
-                               const model::RegionStamps& causes = {});
+    Result<TryResult> try_merged(GroupId id, Hlc above, const MakeMerged& make,
+                                 const model::VersionVector& dependencies = {},
+                                 const model::RegionStamps& causes = {});
     // Tries that until it has all rows, and waits until the entry is committed.
     Task<Result<void>> write_merged(GroupId id, MakeMerged make);
 
@@ -147,8 +147,8 @@ private:
     std::uint64_t run_batch(GroupId id);
     Task<void> rest(GroupId id, Duration worked);
     void run_one(Batch& batch, QueuedWrite& write);
-    [[nodiscard]] bool has_come(GroupId id, const Attempt& attempt);
-    Task<void> wait_outside(QueuedWrite& write, Attempt attempt);
+    [[nodiscard]] bool has_come(GroupId id, const TryResult& tried);
+    Task<void> wait_outside(QueuedWrite& write, TryResult tried);
     void watch_entry(Batch& batch, QueuedWrite& write);
     void after_entry(QueuedWrite& write);
     Task<void> answer_when_acknowledged(QueuedWrite& write);
@@ -162,27 +162,27 @@ private:
     void explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending);
 
     // write.cc
-    Result<Attempt> check_and_append(Batch& batch, const model::Request& request,
-                                     const LockWaits& waits);
+    Result<TryResult> check_and_append(Batch& batch, const model::Request& request,
+                                       const LockWaits& waits);
     [[nodiscard]] static Hlc stamped_until(const Leading& leading, const LocalReplica& here);
-    std::optional<Attempt> end_transactions(GroupId id, Leading& leading, const Record& record);
+    std::optional<TryResult> end_transactions(GroupId id, Leading& leading, const Record& record);
     [[nodiscard]] Result<void> check_request_id(const Leading& leading,
                                                 const model::Request& request) const;
     Result<void> stamp_above(Leading& leading, const LocalReplica& here, Hlc seen);
-    Result<Attempt> clear(GroupId id, Leading& leading, const LocalReplica& here,
-                          const model::Request& request);
-    Result<Attempt> evaluate(Batch& batch, const model::Request& request, const LockWaits& waits);
+    Result<TryResult> clear(GroupId id, Leading& leading, const LocalReplica& here,
+                            const model::Request& request);
+    Result<TryResult> evaluate(Batch& batch, const model::Request& request, const LockWaits& waits);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                Hlc at) const;
     Result<std::uint64_t> append(GroupId id, Leading& leading, Entry& entry,
                                  const model::ProposalId& request,
                                  std::span<OutcomeView> views = {});
-    Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
-                                               std::size_t count, Hlc& first);
+    Result<std::optional<TryResult>> take_stamps(Leading& leading, const LocalReplica& here,
+                                                 std::size_t count, Hlc& first);
     void note_pending(GroupId id, Leading& leading, const storage::LogPlace& at,
                       Evaluation& evaluation);
-    Result<Attempt> finish(GroupId id, Leading& leading, const model::Request& request,
-                           Evaluation& evaluation, model::Reply&& reply);
+    Result<TryResult> finish(GroupId id, Leading& leading, const model::Request& request,
+                             Evaluation& evaluation, model::Reply&& reply);
 
     // steps.cc
     Result<void> leave_out_long_replies(GroupId id, const Leading& leading, Entry& entry,
@@ -195,11 +195,12 @@ private:
                       Hlc first);
 
     // evict.cc
-    Result<std::optional<Attempt>> make_room(GroupId id, Leading& leading, const LocalReplica& here,
-                                             const GroupState& state, bool shrinks);
-    Result<std::optional<Attempt>> sample(GroupId id, Leading& leading, const GroupState& state);
-    Result<Attempt> evict(GroupId id, Leading& leading, const LocalReplica& here,
-                          const GroupState& state, std::uint64_t bytes);
+    Result<std::optional<TryResult>> make_room(GroupId id, Leading& leading,
+                                               const LocalReplica& here, const GroupState& state,
+                                               bool shrinks);
+    Result<std::optional<TryResult>> sample(GroupId id, Leading& leading, const GroupState& state);
+    Result<TryResult> evict(GroupId id, Leading& leading, const LocalReplica& here,
+                            const GroupState& state, std::uint64_t bytes);
     void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
 
     LocalReplicas& replicas_;

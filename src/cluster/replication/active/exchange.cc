@@ -162,7 +162,7 @@ void Exchange::find_streams() {
 // Returns whether there may be more to send. Only find_streams() adds and removes streams.
 Task<bool> Exchange::round() {
     bool has_more = false;
-    std::map<world::Address, Batch> batches;
+    std::map<world::Address, OfferBatch> batches;
     // A full window must not always stop the same streams.
     std::vector<std::pair<MonoTime, Way>> due;
     const MonoTime now = parts_.world.mono_now();
@@ -204,7 +204,7 @@ Task<bool> Exchange::round() {
         for (const Bytes& entry : *entries) {
             bytes += entry.size();
         }
-        Batch& batch = batches[at];
+        OfferBatch& batch = batches[at];
         if (batch.bytes + bytes > kOffersBytes) {
             send(at, std::exchange(batch, {}));
         }
@@ -264,7 +264,7 @@ Task<Result<std::vector<Bytes>>> Exchange::next_entries(Way way) {
     co_return entries;
 }
 
-void Exchange::send(world::Address at, Batch batch) {
+void Exchange::send(world::Address at, OfferBatch batch) {
     if (!batch.offers.empty()) {
         ++windows_[at].calls;
         windows_[at].bytes += batch.bytes;
@@ -272,7 +272,7 @@ void Exchange::send(world::Address at, Batch batch) {
     }
 }
 
-Task<void> Exchange::deliver(world::Address at, Batch batch) {
+Task<void> Exchange::deliver(world::Address at, OfferBatch batch) {
     const MonoTime asked_at = parts_.world.mono_now();
     std::vector<GroupId> about(batch.offers.size());
     std::ranges::transform(batch.offers, about.begin(), &Offer::to);

@@ -55,7 +55,7 @@ private:
         void relay_if_stuck(const partition::Record& source, const model::Origin& peer,
                             MonoTime now);
     };
-    struct Batch {
+    struct OfferBatch {
         std::vector<Offer> offers;
         std::vector<std::pair<Way, std::uint64_t>> rounds;  // One for each offer.
         std::size_t bytes = 0;
@@ -70,8 +70,8 @@ private:
     [[nodiscard]] Stream* find(const Way& way);
     Task<bool> round();
     Task<Result<std::vector<Bytes>>> next_entries(Way way);
-    void send(world::Address at, Batch batch);
-    Task<void> deliver(world::Address at, Batch batch);
+    void send(world::Address at, OfferBatch batch);
+    Task<void> deliver(world::Address at, OfferBatch batch);
     void take(const Way& way, std::uint64_t round, OfferReply reply, MonoTime asked_at);
     Task<void> send_difference(Way way, model::VersionVector since);
     Task<void> drain(GroupId group);

@@ -291,8 +291,8 @@ bool is_noticed(const char* name, void (*plan)(sim::Planet&), std::string_view w
 }
 
 // The home repeatedly loses what it sends to the next region, whichever node leads it. Each cut is
-// shorter than its timeout, so the next parcel arrives after a gap.
-void lose_parcels(sim::Planet& planet) {
+// shorter than its timeout, so the next replication batch arrives after a gap.
+void lose_batches(sim::Planet& planet) {
     for (Duration at = 10s; at < 40s; at += 1s) {
         for (const NodeId home : {NodeId{1}, NodeId{4}}) {
             sim::EventQueue& events = planet.stage().events;
@@ -312,15 +312,15 @@ void slow_disks_down(sim::Planet& planet) {
 }
 
 TEST(PlantedBugs, ABranchThatMissesSomethingIsNoticed) {
-    EXPECT_TRUE(is_noticed("partition_follows_over_gaps", lose_parcels));
+    EXPECT_TRUE(is_noticed("partition_follows_over_gaps", lose_batches));
 }
 
 TEST(PlantedBugs, ABranchThatForgetsWhatItsEngineRefusedIsNoticed) {
-    EXPECT_TRUE(is_noticed("partition_moves_the_cursor_alone", lose_parcels));
+    EXPECT_TRUE(is_noticed("partition_moves_the_cursor_alone", lose_batches));
 }
 
 TEST(PlantedBugs, ABranchThatIsOlderThanItSaysIsNoticed) {
-    EXPECT_TRUE(is_noticed("partition_takes_a_part_for_all", lose_parcels, " old; it has "));
+    EXPECT_TRUE(is_noticed("partition_takes_a_part_for_all", lose_batches, " old; it has "));
 }
 
 TEST(PlantedBugs, ASessionThatForgetsWhatItHasReadIsNoticed) {

@@ -106,8 +106,8 @@ TEST(PlantedBugs, ASnapshotOfTwoMomentsIsNoticed) {
                   transact_in_one_region);
 }
 
-TEST(PlantedBugs, AFollowerThatLagsItsVoucherIsNoticed) {
-    expect_caught("partition_trusts_a_voucher_early", "and must show", kTxnSeedsMax,
+TEST(PlantedBugs, AFollowerThatLagsItsFreshnessReportIsNoticed) {
+    expect_caught("partition_trusts_a_report_early", "and must show", kTxnSeedsMax,
                   transact_in_one_region);
 }
 

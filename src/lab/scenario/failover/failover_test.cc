@@ -208,7 +208,7 @@ TEST(Failover, AStandbyCountsOnlyOnceItHasEverything) {
 #endif
 }
 
-// Deposes a living home. Then a parcel of its former epoch arrives late.
+// Deposes a living home. Then a replication batch of its former epoch arrives late.
 Task<void> send_late(node::Running& running, bool& taken) {
     const directory::State& state = running.directory.state();
     const GroupId home = state.branches_in({1}).front();
@@ -223,7 +223,7 @@ Task<void> send_late(node::Running& running, bool& taken) {
                 .has_value();
 }
 
-bool takes_a_late_parcel() {
+bool takes_a_late_batch() {
     bool taken = true;
     Protected planet(1, Acknowledge::kSemiSync, 3s);
     planet.spawn_at(kStruckAt, 2, [&](node::Running& here) { return send_late(here, taken); });
@@ -232,10 +232,10 @@ bool takes_a_late_parcel() {
 }
 
 TEST(Failover, ABranchRefusesTheEpochOfADeposedHome) {
-    EXPECT_FALSE(takes_a_late_parcel());
+    EXPECT_FALSE(takes_a_late_batch());
 #if DISTKV_MUTANTS
     const base::PlantedBug bug("partition_follows_old_epochs");
-    EXPECT_TRUE(takes_a_late_parcel());
+    EXPECT_TRUE(takes_a_late_batch());
 #endif
 }
 

@@ -59,7 +59,7 @@ public:
              .effects = {{.cell = {.dot = {began, {{1}, 1}}, .kind = crdt::Kind::kValue}}}});
         std::get<partition::Prepare>(call.step).intent = {.attempt = call.attempt,
                                                           .request = call.attempt,
-                                                          .primary = model::slot_of("a"),
+                                                          .decider = model::slot_of("a"),
                                                           .keys = {.all = {{key}}},
                                                           .changes = encode(changes)};
         const auto reply = co_await one.node.coordinator.ask_partition(call, one.context().budget);

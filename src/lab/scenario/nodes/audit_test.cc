@@ -39,8 +39,8 @@ struct Auditing {
         for (const auto& [group, machine] : store.machines()) {
             const auto rows = storage::journal_rows(machine->rows_id(machine->now().state));
             const auto cursor = store.engine().cursor(rows, nullptr).value();
-            for (auto at = cursor->seek(rows.from); at.value() == storage::Cursor::Place::kAtKey;
-                 at = cursor->next()) {
+            for (auto at = cursor->seek(rows.from);
+                 at.value() == storage::Cursor::SeekResult::kAtKey; at = cursor->next()) {
                 if (Bytes row(cursor->value()); row.contains(text)) {
                     change(row);
                     row.empty() ? batch.remove(cursor->key()) : batch.put(cursor->key(), row);

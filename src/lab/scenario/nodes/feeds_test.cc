@@ -258,7 +258,7 @@ std::size_t journal_rows_at(node::Running& running) {
     for (const auto& [group, machine] : running.store.machines()) {
         const storage::Range rows = storage::journal_rows(machine->rows_id(machine->now().state));
         const auto cursor = running.store.engine().cursor(rows, nullptr).value();
-        for (auto place = cursor->seek(rows.from); *place == storage::Cursor::Place::kAtKey;
+        for (auto place = cursor->seek(rows.from); *place == storage::Cursor::SeekResult::kAtKey;
              place = cursor->next()) {
             ++count;
         }

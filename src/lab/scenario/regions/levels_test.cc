@@ -140,13 +140,13 @@ TEST(Levels, ALeaderWithoutItsLeaseAnswersNoPoll) {
     visit_from(planet, kServers, 1, [](Visitor& visitor) -> Task<void> {
         node::Running& node = visitor.node;
         const GroupId group = visitor.home_of(visitor.key_led_by(1));
-        EXPECT_TRUE(node.partitions.recency.vouch(group));
+        EXPECT_TRUE(node.partitions.recency.report(group));
         isolate(visitor.planet.planet(), {1}, kServers, 1h);
         while (node.host.is_current(group)) {
             co_await node.world.sleep_for(1ms);
         }
         EXPECT_TRUE(node.partitions.replicas.lead_now(group));
-        EXPECT_FALSE(node.partitions.recency.vouch(group));
+        EXPECT_FALSE(node.partitions.recency.report(group));
     });
 }
 

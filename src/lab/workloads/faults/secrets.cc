@@ -49,7 +49,7 @@ struct ModelKeyring final : node::Keyring {
 
     // A simulated node does not join by HTTP, so its first call stands for that.
     Result<void> trust(const std::vector<Authority>& all) override {
-        vouchers = vouchers.empty() ? all[0].key + all[0].chain : vouchers;
+        issuers = issuers.empty() ? all[0].key + all[0].chain : issuers;
         trusted = issuer();
         for (const Authority& each : all) {
             trusted += each.key;
@@ -63,7 +63,7 @@ struct ModelKeyring final : node::Keyring {
     }
     Result<void> install(const std::string& certificate) override {
         key = describe(certificate)->key;
-        vouchers = certificate.substr(key.size() + 1);
+        issuers = certificate.substr(key.size() + 1);
         changed();
         return {};
     }
@@ -87,7 +87,7 @@ struct ModelKeyring final : node::Keyring {
         return {};
     }
 
-    [[nodiscard]] std::string issuer() const { return vouchers.substr(0, vouchers.find('>') + 1); }
+    [[nodiscard]] std::string issuer() const { return issuers.substr(0, issuers.find('>') + 1); }
     [[nodiscard]] bool accepts(const ModelKeyring& other) const {
         const auto is_trusted = [this](auto name) {
             const std::string authority = std::string(std::string_view(name)) + ">";
@@ -95,14 +95,14 @@ struct ModelKeyring final : node::Keyring {
         };
         return !revoked.contains(other.key) &&
                (members.contains(other.key) ||
-                std::ranges::any_of(std::views::split(other.vouchers, '>'), is_trusted));
+                std::ranges::any_of(std::views::split(other.issuers, '>'), is_trusted));
     }
 
     NodeId id;
     std::function<void()> changed;
     std::function<std::set<NodeId>()> read_known;
     std::string key = fmt::format("{}/0", id);
-    std::string vouchers;
+    std::string issuers;
     std::string trusted;
     std::string held;
     std::string next;
@@ -122,7 +122,7 @@ public:
         const auto [at, is_new] = keyrings_.try_emplace(node, node, [this] { check_pairs(); });
         ModelKeyring& ring = at->second;
         if (is_new && options.enrolment.founds) {
-            ring.vouchers = ring.trusted = ring.held = kFirstAuthority;
+            ring.issuers = ring.trusted = ring.held = kFirstAuthority;
         }
         if (options.enrolment.founds) {  // Other runs sign their tokens with an empty key.
             options.enrolment.founds->settings.push_back({Bytes(access::kKeySetting), "first"});
@@ -164,7 +164,7 @@ public:
         for (const auto& [node, ring] : keyrings_) {
             const std::string& authority = trust.authorities[0].key;
             const std::string wanted = std::ranges::contains(trust.signers, node) ? authority : "";
-            if (bed_.up.contains(node) && !is_gone(node) && !ring.vouchers.empty() &&
+            if (bed_.up.contains(node) && !is_gone(node) && !ring.issuers.empty() &&
                 (ring.issuer() != authority || ring.held != wanted)) {
                 bed_.miss(
                     fmt::format("node {} has a certificate of {}, and the key of '{}', but "
@@ -216,10 +216,10 @@ private:
         for (const auto& [node, ring] : keyrings_) {
             for (const NodeId other : ring.known) {
                 const ModelKeyring& its = keyrings_.at(other);
-                if (!ring.vouchers.empty() && !its.vouchers.empty() && other != node &&
+                if (!ring.issuers.empty() && !its.issuers.empty() && other != node &&
                     admin::is_member(*directory, other) && !ring.accepts(its)) {
                     bed_.violate(fmt::format("node {} trusts {}, and so locks out node {} with {}",
-                                             node, ring.trusted, other, its.vouchers));
+                                             node, ring.trusted, other, its.issuers));
                 }
             }
         }

@@ -17,21 +17,22 @@ Task<bool> MergingApplication::enter(RespClient& client, std::uint64_t server,
 }
 
 Task<Result<KeyStates>> all_keys_of(partition::Store& store, partition::GroupState state) {
-    using Place = storage::VersionWalk::Place;
+    using storage::WalkResult = storage::VersionWalk::Place;
     constexpr std::size_t kBytesAtOnce = std::size_t{256} << 10;
     storage::Engine& engine = store.engine();
     const storage::Range rows = storage::slots(state.space(), state.slots);
     const auto at = engine.snapshot();
     auto walk = CO_TRY(storage::VersionWalk::over(engine, rows, at.get(), nullptr));
     KeyStates keys;
-    for (Place place = CO_TRY(walk.seek(rows.from)); place != Place::kEnd;) {
-        if (place == Place::kWouldBlock) {
+    for (storage::WalkResult place = CO_TRY(walk.seek(rows.from));
+         place != storage::WalkResult::kEnd;) {
+        if (place == storage::WalkResult::kWouldBlock) {
             CO_TRY(co_await engine.prefetch_ranges({walk.missing()}, kBytesAtOnce, at.get()));
             place = CO_TRY(walk.resume());
             continue;
         }
         crdt::KeyState& key = keys[CO_TRY(walk.key()).name.key];
-        if (place == Place::kAtCell) {
+        if (place == storage::WalkResult::kAtCell) {
             key.put(CO_TRY(walk.cell()));
         } else {
             key.summary = CO_TRY(crdt::decode_summary(walk.raw_value()));

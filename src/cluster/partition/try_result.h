@@ -60,7 +60,7 @@ struct HeldBack {
     model::Reply reply;
 };
 
-struct Attempt {
+struct TryResult {
     std::variant<NeedsRows, AwaitApplied, AwaitCeiling, AwaitLock, AwaitClock, Yield, Answered,
                  Scanned, NeedsDriver, PendingWrite, HeldBack>
         result;
@@ -81,13 +81,13 @@ public:
 
     // Returns true if the request must run as a transaction. That is also so if it meets a third
     // holder: others may lock its keys in turn for ever, unless it takes locks too.
-    bool needs_driver(const Attempt& attempt) {
-        const auto* const lock = std::get_if<AwaitLock>(&attempt.result);
+    bool needs_driver(const TryResult& tried) {
+        const auto* const lock = std::get_if<AwaitLock>(&tried.result);
         if (lock != nullptr && lock->holder != last_) {
             last_ = lock->holder;
             ++holders_;
         }
-        return holders_ > 2 || std::holds_alternative<NeedsDriver>(attempt.result);
+        return holders_ > 2 || std::holds_alternative<NeedsDriver>(tried.result);
     }
 
     // Call it when the driver has returned the request, because that lists keys.
@@ -103,7 +103,7 @@ private:
     int holders_ = 0;
 };
 
-// The most keys that one attempt asks to bring into memory.
+// The most keys that one try asks to bring into memory.
 inline constexpr std::size_t kLoadAtOnce = 1000;
 
 }  // namespace distkv::partition

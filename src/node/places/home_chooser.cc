@@ -1,4 +1,4 @@
-#include "node/places/sundial.h"
+#include "node/places/home_chooser.h"
 
 #include <iterator>
 
@@ -34,7 +34,7 @@ std::optional<std::uint64_t> cost_at(RegionId home, const Daylight& seen) {
 // Returns 0 if no region saves enough.
 RegionId better_by_load(RegionId home, const Daylight& seen) {
     const std::uint64_t present = cost_at(home, seen).value_or(0);
-    std::uint64_t least = present - (present * Sundial::kSavesPercent / 100);
+    std::uint64_t least = present - (present * HomeChooser::kSavesPercent / 100);
     RegionId best;
     for (const RegionId region : seen.keeping_up) {
         if (const auto cost = cost_at(region, seen); cost && *cost < least) {
@@ -49,7 +49,7 @@ RegionId better_by_load(RegionId home, const Daylight& seen) {
 
 // Among many reads, the sample of some seconds may have few writes or none. Such noise must not
 // restart the patience, so the writes of several looks are added up. Only their ratios matter.
-Daylight Sundial::with_recent_writes(Daylight seen, Duration span) {
+Daylight HomeChooser::with_recent_writes(Daylight seen, Duration span) {
     writes_.emplace_back(seen.now, std::exchange(seen.writes_per_s, {}));
     while (seen.now - writes_.front().first > std::min(span, kSunMemoryMax)) {
         writes_.pop_front();
@@ -62,7 +62,8 @@ Daylight Sundial::with_recent_writes(Daylight seen, Duration span) {
     return seen;
 }
 
-std::optional<RegionId> Sundial::look(const directory::Keyspace& keyspace, const Daylight& seen) {
+std::optional<RegionId> HomeChooser::look(const directory::Keyspace& keyspace,
+                                          const Daylight& seen) {
     std::erase_if(keeping_up_,
                   [&](const auto& at) { return seen.now - at.second.last > kSunGapMax; });
     for (const RegionId region : seen.keeping_up) {

@@ -7,10 +7,10 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const ByteView bytes(reinterpret_cast<const char*>(data), size);
-    if (const auto parcel = replication::decode_parcel(bytes)) {
-        CHECK(replication::encode(*parcel) == bytes);
+    if (const auto batch = replication::decode_batch(bytes)) {
+        CHECK(replication::encode(*batch) == bytes);
     }
-    if (const auto receipt = replication::decode_parcel_reply(bytes)) {
+    if (const auto receipt = replication::decode_batch_receipt(bytes)) {
         CHECK(replication::encode(*receipt) == bytes);
     }
     if (const auto piece = replication::decode_piece(bytes)) {

@@ -15,7 +15,7 @@ struct Daylight {
     std::map<std::pair<model::RegionId, model::RegionId>, std::uint64_t> round_trips_us = {};
 };
 
-class Sundial {
+class HomeChooser {
 public:
     // A move by load must save this share of the mean round trip of a write.
     static constexpr std::uint64_t kSavesPercent = 30;

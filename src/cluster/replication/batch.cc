@@ -1,4 +1,4 @@
-#include "replication/parcel.h"
+#include "replication/batch.h"
 
 #include "base/fields.h"
 #include "base/overloaded.h"
@@ -79,10 +79,10 @@ void fields(auto& f, Like<Part> auto& part) {
             "the number of entries does not match their range");
 }
 
-void fields(auto& f, Like<Parcel> auto& parcel) {
+void fields(auto& f, Like<ReplicationBatch> auto& batch) {
     f.version(1);
-    f(parcel.echo);
-    f.list(parcel.parts, base::limits::kGroupsMax, "part");
+    f(batch.echo);
+    f.list(batch.parts, base::limits::kGroupsMax, "part");
 }
 
 void fields(auto& f, Like<Taken> auto& taken) {
@@ -100,7 +100,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
     });
 }
 
-void fields(auto& f, Like<ParcelReply> auto& receipt) {
+void fields(auto& f, Like<BatchReceipt> auto& receipt) {
     f.version(1);
     f(receipt.now);
     f.list(receipt.parts, base::limits::kGroupsMax, "part");
@@ -114,20 +114,20 @@ Result<Piece> decode_piece(ByteView bytes) {
     return base::from_bytes<Piece>(bytes);
 }
 
-Bytes encode(const Parcel& parcel) {
-    return base::to_bytes(parcel);
+Bytes encode(const ReplicationBatch& batch) {
+    return base::to_bytes(batch);
 }
 
-Result<Parcel> decode_parcel(ByteView bytes) {
-    return base::from_bytes<Parcel>(bytes);
+Result<ReplicationBatch> decode_batch(ByteView bytes) {
+    return base::from_bytes<ReplicationBatch>(bytes);
 }
 
-Bytes encode(const ParcelReply& receipt) {
+Bytes encode(const BatchReceipt& receipt) {
     return base::to_bytes(receipt);
 }
 
-Result<ParcelReply> decode_parcel_reply(ByteView bytes) {
-    return base::from_bytes<ParcelReply>(bytes);
+Result<BatchReceipt> decode_batch_receipt(ByteView bytes) {
+    return base::from_bytes<BatchReceipt>(bytes);
 }
 
 }  // namespace distkv::replication

@@ -1,6 +1,6 @@
-// A parcel carries committed entries from the homes that one node leads to the branches that a node
-// of another region leads. One parcel covers all of them. Its answer acknowledges the entries, says
-// where to continue, and carries a reading of the receiver's clock. Parcels and pieces of copies
+// A replication batch carries committed entries from the homes that one node leads to the branches that a node
+// of another region leads. One batch covers all of them. Its answer acknowledges the entries, says
+// where to continue, and carries a reading of the receiver's clock. Batches and pieces of copies
 // travel packed (packer.h).
 //
 //     byte    version, 1
@@ -8,7 +8,7 @@
 //     varint  number of parts, then of each:
 //         varint group that follows, group that is followed, epoch
 //         varint position before the first entry, position of the last
-//         byte   1 if that is all that was committed when the parcel was made; + 2 if the home
+//         byte   1 if that is all that was committed when the batch was made; + 2 if the home
 //                asks for permission; + 4 if it says how its reign began; + 8 if a varint follows:
 //                the bound by versions
 //         8 bytes stamp: no later entry will be stamped at or below this
@@ -20,7 +20,7 @@
 // A copy of a branch is sent in separate calls (kCopies), one piece each: byte 1, varint group that
 // follows, epoch, then the entry (partition/state/entry.h) that it becomes. The answer is empty.
 //
-// The answer to a parcel:
+// The answer to a batch:
 //
 //     byte    version, 1
 //     varint  life, time in nanoseconds
@@ -61,14 +61,14 @@ struct Part {
     bool operator==(const Part&) const = default;
 };
 
-struct Parcel {
+struct ReplicationBatch {
     Moment echo;
     std::vector<Part> parts;
 
-    bool operator==(const Parcel&) const = default;
+    bool operator==(const ReplicationBatch&) const = default;
 };
 
-// The most bytes that the entries of one parcel may have: the whole parcel must fit into a frame.
+// The most bytes that the entries of one batch may have: the whole batch must fit into a frame.
 inline constexpr std::size_t kPartsBytesMax =
     base::limits::kFrameBytesMax - (std::size_t{256} << 10);
 std::size_t bytes_of(const Part& part);
@@ -80,11 +80,11 @@ struct NotTaken {
 };
 using Taken = std::variant<NotTaken, partition::BranchStatus>;
 
-struct ParcelReply {
+struct BatchReceipt {
     Moment now;
     std::vector<Taken> parts;
 
-    bool operator==(const ParcelReply&) const = default;
+    bool operator==(const BatchReceipt&) const = default;
 };
 
 struct Piece {
@@ -97,9 +97,9 @@ struct Piece {
 
 Bytes encode(const Piece& piece);
 Result<Piece> decode_piece(ByteView bytes);
-Bytes encode(const Parcel& parcel);
-Result<Parcel> decode_parcel(ByteView bytes);
-Bytes encode(const ParcelReply& receipt);
-Result<ParcelReply> decode_parcel_reply(ByteView bytes);
+Bytes encode(const ReplicationBatch& batch);
+Result<ReplicationBatch> decode_batch(ByteView bytes);
+Bytes encode(const BatchReceipt& receipt);
+Result<BatchReceipt> decode_batch_receipt(ByteView bytes);
 
 }  // namespace distkv::replication

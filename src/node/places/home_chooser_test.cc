@@ -1,4 +1,4 @@
-#include "node/places/sundial.h"
+#include "node/places/home_chooser.h"
 
 #include <gtest/gtest.h>
 
@@ -15,7 +15,7 @@ struct SunDay {
     // Returns how long it took until a move was due; nullopt if none was.
     std::optional<Duration> wait(Duration longest) {
         for (Duration waited{}; waited <= longest; waited += 1s) {
-            if (const auto to = sundial.look(keyspace, seen)) {
+            if (const auto to = chooser.look(keyspace, seen)) {
                 EXPECT_NE(*to, keyspace.regions.front());
                 std::ranges::reverse(keyspace.regions);
                 keyspace.sun_moved = seen.wall;
@@ -31,10 +31,10 @@ struct SunDay {
     Daylight seen{.wall = Hlc::at(WallTime(20'000 * 24h)),
                   .keeping_up = {kEast, kWest},
                   .round_trips_us = {{{kEast, kWest}, 80'000}}};
-    Sundial sundial;
+    HomeChooser chooser;
 };
 
-TEST(Sundial, TheLastStopOfTheDayLastsPastMidnight) {
+TEST(HomeChooser, TheLastStopOfTheDayLastsPastMidnight) {
     SunDay day;
     day.keyspace.sun.schedule = {{60, kEast}, {120, kWest}};
     EXPECT_EQ(day.wait(3h), 5min);
@@ -42,7 +42,7 @@ TEST(Sundial, TheLastStopOfTheDayLastsPastMidnight) {
     EXPECT_EQ(day.wait(3h), 60min);
 }
 
-TEST(Sundial, ARegionThatWasMissingBeginsAgain) {
+TEST(HomeChooser, ARegionThatWasMissingBeginsAgain) {
     SunDay day;
     day.keyspace.sun.schedule = {{0, kWest}};
     EXPECT_FALSE(day.wait(4min));
@@ -52,7 +52,7 @@ TEST(Sundial, ARegionThatWasMissingBeginsAgain) {
     EXPECT_EQ(day.wait(1h), 5min);
 }
 
-TEST(Sundial, LoadMustSaveEnoughForLongEnough) {
+TEST(HomeChooser, LoadMustSaveEnoughForLongEnough) {
     SunDay day;
     day.keyspace.sun.follows_load = true;
     EXPECT_FALSE(day.wait(10min));
@@ -62,7 +62,7 @@ TEST(Sundial, LoadMustSaveEnoughForLongEnough) {
     EXPECT_EQ(day.wait(10min), 5min + 30s) << "the last minute's writes count together";
 }
 
-TEST(Sundial, GapsInTheSampleDoNotRestartThePatience) {
+TEST(HomeChooser, GapsInTheSampleDoNotRestartThePatience) {
     SunDay day;
     day.keyspace.sun.follows_load = true;
     for (int i = 0; i < 32; ++i) {
@@ -72,12 +72,12 @@ TEST(Sundial, GapsInTheSampleDoNotRestartThePatience) {
     EXPECT_EQ(day.keyspace.regions.front(), kWest);
 }
 
-TEST(Sundial, ANewLeaderRestsAfterTheLastMoveToo) {
+TEST(HomeChooser, ANewLeaderRestsAfterTheLastMoveToo) {
     SunDay day;
     day.keyspace.sun.follows_load = true;
     day.seen.writes_per_s = {{kWest, 100}};
     EXPECT_EQ(day.wait(10min), 5min);
-    day.sundial = {};
+    day.chooser = {};
     day.seen.writes_per_s = {{kEast, 100}};
     EXPECT_EQ(day.wait(2h), 1h);
 }
