@@ -28,6 +28,8 @@ inline constexpr ByteView kRevocationsSetting = "access:revocations";
 // The text of a setting with this prefix begins with a stamp's word and a space. It is removed
 // after that moment.
 inline constexpr ByteView kExpiringPrefix = "access:until:";
+// The kind of those that revoke a key: "access:until:revoked:KEY". They name its certificate.
+inline constexpr ByteView kRevokedKey = "revoked";
 
 // A token for one purpose is refused for any other.
 enum class Purpose : std::uint8_t { kSession = 1, kLogin = 2, kJoin = 3, kInternal = 4 };

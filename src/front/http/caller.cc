@@ -82,7 +82,8 @@ Task<Result<void>> HttpCaller::identify(ByteView authorization) {
     authorization_ = authorization;
     has_token_ = wire::same_name(scheme, "Bearer");
     if (authorization.empty()) {
-        login_ = CO_TRY(logins.by_connection(stream_.certified_name(), peer_));
+        login_ =
+            CO_TRY(logins.by_connection(stream_.certified_name(), peer_, stream_.certified_keys()));
     } else if (has_token_) {
         login_ = CO_TRY(logins.by_token(rest, peer_));
     } else {

@@ -110,7 +110,8 @@ struct Connection {
     const OuterRequest* outer = nullptr;
 
     // rights.h keeps these.
-    std::string certified_name;        // See world::Stream.
+    std::string certified_name;  // See world::Stream.
+    std::vector<std::string> certified_keys;
     service::Login login;              // Empty: it is a stranger.
     bool needs_login = false;          // See note_refused_login().
     std::string own_keyspace;          // That of its user when it logged in, if any.

@@ -33,7 +33,8 @@ Result<void> log_in_by_connection(RespService& service, Connection& client) {
             return fail(Errc::kNotFound, "Authentication required, since a login has failed.");
         }
         log_in(service, client,
-               TRY(service.logins().by_connection(client.certified_name, client.peer)));
+               TRY(service.logins().by_connection(client.certified_name, client.peer,
+                                                  client.certified_keys)));
     }
     return {};
 }

@@ -116,6 +116,7 @@ Task<void> RespSession::run() {
 void RespSession::greet() {
     is_greeted_ = service_.users().is_known();
     client_.certified_name = stream_.certified_name();
+    client_.certified_keys = stream_.certified_keys();
     if (!client_.login) {
         start_afresh(service_, client_);
     }

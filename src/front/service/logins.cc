@@ -67,6 +67,15 @@ bool has_logged_out(const model::SharedSettings& settings, const LoginToken& tok
            (ended.size() > Logins::kLogoutsMax && token.expires < ended.back());
 }
 
+// Whether the token stands for that proof and has not been ended. Its expiry is not looked at.
+bool stands_for(const Users& users, ByteView text, const std::string& proof) {
+    const model::SharedSettings& settings = users.known().settings;
+    const access::Signer signer = users.signer().of(Purpose::kLogin, text);
+    const LoginToken token = token_in(signer, text);
+    return !has_logged_out(settings, token) &&
+           digest_of_proof(signer, settings, proof) == token.proof;
+}
+
 // Returns the hash that fits, or nothing. It takes as long for a user that does not exist.
 std::string hash_that_fits(const std::string& password, const std::vector<std::string>& hashes) {
     const access::PasswordDigest digest = access::digest_of_password(password);
@@ -123,7 +132,8 @@ Result<void> Logins::check_known() {
                              : fail(Errc::kRetry, "this node does not know its cluster yet");
 }
 
-Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, ByteView peer) {
+Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, ByteView peer,
+                           Login::IsRevoked is_revoked) {
     CHECK(account.accepts(proof), "no client is let in without a valid proof");
     const access::User& user = account.user;
     if (user.limits.connections != 0 && account.connections.value() >= user.limits.connections) {
@@ -135,7 +145,7 @@ Result<Login> Logins::seat(Account& account, std::string proof, ByteView how, By
     if (!how.empty()) {
         audit_.note({AuditEntry::kLogin, user.name, Bytes(peer), Bytes(how), {}});
     }
-    return Login(users_, account, std::move(proof));
+    return Login(users_, account, std::move(proof), std::move(is_revoked));
 }
 
 // The name of a user that does not exist is not kept: it may be a password in the wrong field.
@@ -146,11 +156,19 @@ std::unexpected<Error> Logins::turn_away(ByteView user, ByteView how, ByteView p
     return fail(Errc::kNotFound, std::move(why));
 }
 
-Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer) {
+Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer,
+                                    std::vector<std::string> certified_keys) {
     TRY(check_known());
     Account* const named = certified_name.empty() ? nullptr : users_.find(certified_name);
     if (named != nullptr && named->accepts(Account::kCertificate)) {
-        return seat(*named, Bytes(Account::kCertificate), "certificate", peer);
+        auto is_revoked = [this, keys = std::move(certified_keys)] {
+            return std::ranges::any_of(keys, [this](const std::string& key) {
+                return users_.known().settings.texts.contains(
+                    fmt::format("{}{}:{}", access::kExpiringPrefix, access::kRevokedKey, key));
+            });
+        };
+        return seat(*named, Bytes(Account::kCertificate), "certificate", peer,
+                    std::move(is_revoked));
     }
     // If it became the default user, turning a user off would give its holder all rights.
     if (!certified_name.empty()) {
@@ -273,18 +291,17 @@ Task<Result<void>> Logins::log_out(std::string text, time::Budget budget) {
 
 Result<Login> Logins::by_token(ByteView text, ByteView peer) {
     TRY(check_known());
-    const model::SharedSettings& settings = users_.known().settings;
-    const access::Signer signer = users_.signer().of(Purpose::kLogin, text);
-    const LoginToken token = token_in(signer, text);
+    const LoginToken token = token_in(users_.signer(), text);
     if (Account* const account = users_.find(token.user);
-        account != nullptr && cluster_.now() < token.expires && !has_logged_out(settings, token)) {
+        account != nullptr && cluster_.now() < token.expires) {
         std::vector<std::string> proofs = account->user.passwords;
         proofs.emplace_back(Account::kNoPassword);
         proofs.emplace_back(Account::kCertificate);
-        for (std::string& proof : proofs) {
-            if (account->accepts(proof) &&
-                digest_of_proof(signer, settings, proof) == token.proof) {
-                return seat(*account, std::move(proof), "token", peer);
+        for (const std::string& proof : proofs) {
+            if (account->accepts(proof) && stands_for(users_, text, proof)) {
+                return seat(*account, proof, "token", peer, [this, kept = Bytes(text), proof] {
+                    return !stands_for(users_, kept, proof);
+                });
             }
         }
     }

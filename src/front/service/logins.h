@@ -24,7 +24,8 @@ public:
 
     // For a client that has given no credentials. It is the user that its certificate names, if it
     // has one. Otherwise it is the default user, if that needs no password.
-    Result<Login> by_connection(ByteView certified_name, ByteView peer);
+    Result<Login> by_connection(ByteView certified_name, ByteView peer,
+                                std::vector<std::string> certified_keys = {});
 
     struct Credentials {
         std::string user;
@@ -53,7 +54,8 @@ private:
     class Place;
 
     Task<Result<std::string>> find_proof(const Credentials& given, std::string host);
-    Result<Login> seat(Account& account, std::string proof, ByteView how, ByteView peer);
+    Result<Login> seat(Account& account, std::string proof, ByteView how, ByteView peer,
+                       Login::IsRevoked is_revoked = {});
     Result<void> check_known();
     std::unexpected<Error> turn_away(ByteView user, ByteView how, ByteView peer, std::string why);
 

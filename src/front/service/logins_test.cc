@@ -46,6 +46,32 @@ TEST(Logins, ATokenEndsWithItsTimeAndEverythingWithItsPassword) {
     });
 }
 
+// Such a request may have been sent to a node that was cut off, long after the revocation.
+TEST(Logins, ARequestThatHasWaitedChangesNoUserWithAnEndedTokenOrCertificate) {
+    tell<Entrance>([](Entrance& it) -> Task<void> {
+        co_await it.set_rules({"on", ">secret", "+@all"});
+        const Login by_password = (co_await it.log_in("secret")).value();
+        const Login by_token =
+            it.logins.by_token(it.logins.token_for(by_password), "host:1").value();
+        const Login by_certificate =
+            it.logins.by_connection("app", "host:1", {"own", "authority"}).value();
+        const auto adds_user = [&it](const Login& by) {
+            return it.users.set(by, "new", {"on"}, it.budget());
+        };
+        const auto set = [&it](ByteView name) {
+            return it.change_settings({{Bytes(name), "1 changed"}}, it.budget());
+        };
+        EXPECT_TRUE(co_await adds_user(by_token));
+        EXPECT_TRUE(co_await set(access::kKeySetting));
+        EXPECT_FALSE(co_await adds_user(by_token.again()));
+        EXPECT_TRUE(co_await set("access:until:revoked:another"));
+        EXPECT_TRUE(co_await adds_user(by_certificate));
+        EXPECT_TRUE(co_await set("access:until:revoked:authority"));
+        EXPECT_FALSE(co_await adds_user(by_certificate));
+        EXPECT_TRUE(co_await adds_user(by_password));
+    });
+}
+
 TEST(Logins, ACertificateIsNeverTakenForTheDefaultUser) {
     tell<Entrance>([](Entrance& it) -> Task<void> {
         EXPECT_FALSE(it.logins.by_connection("app", "host:1"));

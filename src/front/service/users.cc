@@ -38,8 +38,11 @@ bool Account::accepts(ByteView proof) const {
 
 // ---- Login
 
-Login::Login(Users& users, Account& account, std::string proof)
-    : users_(&users), account_(&account), proof_(std::move(proof)) {
+Login::Login(Users& users, Account& account, std::string proof, IsRevoked is_revoked)
+    : users_(&users),
+      account_(&account),
+      proof_(std::move(proof)),
+      is_revoked_(std::move(is_revoked)) {
     account_->connections.add(1);
 }
 
@@ -54,11 +57,13 @@ void Login::swap(Login& other) noexcept {
     std::swap(users_, other.users_);
     std::swap(account_, other.account_);
     std::swap(proof_, other.proof_);
+    std::swap(is_revoked_, other.is_revoked_);
     std::swap(held_, other.held_);
 }
 
 Result<void> Login::check_same(std::uint64_t rights_version) const {
-    return is_valid() && rights_version == account_->rights_version
+    return is_valid() && rights_version == account_->rights_version &&
+                   !(is_revoked_ && is_revoked_())
                ? Result<void>()
                : fail(Errc::kInvalid, "NOPERM the user has changed meanwhile; nothing happened");
 }

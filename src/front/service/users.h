@@ -57,8 +57,11 @@ class Users;
 // One connection of a user. An empty one stands for a stranger. It must end before Users does.
 class Login {
 public:
+    // Says whether the token or certificate with which the client came has been revoked since.
+    using IsRevoked = std::function<bool()>;
+
     Login() = default;
-    Login(Users& users, Account& account, std::string proof);
+    Login(Users& users, Account& account, std::string proof, IsRevoked is_revoked = {});
     Login(Login&& other) noexcept { swap(other); }
     Login& operator=(Login&& other) noexcept {
         Login(std::move(other)).swap(*this);
@@ -73,12 +76,13 @@ public:
 
     // False once the user is off or deleted, or has lost the password that was given.
     [[nodiscard]] bool is_valid() const { return account_->accepts(proof_); }
-    // For work that has waited: kInvalid unless it is valid, and has the rights of that version.
+    // For work that has waited, as at a node that was cut off: kInvalid unless it is valid, has the
+    // rights of that version, and its token or certificate still holds.
     [[nodiscard]] Result<void> check_same(std::uint64_t rights_version) const;
     // For the connection that has changed its own user's passwords. False if the user is off.
     bool renew();
     // The same login for work on behalf of this connection. No limit refuses it.
-    [[nodiscard]] Login again() const { return {*users_, *account_, proof_}; }
+    [[nodiscard]] Login again() const { return {*users_, *account_, proof_, is_revoked_}; }
 
     // Counts requests against the user's maxrequests. Returns how long they must wait before they
     // run. If that is more than `wait_max`, they are not counted and must be refused; the error is
@@ -114,6 +118,7 @@ private:
     Users* users_ = nullptr;
     Account* account_ = nullptr;
     std::string proof_;
+    IsRevoked is_revoked_;  // Empty for a password.
     std::size_t held_ = 0;
 };
 

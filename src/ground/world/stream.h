@@ -36,6 +36,9 @@ public:
     // The name in the certificate that the other side has shown over TLS, if a trusted authority
     // has signed it; else empty. It is known once a read has returned.
     [[nodiscard]] virtual std::string certified_name() const { return {}; }
+    // Digests of the public keys of that certificate and of its authorities, by which each of them
+    // can be revoked.
+    [[nodiscard]] virtual std::vector<std::string> certified_keys() const { return {}; }
 };
 
 class Listener {

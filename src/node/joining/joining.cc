@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "access/tokens.h"
 #include "base/digits.h"
 #include "directory/region_names.h"
 #include "node/joining/invitations.h"
@@ -229,7 +230,7 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
         }
         if (!former.key.empty() && former.key != made.key) {
             changes.push_back(
-                {admin::expiring_name(admin::kRevokedKey, former.key),
+                {admin::expiring_name(access::kRevokedKey, former.key),
                  admin::Expiring{{former.expires}, "node-" + to_string(node)}.setting()});
         }
         return changes;

@@ -308,7 +308,7 @@ SecretsKeeper::Changes SecretsKeeper::tidy(const SecretsState& state) const {
             } else if (!key.empty()) {
                 const admin::Expiring revoked{{its.expires}, fmt::format("node-{}", node)};
                 changes.push_back(
-                    {admin::expiring_name(admin::kRevokedKey, key), revoked.setting()});
+                    {admin::expiring_name(access::kRevokedKey, key), revoked.setting()});
             }
         }
         if (left != its) {
@@ -355,7 +355,7 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
                                   .expires;
             const admin::Expiring revoked{until, "a former authority"};
             changes.push_back(
-                {admin::expiring_name(admin::kRevokedKey, old.key), revoked.setting()});
+                {admin::expiring_name(access::kRevokedKey, old.key), revoked.setting()});
         }
         trust.authorities.resize(1);
     } else if (trust.step == kDrawing) {

@@ -203,7 +203,7 @@ Task<Result<admin::RevokedCertificate>> revoke(SecretsKeeper& keeper,
         // A login token that it has fetched may outlast a certificate.
         const Hlc until = std::max(it.expires, state.revoked[it.key].until);
         return SecretsKeeper::Changes{
-            {admin::expiring_name(admin::kRevokedKey, it.key),
+            {admin::expiring_name(access::kRevokedKey, it.key),
              admin::Expiring{until, it.name.substr(0, 64)}.setting()},
             {Bytes(access::kRevocationsSetting), std::to_string(all.version)}};
     };

@@ -74,7 +74,7 @@ SettingChange change_from(const model::SharedSettings& settings, std::string nam
 }
 
 SecretsState::SecretsState(const model::SharedSettings& all)
-    : revoked(all_expiring(all, kRevokedKey)), stored_trust_(all.text_of(kTrustSetting)) {
+    : revoked(all_expiring(all, access::kRevokedKey)), stored_trust_(all.text_of(kTrustSetting)) {
     trust = from_json<Trust>(stored_trust_).value_or(Trust());
     for (const auto& [node, text] : settings_under(all, kReportPrefix)) {
         reports.emplace(NodeId{base::to_number<std::uint64_t>(node).value_or(0)},

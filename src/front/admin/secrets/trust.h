@@ -100,7 +100,6 @@ struct Expiring {
 std::map<std::string, Expiring> all_expiring(const model::SharedSettings& settings,
                                              std::string_view kind);
 std::string expiring_name(std::string_view kind, std::string_view id);
-inline constexpr std::string_view kRevokedKey = "revoked";  // The text is the certificate's name.
 
 // Returns a change that fails if the setting is no longer as `settings` have it.
 model::SettingChange change_from(const model::SharedSettings& settings, std::string name,

@@ -79,6 +79,7 @@ public:
         check_still();
         return broken_.empty() ? user_ : "";
     }
+    [[nodiscard]] std::vector<std::string> certified_keys() const override { return keys_; }
 
 private:
     Bytes open_records(std::size_t bytes_max);
@@ -101,8 +102,9 @@ private:
     std::unique_ptr<world::Stream> plain_;
     Ciphertext text_;
     Session session_;
-    bool is_server_ = false;  // These two are set when the handshake ends.
+    bool is_server_ = false;  // These three are set when the handshake ends.
     std::string user_;
+    std::vector<std::string> keys_;
     mutable std::uint64_t judged_ = streaming_.client_tls->state().version;
     mutable std::string broken_;
     bool ended_ = false;
@@ -128,6 +130,10 @@ Task<Result<void>> TlsStream::shake_hands(Session session, Bytes first) {
         if (status == 1) {
             is_server_ = ::SSL_is_server(session_.get()) == 1;
             user_ = user_of(session_.get());
+            const STACK_OF(X509)* const chain = ::SSL_get0_verified_chain(session_.get());
+            for (int i = 0; !user_.empty() && i < sk_X509_num(chain); ++i) {
+                keys_.push_back(key_of(sk_X509_value(chain, i)));
+            }
             co_return Result<void>();
         }
         text_.in = CO_TRY(co_await plain_->read(kRecordBytes));
