@@ -302,7 +302,8 @@ Task<void> start_access(Running& running, world::Scope& actors, const AssemblyOp
     actors.spawn("follow_users", follow_users(world.node(), running.directory.copy(), users));
     if (options.keeps_users && world.is_first_reactor()) {
         actors.spawn("save_users", save_users(world, running.directory.copy(), users));
-        actors.spawn("ask_for_users", ask_for_users(world, running.probes, users));
+        actors.spawn("ask_for_users",
+                     ask_for_users(world, running.directory, running.probes, users));
         actors.spawn("audit_file",
                      write_audit_file(world, running.service.audit(), options.audit_receiver));
     }

@@ -218,6 +218,22 @@ void Users::follow() {
     }
 }
 
+Task<void> Users::drop_false_news(time::Budget budget) {
+    const std::uint64_t version = known_.settings.version;
+    const auto is_ahead = [&] {
+        return version == known_.settings.version && version > cluster_.settings().version;
+    };
+    if (!is_ahead()) {
+        co_return;
+    }
+    const Result<void> current = co_await cluster_.change_settings({}, budget);
+    if (current && is_ahead()) {
+        world_.log().warn("false_users_dropped", {{"version", version}});
+        reactors_.tell_all(
+            [](Users& there) { there.adopt(there.cluster_.id(), there.cluster_.settings()); });
+    }
+}
+
 void Users::offer(const KnownUsers& users) {
     reactors_.tell_all([users](Users& there) {
         if (users.cluster == there.known_.cluster &&

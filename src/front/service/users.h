@@ -135,6 +135,10 @@ public:
     void offer(const KnownUsers& users);
     // Adopts the cluster's settings if they are newer. Cheap if they are not.
     void follow();
+    // Users that came from the file or from a peer may claim a version that the directory never
+    // had, and follow() would then ignore it for ever. If they are still ahead of the directory
+    // once this node has caught up, all reactors go back to the directory's.
+    Task<void> drop_false_news(time::Budget budget);
     [[nodiscard]] const KnownUsers& known() const { return known_; }
     [[nodiscard]] access::Signer signer() const { return {known_.cluster, known_.settings}; }
 
@@ -155,6 +159,7 @@ public:
                                      time::Budget budget);
 
     std::function<void()> on_change = [] {};
+    bool asks_peers = false;  // Only then does the node listen to what peers say about users.
     ClientLimits limits;
     world::Tally bytes_in_flight;
     world::Tally overloads;  // Refusals by a limit of a user, or by `limits`.

@@ -122,16 +122,22 @@ void serve_users(World& world, world::Switchboard& switchboard, service::Users& 
         const std::uint64_t version = theirs->known.settings.version;
         if (theirs->is_question && version < ours.settings.version) {
             send_users(world, frame.from, {.known = ours});
-        } else if (!theirs->is_question) {
+        } else if (!theirs->is_question && users.asks_peers) {
             users.offer(theirs->known);
         }
     });
 }
 
-Task<void> ask_for_users(World& world, const control::Probes& probes, const service::Users& users) {
+Task<void> ask_for_users(World& world, const control::DirectoryClient& directory,
+                         const control::Probes& probes, service::Users& users) {
     for (;; co_await world.sleep_for(kAskForUsersEvery)) {
         const control::Conditions own = probes.conditions_of(world.node());
-        if (!own.has(control::Condition::kDiskLow) && !own.has(control::Condition::kDiskHangs)) {
+        users.asks_peers =
+            own.has(control::Condition::kDiskLow) || own.has(control::Condition::kDiskHangs);
+        if (!users.asks_peers) {
+            if (directory.is_fresh()) {
+                co_await users.drop_false_news(time::Budget::starting(world.mono_now(), 2s));
+            }
             continue;
         }
         const KnownUsers& ours = users.known();

@@ -5,7 +5,7 @@
 // returns during the replay.
 #pragma once
 
-#include "control/directory_copy.h"
+#include "control/directory_client.h"
 #include "control/probes/probes.h"
 #include "service/users.h"
 #include "world/switchboard.h"
@@ -22,8 +22,10 @@ Task<void> follow_users(NodeId node, control::DirectoryCopy& copy, service::User
 Task<void> save_users(World& world, control::DirectoryCopy& copy, service::Users& users);
 
 // A node whose disk is full or hangs cannot follow the directory. So it asks the other nodes for
-// newer users twice a second. Call serve_users() before the switchboard runs.
+// newer users twice a second. A peer's word counts only until the node can follow again.
+// Call serve_users() before the switchboard runs.
 void serve_users(World& world, world::Switchboard& switchboard, service::Users& users);
-Task<void> ask_for_users(World& world, const control::Probes& probes, const service::Users& users);
+Task<void> ask_for_users(World& world, const control::DirectoryClient& directory,
+                         const control::Probes& probes, service::Users& users);
 
 }  // namespace distkv::node

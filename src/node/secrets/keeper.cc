@@ -328,7 +328,7 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
     Trust& trust = state.trust;
     const auto is_awaited = [&](NodeId node) {
         return admin::is_member(parts_.directory.state(), node) && !is_away(node) &&
-               state.reports[node].progress < trust.progress();
+               state.reports[node].progress != trust.progress();
     };
     const bool has_maker = !trust.authorities.empty();
     if (trust.step == kDone || (trust.step == kMaking && has_maker) ||

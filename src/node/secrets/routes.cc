@@ -38,7 +38,7 @@ SecretsStatus status_of(const SecretsKeeper& keeper) {
         if (admin::is_member(directory, node)) {
             const admin::SecretsReport& its = state.reports[node];
             status.nodes.push_back(
-                {node, !keeper.is_away(node), its.progress >= trust.progress(),
+                {node, !keeper.is_away(node), its.progress == trust.progress(),
                  std::ranges::contains(holders, node), its.brings_certificate,
                  its.key.empty() ? std::nullopt : std::optional(date_of({its.expires})),
                  its.trouble});

@@ -154,7 +154,7 @@ std::vector<std::string> SecretsState::warnings(const directory::State& state) c
         const auto report = reports.find(node);
         if (trust.step == SecretsStep::kDone && !member.is_removed() &&
             member.state != directory::MemberState::kJoining &&
-            (report == reports.end() ? 0 : report->second.progress) < trust.progress()) {
+            (report == reports.end() ? 0 : report->second.progress) != trust.progress()) {
             behind.push_back(node);
         }
     }

@@ -74,6 +74,19 @@ TEST(RevokedRight, DoesNotReturnAtANodeThatRestartsCutOff) {
     planet.play();
 }
 
+// A thief who poses as a member could otherwise make a node keep old secrets for ever.
+TEST(RevokedRight, EndsAtANodeThatWasToldOfAFalseVersion) {
+    Revocation planet;
+    planet.at(25s, [&](ThreeNodes&) {
+        service::Users& users = planet.running(kTroubledNode)->service.users();
+        service::KnownUsers forged = users.known();
+        forged.settings.version = std::uint64_t{1} << 60;
+        users.offer(forged);
+    });
+    planet.expect_denied(32s);
+    planet.play();
+}
+
 // The node has the revocation from a peer alone, and its copy of the directory never changes.
 TEST(RevokedRight, IsSavedOnceTheDiskHasRoomAgain) {
     Revocation planet;
