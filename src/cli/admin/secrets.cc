@@ -57,7 +57,7 @@ void print_secrets(const SecretsStatus& status, const Output& output) {
     for (const admin::NodeSecrets& each : status.nodes) {
         const bool is_named = std::ranges::contains(status.signers, each.node);
         nodes.row({shown(each.node),
-                   each.current ? Cell("current")
+                   each.current ? Cell(each.up ? "current" : "current; it is away")
                                 : Cell(each.up ? "changing" : "old; it is away", Tone::kWarn),
                    each.signs == is_named ? (is_named ? "holds it" : "")
                                           : (is_named ? "will get it" : "will give it up"),

@@ -56,6 +56,11 @@ bool SecretsKeeper::is_away(NodeId node) const {
            parts_.probes.silence_of(node) >= kAwayAfter;
 }
 
+bool SecretsKeeper::has_bad_disk(NodeId node) const {
+    const control::Conditions its = parts_.probes.conditions_of(node);
+    return its.has(control::Condition::kDiskLow) || its.has(control::Condition::kDiskHangs);
+}
+
 std::string SecretsKeeper::draw_secret() const {
     return admission_.draw_secret ? admission_.draw_secret()
                                   : std::to_string(parts_.world.rng().next());
@@ -328,7 +333,7 @@ SecretsKeeper::Changes SecretsKeeper::advance(SecretsState& state) const {
     Trust& trust = state.trust;
     const auto is_awaited = [&](NodeId node) {
         return admin::is_member(parts_.directory.state(), node) && !is_away(node) &&
-               state.reports[node].progress != trust.progress();
+               !has_bad_disk(node) && state.reports[node].progress != trust.progress();
     };
     const bool has_maker = !trust.authorities.empty();
     if (trust.step == kDone || (trust.step == kMaking && has_maker) ||

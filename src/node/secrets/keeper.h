@@ -42,6 +42,8 @@ public:
     // Whether the cluster's feature level allows the records of trust.h.
     [[nodiscard]] bool may_record() const;
     [[nodiscard]] bool is_away(NodeId node) const;
+    // Such a node cannot store new secrets, so a replacement treats it like one that is away.
+    [[nodiscard]] bool has_bad_disk(NodeId node) const;
     [[nodiscard]] std::string draw_secret() const;
 
     // All are empty for a node without TLS.

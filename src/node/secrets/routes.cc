@@ -37,11 +37,13 @@ SecretsStatus status_of(const SecretsKeeper& keeper) {
     for (const NodeId node : std::views::keys(directory.contents().members)) {
         if (admin::is_member(directory, node)) {
             const admin::SecretsReport& its = state.reports[node];
+            const bool is_current = its.progress == trust.progress();
+            const bool is_stuck = !is_current && keeper.has_bad_disk(node);
             status.nodes.push_back(
-                {node, !keeper.is_away(node), its.progress == trust.progress(),
+                {node, !keeper.is_away(node) && !is_stuck, is_current,
                  std::ranges::contains(holders, node), its.brings_certificate,
                  its.key.empty() ? std::nullopt : std::optional(date_of({its.expires})),
-                 its.trouble});
+                 is_stuck ? "its disk is full or hangs" : its.trouble});
         }
     }
     // New certificates of users are worth nothing before the nodes trust their authority.
