@@ -393,6 +393,7 @@ def replace_under_load(cluster, thief):
          lambda: [node.number for node in members if (node.tls / "ca.key").exists()] == [3, 5])
     expect("the thief's connection has ended",
            fails(lambda: (inside.send_command("PING"), inside.read_response())))
+    cluster.acl("default", "resetpass", ">" + cluster.password)  # That changes nothing.
     expect("only the password is left, and status says so", thief.ways_in(cluster.at) == {"the password"}
            and "removed node 1" in cluster.verdict() and "secrets replace" not in cluster.verdict())
     cluster.acl("default", "resetpass", ">sesame")

@@ -47,7 +47,10 @@ Result<std::uint64_t> limit_in(ByteView text, bool is_size) {
                : wrong("Give a size of at least 64kb, such as 10mb, or 0 for no limit");
 }
 
-Result<void> change_passwords(User& user, ByteView rule, ByteView salt) {
+// A password that the user had before this command keeps its hash. The hash is all that the cluster
+// knows of a password, so with a new one it would believe that the password has been changed.
+Result<void> change_passwords(User& user, ByteView rule, ByteView salt,
+                              std::span<const std::string> former) {
     const bool adds = rule.front() == '>' || rule.front() == '#';
     const bool is_clear = rule.front() == '>' || rule.front() == '<';
     const ByteView text = rule.substr(1);
@@ -56,9 +59,10 @@ Result<void> change_passwords(User& user, ByteView rule, ByteView salt) {
         return wrong("Give a SHA-256 as 64 hexadecimal digits in lower case");
     }
     const auto digest = is_clear ? digest_of_password(text) : PasswordDigest{std::string(text)};
-    const auto same = std::ranges::find_if(user.passwords, [&](const std::string& each) {
+    const auto fits = [&](const std::string& each) {
         return is_hash ? each == text : is_hash_of(digest, each);
-    });
+    };
+    const auto same = std::ranges::find_if(user.passwords, fits);
     if (!adds) {
         if (same == user.passwords.end()) {
             return wrong("The password you are trying to remove from the user does not exist");
@@ -69,7 +73,12 @@ Result<void> change_passwords(User& user, ByteView rule, ByteView salt) {
             return wrong(fmt::format("A user has at most {} passwords", kPasswordsMax));
         }
         user.needs_no_password = false;
-        user.passwords.push_back(is_hash ? std::string(text) : hash_password(digest, salt));
+        const auto kept = std::ranges::find_if(former, [&](const std::string& each) {
+            return !std::ranges::contains(user.passwords, each) && fits(each);
+        });
+        user.passwords.push_back(kept != former.end() ? *kept
+                                 : is_hash            ? std::string(text)
+                                                      : hash_password(digest, salt));
     }
     return {};
 }
@@ -117,9 +126,10 @@ Result<void> add_selector(User& user, ByteView rules) {
     return {};
 }
 
-Result<void> apply_rule(User& user, ByteView rule, ByteView salt) {
+Result<void> apply_rule(User& user, ByteView rule, ByteView salt,
+                        std::span<const std::string> former_hashes) {
     if (is_about_password(rule)) {
-        return change_passwords(user, rule, salt);
+        return change_passwords(user, rule, salt, former_hashes);
     }
     const std::string word = in_lower_case(rule);
     const auto* const limit = std::ranges::find_if(
@@ -251,8 +261,10 @@ std::string redacted(ByteView rule) {
 }
 
 Result<User> with_rules(User user, std::span<const std::string> rules, ByteView salt) {
+    const std::vector<std::string> former = user.passwords;
     for (std::size_t i = 0; i < rules.size(); ++i) {
-        if (const auto done = apply_rule(user, rules[i], std::string(salt) + std::to_string(i));
+        if (const auto done =
+                apply_rule(user, rules[i], std::string(salt) + std::to_string(i), former);
             !done) {
             return wrong(fmt::format("ERR Error in ACL SETUSER modifier '{}': {}",
                                      redacted(rules[i]).substr(0, kRuleShownMax),
@@ -285,7 +297,7 @@ User user_from_setting(ByteView name, ByteView text) {
     User user{.name = std::string(name)};
     for (const ByteView rule : split(text, '\n')) {
         const bool is_slow = is_about_password(rule) && !rule.starts_with("#argon2id:");
-        if (is_slow || !apply_rule(user, rule, {})) {
+        if (is_slow || !apply_rule(user, rule, {}, {})) {
             return {.name = std::string(name)};
         }
     }
