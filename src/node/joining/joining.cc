@@ -225,6 +225,7 @@ Task<Result<CertifyAnswer>> certify_joiner(const Gate& gate, const CertifyReques
         const admin::SecretsReport former = state.reports[node];
         const NodeId owner = state.member_with(keeper.parts().directory.state(), made.key);
         if ((!former.key.empty() && state.revoked.size() >= kRevokedMax) ||
+            std::ranges::contains(state.trust.authorities, made.key, &admin::Authority::key) ||
             state.revoked.contains(made.key) || (owner != directory::kNoNode && owner != node)) {
             return fail(Errc::kInvalid, "that key is not new, or too many have been revoked");
         }

@@ -31,7 +31,10 @@ std::vector<std::string> nodes_named_in(const X509* certificate) {
             nodes.push_back(text);
         }
     }
-    return nodes;
+    // A joining node chooses its hosts, but the signer chooses the common name. So a host that is
+    // called like another node must not let it speak for that one.
+    const std::string own = common_name_of(certificate);
+    return std::ranges::contains(nodes, own) ? std::vector{own} : nodes;
 }
 
 class TlsTransport final : public Transport {

@@ -125,6 +125,9 @@ TEST_F(Tls, ACertificateThatNamesNoNodeIsForAny) {
     const auto named = TlsContext::load(files("node-1")).value();
     EXPECT_TRUE(named->check_speaks_for({1}));
     EXPECT_FALSE(named->check_speaks_for({11}));
+    write("poser", make_certificate(authority_, {"node-4", 1, {"node-1"}}).value());
+    EXPECT_TRUE(TlsContext::load(files("poser")).value()->check_speaks_for({4}));
+    EXPECT_FALSE(TlsContext::load(files("poser")).value()->check_speaks_for({1}));
     EXPECT_TRUE(TlsContext::load(files("any")).value()->check_speaks_for({11}));
 }
 
