@@ -36,7 +36,8 @@ std::string reset_socket_of(const directory::Incarnation& incarnation) {
 
 // The user keeps its rights. It is turned on, and loses all other passwords, and so their logins.
 Task<Result<std::string>> reset(service::Service& service, std::string name) {
-    const time::Budget budget = service.budget();
+    // It ends before the verb stops waiting, so that the operator hears the reason.
+    const auto budget = time::Budget::starting(service.world().mono_now(), kResetTakesAtMost - 3s);
     if (const Result<void> current = co_await service.cluster().change_settings({}, budget);
         !current) {
         co_return fail(Errc::kRetry, current.error().detail + "; nothing was changed");
