@@ -97,6 +97,15 @@ def main(stack, folder):
     clinic.finds(0)
     expect("an unknown check cannot be skipped", clinic.ask("doctor", "--skip", "bakups").returncode == 2)
 
+    operator = Redis(first.resp)
+    operator.ask(["AUTH", "secret"])
+    operator.ask("ACL SETUSER guest on nopass".split())
+    clinic.finds(0, password="1 user with nopass")
+    operator.ask("ACL DELUSER guest".split())
+    clinic.ask("keyspace", "create", "scratch", "replication=1", "--wait")
+    clinic.finds(0, copies="'scratch' has replication=1", backups="never")
+    clinic.ask("keyspace", "drop", "scratch", "--yes", "--wait")
+
     clinic.back_up("--every", "1s")
     clinic.finds(3, status="'default' is overdue", backups="ago")
     expect("/health does not mind that", all(http(node.http, "/health")[0] == 200 for node in clinic.nodes))

@@ -68,6 +68,21 @@ Problems small_regions(const Patient& it) {
     return found;
 }
 
+Problems few_copies(const Patient& it) {
+    const bool is_one_region = std::ranges::all_of(
+        it.status.nodes,
+        [&](const admin::NodeInfo& node) { return node.region == it.status.nodes.front().region; });
+    Problems found;
+    for (const admin::KeyspaceHealth& each : it.status.keyspaces) {
+        if (each.replication < 3 && each.level != "none" &&
+            (is_one_region || each.regions.size() == 1)) {
+            found.push_back(fmt::format("'{}' has replication={}, so it cannot lose a node.",
+                                        each.name, each.replication));
+        }
+    }
+    return found;
+}
+
 Problems missing_backups(const Patient& it) {
     Problems found;
     for (const admin::KeyspaceHealth& each : it.status.keyspaces) {
@@ -97,7 +112,13 @@ Problems wrong_clocks(const Patient& it) {
 }
 
 Problems open_cluster(const Patient& it) {
-    return it.status.cluster.is_open ? Problems{"The user default needs no password."} : Problems();
+    if (it.status.cluster.is_open) {
+        return {"The user default needs no password."};
+    }
+    const std::uint64_t open = it.list.users_without_password;
+    return open == 0 ? Problems()
+                     : Problems{counted(open, "user") +
+                                " with nopass can log in with any password; ACL LIST shows which."};
 }
 
 // These say what is wrong with one node; empty if nothing is.
@@ -164,6 +185,7 @@ constexpr DoctorCheck kDoctorChecks[] = {
     {"status", status_problems, "Do what it says; `distkv cluster status` shows more."},
     {"nodes", unchecked_nodes, "Start or upgrade the node, or remove it: distkv cluster remove."},
     {"regions", small_regions, "Add nodes until the region has three: distkv cluster add."},
+    {"copies", few_copies, "Keep three: distkv keyspace set NAME replication=3."},
     {"racks", [](const Patient& it) { return it.status.racks; },
      "Spread the region's nodes over three racks or zones, and name each in node.rack."},
     {"backups", missing_backups,
@@ -248,9 +270,9 @@ Result<void> check_skipped(const DoctorOptions& options) {
 
 void add_doctor_verb(AdminVerbs& verbs) {
     auto& options = verbs.no_family<DoctorOptions>(
-        "It checks the status, the sizes of regions, racks, backups, clocks, certificates, "
-        "passwords, "
-        "disks and file limits, and says how to mend each. It changes nothing. Exit code 3 if a "
+        "It checks the status, the sizes of regions, copies, racks, backups, clocks, "
+        "certificates, passwords, disks and file limits, and says how to mend each. It changes "
+        "nothing. Exit code 3 if a "
         "check fails, and 1 if the cluster could not be asked.",
         R"(Try:
   distkv doctor

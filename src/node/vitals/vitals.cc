@@ -231,6 +231,9 @@ Task<Result<admin::NodeList>> Vitals::list_nodes(admin::Call& call) {
         co_return call.fail(http::Problem::kNotReady, "this node does not know its cluster yet");
     }
     admin::NodeList list{.answered_by = node_.world.node()};
+    for (const access::User* const user : node_.service.users().all()) {
+        list.users_without_password += user->is_enabled && user->needs_no_password ? 1 : 0;
+    }
     for (const admin::NodeInfo& one :
          admin::cluster_info(node_.directory.state(), node_.probes).nodes) {
         list.nodes.push_back({one.node, one.region, one.state, one.up, one.software, one.replicas,

@@ -71,7 +71,13 @@ struct NodeFacts {
 struct NodeList {
     NodeId answered_by = {};
     std::vector<NodeFacts> nodes = {};
-    Fields fields() { return {{"answered_by", answered_by}, {"nodes", nodes}}; }
+    std::uint64_t users_without_password = 0;
+    Fields fields() {
+        return {{"answered_by", answered_by},
+                {"nodes", nodes},
+                {"users_without_password", users_without_password,
+                 "How many users are on and need none."}};
+    }
 };
 inline constexpr Operation<NoFields, NodeList> kListNodes{
     {"listNodes", "GET", "/v1/cluster/nodes", Permission::kMonitor,
