@@ -14,7 +14,7 @@ import tempfile
 from real_nodes import PROGRAM, Node, Redis, expect, free_ports, http, run, wait
 
 CHECKS = {"status", "nodes", "regions", "backups", "clocks", "certificates", "insecure", "password",
-          "racks", "disks", "files"}
+          "copies", "racks", "disks", "files"}
 
 
 class Clinic:
