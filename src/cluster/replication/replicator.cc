@@ -194,7 +194,7 @@ Task<bool> Replicator::round() {
             packed.batch.echo = said;
             ++window.in_flight;
             window.bytes += packed.bytes;
-            under_way_.spawn("parcel", deliver(at, std::move(packed)));
+            under_way_.spawn("batch", deliver(at, std::move(packed)));
         }
     }
     co_return is_busy;

@@ -8,8 +8,6 @@
 
 namespace distkv::storage {
 
-using WalkResult = VersionWalk::WalkResult;
-
 void Checksum::add(const Checksum& other) {
     low += other.low;
     high += other.high + (low < other.low ? 1 : 0);

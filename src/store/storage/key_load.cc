@@ -10,7 +10,6 @@ namespace distkv::storage {
 using crdt::KeyState;
 using crdt::Tag;
 using model::KeyName;
-using WalkResult = VersionWalk::WalkResult;
 
 namespace {
 

@@ -5,8 +5,6 @@
 
 namespace distkv::storage {
 
-using WalkResult = VersionWalk::WalkResult;
-
 namespace {
 
 // Reads the core of the key that the walk is at. Returns the walk's place afterwards.

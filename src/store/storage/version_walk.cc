@@ -4,8 +4,6 @@
 
 namespace distkv::storage {
 
-using WalkResult = VersionWalk::WalkResult;
-
 VersionWalk::VersionWalk(std::unique_ptr<Cursor> cursor, Range range,
                          const model::VersionVector* as_of)
     : cursor_(std::move(cursor)), range_(std::move(range)), as_of_(as_of) {

@@ -6,8 +6,6 @@
 
 namespace distkv::partition {
 
-using storage::WalkResult = storage::VersionWalk::Place;
-
 namespace {
 
 constexpr std::size_t kCellsOfStep = 250;

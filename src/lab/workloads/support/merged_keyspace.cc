@@ -17,7 +17,6 @@ Task<bool> MergingApplication::enter(RespClient& client, std::uint64_t server,
 }
 
 Task<Result<KeyStates>> all_keys_of(partition::Store& store, partition::GroupState state) {
-    using storage::WalkResult = storage::VersionWalk::Place;
     constexpr std::size_t kBytesAtOnce = std::size_t{256} << 10;
     storage::Engine& engine = store.engine();
     const storage::Range rows = storage::slots(state.space(), state.slots);
