@@ -17,7 +17,7 @@ bool leads_a_waiting_home(Running& running) {
         const directory::Branch* const branch = state.find(group);
         const multiraft::GroupView* const here = running.host.find(group);
         return branch != nullptr && branch->is_home() && here != nullptr && here->is_leader() &&
-               state.find(branch->keyspace)->state == directory::KeyspaceState::kActive &&
+               state.find(branch->keyspace)->state == directory::KeyspaceState::kLive &&
                (!running.partitions.replicas.lead_now(group) ||
                 !running.partitions.standbys.has_permission(group));
     });

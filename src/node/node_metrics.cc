@@ -71,7 +71,7 @@ void write_healing(const directory::State& state, MetricsText& text) {
         for (const auto& [id, replica] : branch.replicas) {
             replicas +=
                 state.find(replica.node)->is_dead && replica.votes() &&
-                        state.find(branch.keyspace)->state == directory::KeyspaceState::kActive
+                        state.find(branch.keyspace)->state == directory::KeyspaceState::kLive
                     ? 1
                     : 0;
         }
@@ -153,7 +153,7 @@ void write_links(const Running& node, MetricsText& text) {
 // A scrape asks no other node, so the RPO covers only the homes that are led here.
 void write_splits(const directory::State& state, MetricsText& text) {
     auto keyspaces = state.contents().keyspaces | std::views::filter([](const auto& at) {
-                         return at.second.state == directory::KeyspaceState::kActive;
+                         return at.second.state == directory::KeyspaceState::kLive;
                      });
     text.family("distkv_keyspace_partitions", Kind::kGauge, "The partitions that a keyspace has.");
     for (const auto& [id, keyspace] : keyspaces) {

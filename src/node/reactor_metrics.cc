@@ -312,7 +312,7 @@ void write_merges(const Running& node, MetricsText& text) {
         const auto leading = node.partitions.replicas.lead_now(group);
         held += leading ? (*leading)->active.held_bytes : 0;
         crowded += leading ? (*leading)->active.crowded_keys : 0;
-        counters += leading ? (*leading)->active.treasury.open.size() : 0;
+        counters += leading ? (*leading)->active.escrow.open.size() : 0;
     }
     text.family("distkv_partitions_changing_mode", Kind::kPeak,
                 "Partitions that do not have the mode of their keyspace yet.");
@@ -360,9 +360,10 @@ Task<void> write_reactor_metrics(const Running& node, MetricsText& text) {
     text.sample({{"reactor", reactor}}, node.service.counters().connections_open);
     text.one("distkv_lane_requests_total", Kind::kCounter,
              "Requests that one event loop thread passed to another without encoding them.",
-             node.coordinator.lanes().trips());
+             node.coordinator.channels().trips());
     text.one("distkv_lane_messages_total", Kind::kCounter,
-             "Messages that carried them and their answers.", node.coordinator.lanes().messages());
+             "Messages that carried them and their answers.",
+             node.coordinator.channels().messages());
     write_levels(node, text);
     write_groups(node, text);
     write_log(node, text);

@@ -160,7 +160,7 @@ RecoveryPlan plan_of(const node::Recovery& recovery, const Usable& usable) {
                               member.info.endpoints.http, !member.is_removed()});
     }
     for (const auto& [id, keyspace] : contents.keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive) {
+        if (keyspace.state == directory::KeyspaceState::kLive) {
             plan.keyspaces.push_back(keyspace_fate(contents, usable, id));
         }
     }

@@ -7,7 +7,7 @@
 namespace distkv::control {
 namespace {
 
-const Question kSubmit = Submit{directory::Activate{NodeId{3}}};
+const Question kSubmit = Submit{directory::StartServing{NodeId{3}}};
 const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
 const Question kWithCondition = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};
 const Reply kReply{.ask_instead = {2},

@@ -1,7 +1,7 @@
 // One attempt at a question: on this reactor, on another of this node, or on another node. Each
 // failure also corrects the guess of who leads.
 
-#include "coordinator/errand.h"
+#include "coordinator/retrying_call.h"
 namespace distkv::coordinator {
 
 namespace {
@@ -60,19 +60,19 @@ Duration Coordinator::timeout_for(GroupId group) const {
     return kAttempt + kRoundTrips * farthest;
 }
 
-Errand::~Errand() {
+RetryingCall::~RetryingCall() {
     if (trip_ != nullptr) {
         trip_->sender = nullptr;
     }
 }
 
-void Errand::hold(std::shared_ptr<Trip> trip) {
+void RetryingCall::hold(std::shared_ptr<Trip> trip) {
     trip_ = std::move(trip);
     request_ = std::get_if<model::Request>(&trip_->asked);
     context_ = level_context_of(trip_->asked);
 }
 
-void Errand::send(NodeId node, MonoTime now) {
+void RetryingCall::send(NodeId node, MonoTime now) {
     CHECK(node != NodeId{});
     partition::Partitions& partitions = owner_.parts_.partitions;
     node_ = node;
@@ -89,18 +89,18 @@ void Errand::send(NodeId node, MonoTime now) {
         return task_.spawn("call", call(to, timeout));
     }
     due_ = now + timeout;
-    errands_.changed_.wake_all();
+    calls_.changed_.wake_all();
     if (is_here) {
         local_.emplace(partitions, *trip_, [this] { take_local({}); });
     } else {
-        send_by_lane(to.reactor);
+        send_by_channel(to.reactor);
     }
 }
 
 // The client may leave while the trip is away, so the trip must point to nothing of the client's.
-void Errand::send_by_lane(base::ReactorId to) {
+void RetryingCall::send_by_channel(base::ReactorId to) {
     trip_->due = due_;
-    if (!owner_.lanes_.send(to, trip_)) {
+    if (!owner_.channels_.send(to, trip_)) {
         return take(fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded"));
     }
     trip_->sender = this;
@@ -112,7 +112,7 @@ void Errand::send_by_lane(base::ReactorId to) {
     }
 }
 
-void Errand::leave_lane() {
+void RetryingCall::leave_channel() {
     trip_->sender = nullptr;
     if (context_ != nullptr) {
         context_->session = session_;
@@ -121,20 +121,20 @@ void Errand::leave_lane() {
     }
 }
 
-void Errand::take_back() {
-    leave_lane();
+void RetryingCall::take_back() {
+    leave_channel();
     if (whole_ != nullptr && trip_->answer) {
         steps_.add_remote(std::move(trip_->how), model::Span::of(sent_, world_.mono_now()));
     }
     take_local(trip_->leader);
 }
 
-// A reactor that is stuck keeps the trip, and may still read it. So the errand goes on with a copy.
-void Errand::time_out() {
+// A reactor that is stuck keeps the trip, and may still read it. So the call goes on with a copy.
+void RetryingCall::time_out() {
     local_.reset();
     if (std::exchange(trip_->sender, nullptr) != nullptr) {
         hold(std::make_shared<Trip>(Trip{.asked = trip_->asked}));
-        leave_lane();
+        leave_channel();
     }
     trip_->answer = fail(Errc::kUnknown, std::string(kNoAnswerInTime));
     take_local({});
@@ -142,7 +142,7 @@ void Errand::time_out() {
 
 // A reactor that does not answer may have lost its leaderships to other nodes. One that does not
 // find the group may have given its replica away, and no answer would ever correct the guess.
-void Errand::take_local(NodeId leader) {
+void RetryingCall::take_local(NodeId leader) {
     if (!trip_->answer) {
         const Errc code = trip_->answer.error().code;
         if (code == Errc::kRedirect) {
@@ -154,7 +154,7 @@ void Errand::take_local(NodeId leader) {
     take(std::move(trip_->answer));
 }
 
-Task<void> Errand::call(world::Address to, Duration timeout) {
+Task<void> RetryingCall::call(world::Address to, Duration timeout) {
     const Asked& asked = trip_->asked;
     // Silence would use up the time in which the nearest replica could answer.
     if (may_do_without_home(asked) && owner_.is_out_of_reach(node_)) {
@@ -166,7 +166,7 @@ Task<void> Errand::call(world::Address to, Duration timeout) {
                                                       about(where_.group, asked))));
 }
 
-Result<Answered> Errand::read_answer(const Result<Bytes>& bytes) {
+Result<Answered> RetryingCall::read_answer(const Result<Bytes>& bytes) {
     const GroupId group = where_.group;
     if (!bytes) {
         // A busy leader says kRetry, and should be asked again. But so does a call that could not

@@ -12,7 +12,8 @@ std::string nodes_inside(const directory::State& state, const directory::Keyspac
     for (const model::RegionId region : keyspace.places()) {
         const auto& members = state.contents().members;
         const auto found = std::ranges::find_if(members, [region](const auto& at) {
-            return at.second.region == region && at.second.state == directory::MemberState::kActive;
+            return at.second.region == region &&
+                   at.second.state == directory::MemberState::kServing;
         });
         if (found != members.end()) {
             const directory::Endpoints& at = found->second.info.endpoints;

@@ -2,17 +2,17 @@
 //
 // A request keeps its id over all attempts, so it takes effect once. It is retried, on any node,
 // until its budget is spent. If its outcome is still unknown then, the answer is kUnknown. All
-// functions here only split their work, and wait for its parts. errand.h shows the way of each.
+// functions here only split their work, and wait for its parts. retrying_call.h shows the way of each.
 #pragma once
 
 #include "clock/durable_clock.h"
 #include "coordinator/backoff.h"
 #include "coordinator/border.h"
 #include "coordinator/heat.h"
-#include "coordinator/lanes.h"
 #include "coordinator/outstanding.h"
 #include "coordinator/polls.h"
 #include "coordinator/question.h"
+#include "coordinator/reactor_channels.h"
 #include "directory/state.h"
 #include "model/losses.h"
 #include "partition/partitions.h"
@@ -120,7 +120,7 @@ public:
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
     [[nodiscard]] const Polls& polls() const { return polls_; }
-    [[nodiscard]] Lanes& lanes() { return lanes_; }
+    [[nodiscard]] ReactorChannels& channels() { return channels_; }
     [[nodiscard]] Heat& heat() { return heat_; }
     [[nodiscard]] Border& border() { return border_; }
 
@@ -142,8 +142,8 @@ private:
         }
     };
     struct Split;
-    friend class Errand;
-    friend class Errands;
+    friend class RetryingCall;
+    friend class RetryingCalls;
 
     // coordinator.cc
     Task<Result<Bytes>> serve(peer::Call& call, Bytes question);
@@ -206,7 +206,7 @@ private:
     // execute.cc
     // Refuses a request that can never succeed, and raises its level to what it needs.
     Result<void> prepare(model::Request& request, SlotId slot, bool writes, MonoTime now);
-    // Waits for a single errand: to the partition of a slot, or with one attempt at a node.
+    // Waits for a single call: to the partition of a slot, or with one attempt at a node.
     struct OnceAt {
         NodeId node;
         GroupId group;
@@ -239,8 +239,8 @@ private:
     CoordinatorCounts counts_;
     Heat heat_{parts_.world.rng().fork("heat")};
     Polls polls_;
-    Lanes lanes_{parts_.world, parts_.partitions,
-                 [this](GroupId group) { return leader_of(group); }};
+    ReactorChannels channels_{parts_.world, parts_.partitions,
+                              [this](GroupId group) { return leader_of(group); }};
     Border border_{parts_.world.node(), parts_.calls, parts_.directory};
 };
 

@@ -122,7 +122,8 @@ TEST(Coordinator, ARemovedNodeIsNotTakenForTheLeaderForEver) {
         const world::Address gone = cluster.home_of("c");
         const GroupId group = cluster.group_of("d");
         const directory::Branch branch = cluster.branch_of("d");
-        cluster.change(directory::Place{group, branch.change, gone.node, branch.initial.front()});
+        cluster.change(
+            directory::PlaceReplica{group, branch.change, gone.node, branch.initial.front()});
         cluster.change(
             directory::PreferLeader{group, cluster.branch_of("d").replicas.rbegin()->first});
         cluster.crash(gone);

@@ -1,6 +1,6 @@
-// What an errand must mind because its keyspace has several partitions, or has come to have them.
+// What a call must mind because its keyspace has several partitions, or has come to have them.
 
-#include "coordinator/errand.h"
+#include "coordinator/retrying_call.h"
 #include "model/feature_level.h"
 #include "model/slot.h"
 
@@ -23,7 +23,7 @@ bool has_all_keys(model::SlotRange slots, const partition::TxnCall& call) {
 
 // A read whose keys have come to lie in two partitions needs their homes, as if it had begun so. A
 // write goes on whole and under its id. The partition of its first key makes a transaction of it.
-void Errand::follow_split() {
+void RetryingCall::follow_split() {
     if (is_nearby_ && request_ != nullptr && owner_.spans_partitions(*request_, slot_)) {
         if (!consistency::need_of(*context_).is_snapshot) {
             consistency::make_strong(*context_);
@@ -34,7 +34,7 @@ void Errand::follow_split() {
 }
 
 // Transactions stop as soon as a keyspace is to become active, and those under way can end.
-Result<Errand::Route> Errand::route_without_level(KeyspaceId keyspace) const {
+Result<RetryingCall::Route> RetryingCall::route_without_level(KeyspaceId keyspace) const {
     const Route home = TRY(owner_.route(keyspace, slot_));
     const auto* const step = std::get_if<partition::TxnCall>(&trip_->asked);
     if (step == nullptr) {
@@ -57,7 +57,7 @@ Result<Errand::Route> Errand::route_without_level(KeyspaceId keyspace) const {
 
 // One partition keeps the order of its messages anyway, and the regions of an active keyspace have
 // no common stamps. Listeners rely on a message being stamped above the one that it names.
-void Errand::name_previous_message() {
+void RetryingCall::name_previous_message() {
     const directory::State& directory = owner_.parts_.directory();
     const directory::Keyspace* const keyspace = directory.find(context_->keyspace);
     if (context_->last_message == nullptr || context_->session == nullptr || keyspace == nullptr ||

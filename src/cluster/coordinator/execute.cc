@@ -2,7 +2,7 @@
 
 #include "commands/scripts.h"
 #include "commands/table.h"
-#include "coordinator/errand.h"
+#include "coordinator/retrying_call.h"
 #include "directory/places/freed_prefixes.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
@@ -132,16 +132,16 @@ Result<void> Coordinator::prepare(Request& request, SlotId slot, bool writes, Mo
 
 Task<Result<Answered>> Coordinator::ask(Destination to, Asked asked, time::Budget budget) {
     Result<Answered> answer;
-    Errands errands(*this, 1,
-                    [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
-    std::shared_ptr<Trip> trip = lanes_.new_trip();
+    RetryingCalls calls(*this, 1,
+                        [&](std::size_t, Result<Answered>&& its) { answer = std::move(its); });
+    std::shared_ptr<Trip> trip = channels_.new_trip();
     trip->asked = std::move(asked);
     if (const auto* const once = std::get_if<OnceAt>(&to)) {
-        errands.submit_to(once->node, once->group, std::move(trip), budget);
+        calls.submit_to(once->node, once->group, std::move(trip), budget);
     } else {
-        errands.submit(std::move(trip), std::get<SlotId>(to), budget);
+        calls.submit(std::move(trip), std::get<SlotId>(to), budget);
     }
-    co_await errands.join();
+    co_await calls.join();
     co_return answer;
 }
 

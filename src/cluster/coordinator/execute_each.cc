@@ -1,7 +1,7 @@
 // Operations on many partitions, as a pipeline or an MGET has them. They are split into one request
 // for each partition, and their answers are put back in order.
 
-#include "coordinator/errand.h"
+#include "coordinator/retrying_call.h"
 #include "coordinator/stages.h"
 #include "model/feature_level.h"
 #include "model/slot.h"
@@ -13,9 +13,8 @@ using model::Reply;
 using model::Request;
 
 struct Coordinator::Split {
-    using Place = OpPlace;
     struct Part {  // The operations of one request.
-        std::span<const Place> places;
+        std::span<const OpTarget> places;
         bool writes = false;
         Hlc holds_until = {};  // Of its reply.
     };
@@ -106,7 +105,7 @@ struct Coordinator::Split {
     }
 
     // Whether this node can have the read answered without a call to a far home.
-    [[nodiscard]] bool is_near(const Place& read) const {
+    [[nodiscard]] bool is_near(const OpTarget& read) const {
         const bool needs_home = consistency::need_of(context).needs_home() ||
                                 owner.has_strong_script(context, ops.subspan(read.op, 1));
         return !needs_home || owner.likely_leader(read.home) == owner.parts_.world.node();
@@ -116,12 +115,12 @@ struct Coordinator::Split {
     // and leaves its answer in the log. So the near reads of a pipeline have a round of their own
     // first, unless an earlier operation may concern their keys. Returns whether there are any.
     bool keep_first_reads() {
-        if (std::ranges::all_of(places, &Place::writes) || (only_reads() && !stays_together)) {
+        if (std::ranges::all_of(places, &OpTarget::writes) || (only_reads() && !stays_together)) {
             return false;
         }
-        std::vector<Place> first;
+        std::vector<OpTarget> first;
         std::vector<SlotId> held;
-        for (const Place& one : places) {
+        for (const OpTarget& one : places) {
             const bool may_go =
                 !one.writes && std::ranges::count(held, one.slot) == 0 && is_near(one);
             const bool is_last = may_leave(ops[one.op]);
@@ -191,7 +190,8 @@ struct Coordinator::Split {
         if (stays_together) {
             place_together();
         }
-        std::ranges::sort(places, {}, [](const Place& one) { return std::pair(one.home, one.op); });
+        std::ranges::sort(places, {},
+                          [](const OpTarget& one) { return std::pair(one.home, one.op); });
         make_parts();
     }
 
@@ -200,13 +200,15 @@ struct Coordinator::Split {
         parts.reserve(places.size());
         for (auto from = places.begin(); from != places.end();) {
             const auto until = std::find_if(
-                from, places.end(), [&](const Place& one) { return one.home != from->home; });
-            parts.push_back({{from, until}, std::ranges::any_of(from, until, &Place::writes)});
+                from, places.end(), [&](const OpTarget& one) { return one.home != from->home; });
+            parts.push_back({{from, until}, std::ranges::any_of(from, until, &OpTarget::writes)});
             from = until;
         }
     }
 
-    [[nodiscard]] bool only_reads() const { return std::ranges::none_of(places, &Place::writes); }
+    [[nodiscard]] bool only_reads() const {
+        return std::ranges::none_of(places, &OpTarget::writes);
+    }
 
     // While the mode changes, the primary partitions must treat the client as the active ones do.
     void prepare_if_active() {
@@ -224,7 +226,7 @@ struct Coordinator::Split {
 
     // Assigns the operations in place, so that a reused trip allocates nothing.
     std::shared_ptr<Trip> trip_for(const Part& part) {
-        std::shared_ptr<Trip> trip = owner.lanes_.new_trip();
+        std::shared_ptr<Trip> trip = owner.channels_.new_trip();
         auto& request = std::get<Request>(trip->asked);
         request = {.context = context, .ops = std::move(request.ops)};
         request.ops.resize(part.places.size());
@@ -237,7 +239,7 @@ struct Coordinator::Split {
 
     Task<void> run(auto is_wanted) {
         const auto wanted = std::max<std::size_t>(std::ranges::count_if(parts, is_wanted), 1);
-        Errands errands(owner, wanted, [this](std::size_t number, Result<Answered>&& answer) {
+        RetryingCalls calls(owner, wanted, [this](std::size_t number, Result<Answered>&& answer) {
             settle(parts[number], answer_to<Request>(std::move(answer)));
         });
         for (std::size_t number = 0; number < parts.size(); ++number) {
@@ -248,10 +250,10 @@ struct Coordinator::Split {
             if (!part.writes && is_too_large()) {
                 settle(part, too_large());
             } else {
-                errands.submit(trip_for(part), part.places[0].slot, context.budget, number);
+                calls.submit(trip_for(part), part.places[0].slot, context.budget, number);
             }
         }
-        co_await errands.join();
+        co_await calls.join();
     }
 
     [[nodiscard]] bool is_too_large() const { return reply_bytes > context.reply_bytes_max; }
@@ -348,7 +350,7 @@ struct Coordinator::Split {
 
     // For causal reads of an active keyspace: each waits for the causes of those before it.
     Task<void> read_in_order() {
-        std::ranges::sort(places, {}, &Place::op);
+        std::ranges::sort(places, {}, &OpTarget::op);
         make_parts();
         for (const Part& next : parts) {
             co_await run([&next](const Part& part) { return &part == &next; });
@@ -409,7 +411,7 @@ struct Coordinator::Split {
     std::span<const Op> ops;
     std::vector<Result<Done>> done =
         std::vector<Result<Done>>(ops.size(), model::Done{.is_left = true});
-    std::vector<Place> places{};  // Sorted by request, then by the order of the operations.
+    std::vector<OpTarget> places{};  // Sorted by request, then by the order of the operations.
     std::vector<Part> parts{};
     std::vector<Op> rekeyed{};
     bool stays_together = false;  // All operations make one request.

@@ -253,7 +253,7 @@ private:
                                     .partitions = 2});
         for (std::uint8_t node = 2; node <= 5; ++node) {
             change(directory::Join{{{node}}, node <= 3 ? "here" : "far", info_of(node), {1}});
-            change(directory::Activate{{node}});
+            change(directory::StartServing{{node}});
         }
     }
 

@@ -32,13 +32,13 @@ bool may_leave(const Op& op) {
            std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
 }
 
-std::size_t end_of_stage(std::span<const Op> ops, std::span<const OpPlace> places,
+std::size_t end_of_stage(std::span<const Op> ops, std::span<const OpTarget> places,
                          std::size_t from) {
-    const OpPlace* first = nullptr;  // These two are writes.
-    const OpPlace* last = nullptr;
+    const OpTarget* first = nullptr;  // These two are writes.
+    const OpTarget* last = nullptr;
     bool is_run = true;
     bool is_in_one_partition = true;
-    for (const OpPlace& place : places.subspan(from)) {
+    for (const OpTarget& place : places.subspan(from)) {
         const Op& op = ops[place.op];
         if (may_leave(op)) {
             return std::max(place.op, from + 1);

@@ -15,7 +15,7 @@
 namespace distkv::coordinator {
 
 // Where an operation goes.
-struct OpPlace {
+struct OpTarget {
     GroupId home;  // 0 if the directory knows none. The request then says why.
     std::size_t op = 0;
     SlotId slot;
@@ -26,7 +26,7 @@ struct OpPlace {
 bool may_leave(const model::Op& op);
 
 // Returns the index after the stage that begins at `from`. Each operation has its place, in order.
-std::size_t end_of_stage(std::span<const model::Op> ops, std::span<const OpPlace> places,
+std::size_t end_of_stage(std::span<const model::Op> ops, std::span<const OpTarget> places,
                          std::size_t from);
 
 }  // namespace distkv::coordinator

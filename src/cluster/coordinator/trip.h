@@ -7,7 +7,7 @@
 
 namespace distkv::coordinator {
 
-class Errand;
+class RetryingCall;
 
 // It owns all its bytes, so it may outlive the client that has asked.
 //
@@ -17,8 +17,8 @@ class Errand;
 struct Trip {
     GroupId group;
     Asked asked;
-    MonoTime due;              // The sender waits no longer.
-    Errand* sender = nullptr;  // Null unless it waits for the trip to come back.
+    MonoTime due;                    // The sender waits no longer.
+    RetryingCall* sender = nullptr;  // Null unless it waits for the trip to come back.
 
     // The outcome.
     Result<Answered> answer;

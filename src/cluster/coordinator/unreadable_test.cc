@@ -34,7 +34,7 @@ directory::State directory_of_two(KeyspaceId& keyspace) {
                             .info = {.endpoints = {.peer = "node-2:1"}, .feature_level = 1},
                             .said = {1}})
             .node;
-    static_cast<void>(run(directory::Activate{other}));
+    static_cast<void>(run(directory::StartServing{other}));
     keyspace = run(directory::CreateKeyspace{.name = "far",
                                              .policy = {.replication_factor = 1},
                                              .created = {1},

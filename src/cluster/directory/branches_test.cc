@@ -21,7 +21,7 @@ State two_regions() {
     done(state, bootstrap_of(2, 1));
     for (const std::uint64_t number : {2, 3}) {
         done(state, join_of(number, "away"));
-        done(state, Activate{NodeId{number}});
+        done(state, StartServing{NodeId{number}});
     }
     return state;
 }
@@ -97,7 +97,7 @@ TEST(DirectoryBranches, AreRefusedWhereTheyCannotBe) {
     const GroupId home = state.branches_in(kDefault).front();
     const ReplicaId founder = state.find(home)->initial.front();
     done(state, ReportMembers{home, 1, 1, {{founder, Role::kVoter}}});
-    refused(state, Place{home, 1, NodeId{2}, founder}, kInvalid, "node 2 is not in home");
+    refused(state, PlaceReplica{home, 1, NodeId{2}, founder}, kInvalid, "node 2 is not in home");
     refused(state, OpenBranches{kDefault, kAway, {{NodeId{2}}}}, kInvalid,
             "has 2 partitions, not 1");
     refused(state, OpenBranches{kDefault, kAway, {{NodeId{1}}, {NodeId{2}}}}, kInvalid,

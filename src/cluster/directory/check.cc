@@ -112,7 +112,7 @@ private:
                                    contents_.cluster.feature_level >= model::kFeatureLevel2;
             require(is_name(keyspace.name) && (may_share || !names.contains(keyspace.name)),
                     name + " has no name of its own");
-            if (keyspace.state == KeyspaceState::kActive) {
+            if (keyspace.state == KeyspaceState::kLive) {
                 names.insert(keyspace.name);
             }
             require(
@@ -127,7 +127,7 @@ private:
                 return at.second.keyspace == id && at.second.is_home() &&
                        at.second.mode != keyspace.branch_mode();
             };
-            require(keyspace.state != KeyspaceState::kActive ||
+            require(keyspace.state != KeyspaceState::kLive ||
                         std::cmp_equal(std::ranges::count_if(contents_.branches, lacks_mode),
                                        keyspace.changing),
                     name + " miscounts the partitions whose mode is changing");
@@ -179,10 +179,10 @@ private:
             const auto found = contents_.keyspaces.find(child);
             require(number >= 1 && number <= model::kChildrenMax &&
                         found != contents_.keyspaces.end() && found->second.parent == id &&
-                        found->second.state == KeyspaceState::kActive,
+                        found->second.state == KeyspaceState::kLive,
                     name + " has a child that is not its own");
         }
-        require(keyspace.parent == KeyspaceId{} || keyspace.state != KeyspaceState::kActive ||
+        require(keyspace.parent == KeyspaceId{} || keyspace.state != KeyspaceState::kLive ||
                     contents_.keyspaces.contains(keyspace.parent),
                 name + " has lost its parent");
     }
@@ -289,14 +289,14 @@ private:
                             (is_growing ? shares >= model::kSlots : shares == model::kSlots),
                         fmt::format("keyspace {} has slots that are not its own", of.first));
             }
-            require(keyspace.state != KeyspaceState::kActive ||
+            require(keyspace.state != KeyspaceState::kLive ||
                         (ranges.size() == keyspace.partitions && covered.value == model::kSlots),
                     fmt::format("keyspace {} has {} partitions", of.first, ranges.size()));
         }
         for (const auto& [id, keyspace] : contents_.keyspaces) {
             const auto first = begins.lower_bound({id, RegionId{}});
             const bool any = first != begins.end() && first->first.first == id;
-            require(any && (keyspace.state != KeyspaceState::kActive ||
+            require(any && (keyspace.state != KeyspaceState::kLive ||
                             first->first.second == RegionId{}),
                     "keyspace " + to_string(id) + " has no partitions");
         }

@@ -46,7 +46,7 @@ void fields(auto& f, Like<UpdateMember> auto& command) {
 }
 
 template <class T>
-    requires Like<T, Activate> || Like<T, Drain> || Like<T, Undrain>
+    requires Like<T, StartServing> || Like<T, Drain> || Like<T, Undrain>
 void fields(auto& f, T& command) {
     f(command.node);
 }
@@ -225,7 +225,7 @@ void fields(auto& f, Like<GiveUpSplit> auto& command) {
     f.choice(command.why, SplitTrouble::kSilence, SplitTrouble::kLag);
 }
 
-void fields(auto& f, Like<Place> auto& command) {
+void fields(auto& f, Like<PlaceReplica> auto& command) {
     f(command.group, command.expected_change, command.add, command.remove);
 }
 

@@ -65,9 +65,9 @@ struct UpdateMember {
     Hlc said;
     bool operator==(const UpdateMember&) const = default;
 };
-struct Activate {
+struct StartServing {
     NodeId node;
-    bool operator==(const Activate&) const = default;
+    bool operator==(const StartServing&) const = default;
 };
 struct Drain {
     NodeId node;
@@ -363,12 +363,12 @@ struct GiveUpSplit {
 
 // Adds a replica on a node (kNoNode: none), or removes one (kNobody: none), or both. Answers the
 // new replica and the number of the change.
-struct Place {
+struct PlaceReplica {
     GroupId group;
     std::uint64_t expected_change = 0;
     NodeId add;
     ReplicaId remove;
-    bool operator==(const Place&) const = default;
+    bool operator==(const PlaceReplica&) const = default;
 };
 // Names the nodes of all voters, for a group that reaches over regions (global.h). It changes to
 // them in one step. Answers the number of the change.
@@ -415,10 +415,10 @@ struct ReplicaLost {
 
 // A command's position here is its number on the wire: add new ones at the end.
 using Command =
-    std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
-                 Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
-                 ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches, AddRegion,
-                 PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
+    std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, StartServing, Drain, Undrain,
+                 Remove, Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, PlaceReplica,
+                 PreferLeader, ReportMembers, ReplicaGone, ReplicaLost, SetRegions, OpenBranches,
+                 AddRegion, PauseRegion, MoveHome, SetStandbys, FailOver, GiveUpCut, ChangeSettings,
                  SetDirectoryVoters, SealPartition, ChangeMode, ReplaceView, PlaceAll, ConfirmPin,
                  OpenChild, FollowSun, Rejoin, BeginSplit, Split, GiveUpSplit, AskForSplit,
                  SetHealing, SetDead, RenameKeyspace, NoteEvent>;
@@ -443,8 +443,8 @@ struct Answer {
     bool changed = false;  // The command changed the directory.
     NodeId node;           // Bootstrap, Join, Rejoin.
     KeyspaceId keyspace;   // Bootstrap, CreateKeyspace.
-    ReplicaId replica;     // Place, ReplicaLost.
-    // SetPolicy, SetRegions: the version. Place, ReplicaLost: the change.
+    ReplicaId replica;     // PlaceReplica, ReplicaLost.
+    // SetPolicy, SetRegions: the version. PlaceReplica, ReplicaLost: the change.
     std::uint64_t number = 0;
 
     bool operator==(const Answer&) const = default;

@@ -5,7 +5,7 @@
 // decides its *role*, which the group's leader reports. Wanted goes from voter to gone and never
 // back, and no replica id is ever reused, in any group:
 //
-//                   Place, ReplicaLost             Place, Remove, ...          ReplicaGone
+//                   PlaceReplica, ReplicaLost             PlaceReplica, Remove, ...          ReplicaGone
 //     (no such id) ───────────────────► voter ─────────────────────► gone ───────────────► erased
 //
 // So even in an old copy of the directory, the id of a gone replica can only mean that same dead
@@ -143,11 +143,11 @@ struct MemberInfo {
     bool operator==(const MemberInfo&) const = default;
 };
 
-//     Join ──► joining ──Activate──► active ◄──Undrain/Drain──► draining
-//                 └────────────────────┴──Remove──► removed ◄──────┘
+//     Join ──► joining ──StartServing──► serving ◄──Undrain/Drain──► draining
+//                 └────────────────────────┴──Remove──► removed ◄───────┘
 enum class MemberState : std::uint8_t {
     kJoining = 0,   // Follows the directory, but holds no data.
-    kActive = 1,    // May be given replicas.
+    kServing = 1,   // May be given replicas. Operators see it as "active".
     kDraining = 2,  // Gets no new replicas, and its replicas move away.
     kRemoved = 3,   // A tombstone.
 };
@@ -174,7 +174,7 @@ struct Member {
 inline constexpr std::string_view kDefaultKeyspace = "default";
 
 enum class KeyspaceState : std::uint8_t {
-    kActive = 0,
+    kLive = 0,
     kDropping = 1,  // The keyspace is erased together with its last replica.
 };
 
@@ -225,7 +225,7 @@ struct Keyspace : Policy {
     std::uint64_t partitions = 1;      // A power of two, unless it grows (splits.h).
     std::uint64_t policy_version = 1;  // Grows when its policy or its regions change.
     Hlc created;
-    KeyspaceState state = KeyspaceState::kActive;
+    KeyspaceState state = KeyspaceState::kLive;
     // The regions in which it has branches. The home is in the first, or is moving there. If empty,
     // the keyspace has no branches: it is global, or its replicas may be anywhere.
     std::vector<RegionId> regions;

@@ -26,10 +26,10 @@ State small_directory() {
                     .partitions = 2,
                     .replication_factor = 3});
     apply(Join{.incarnation = {{2}}, .region = "r", .info = info()});
-    apply(Activate{NodeId{2}});
+    apply(StartServing{NodeId{2}});
     apply(Join{.incarnation = {{3}}, .region = "r", .info = info()});
     apply(ReportMembers{GroupId{2}, 1, 1, {{ReplicaId{2}, Role::kVoter}}});
-    apply(Place{GroupId{2}, 1, NodeId{2}, ReplicaId{}});
+    apply(PlaceReplica{GroupId{2}, 1, NodeId{2}, ReplicaId{}});
     return state;
 }
 

@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     for (const auto& [id, keyspace] : state->contents().keyspaces) {
         CHECK(state->branch_of(id, model::SlotId{model::kSlots - 1}).has_value() ==
-              (keyspace.state == KeyspaceState::kActive));
+              (keyspace.state == KeyspaceState::kLive));
         static_cast<void>(state->apply(DropKeyspace{id}));
         break;
     }

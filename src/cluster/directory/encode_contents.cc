@@ -53,7 +53,7 @@ void fields(auto& f, Like<Failover> auto& failover) {
 void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.bytes(keyspace.name, kNameBytesMax);
     f(keyspace.partitions, keyspace.policy(), keyspace.policy_version, keyspace.created);
-    f.choice(keyspace.state, KeyspaceState::kActive, KeyspaceState::kDropping);
+    f.choice(keyspace.state, KeyspaceState::kLive, KeyspaceState::kDropping);
     kRegions(f, keyspace.regions);
     kRegions(f, keyspace.paused);
     f.list(keyspace.failovers, kFailoversMax, "failover");

@@ -24,11 +24,11 @@ Contents full_contents() {
     State state;
     done(state, bootstrap);
     done(state, Join{incarnation_of(2), "home", short_info(), at(2)});
-    done(state, Activate{NodeId{2}});
+    done(state, StartServing{NodeId{2}});
     done(state, Join{incarnation_of(3), "home", short_info(), at(3)});
     done(state, Remove{NodeId{3}});
     done(state, ReportMembers{GroupId{2}, 0, 1, {{ReplicaId{2}, Role::kVoter}}});
-    done(state, Place{GroupId{2}, 1, NodeId{2}, ReplicaId{}});
+    done(state, PlaceReplica{GroupId{2}, 1, NodeId{2}, ReplicaId{}});
     done(state,
          ReportMembers{
              GroupId{2}, 300, 2, {{ReplicaId{2}, Role::kVoter}, {ReplicaId{5}, Role::kLearner}}});
@@ -73,7 +73,7 @@ std::vector<CommandBytes> commands_of_level_1() {
         {UpdateMember{NodeId{2}, {{2}}, short_info(), at(2)},
          "0104020200000000000000000000000000000003613a310003623a32000172c801017603010020000000"
          "000000"},
-        {Activate{NodeId{300}}, "0105ac02"},
+        {StartServing{NodeId{300}}, "0105ac02"},
         {Drain{NodeId{2}}, "010602"},
         {Undrain{NodeId{2}}, "010702"},
         {Remove{NodeId{2}, true}, "01080201"},
@@ -93,7 +93,7 @@ std::vector<CommandBytes> commands_of_level_1() {
               {300, model::Eviction::kAllkeysLru},
               true}},
          "010c02043f0603020401010300ac020405"},
-        {Place{GroupId{2}, 3, NodeId{4}, ReplicaId{5}}, "010d02030405"},
+        {PlaceReplica{GroupId{2}, 3, NodeId{4}, ReplicaId{5}}, "010d02030405"},
         {PreferLeader{GroupId{2}, ReplicaId{5}}, "010e0205"},
         {ReportMembers{
              GroupId{2}, 300, 4, {{ReplicaId{5}, Role::kVoter}, {ReplicaId{6}, Role::kLearner}}},

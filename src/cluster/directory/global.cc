@@ -235,7 +235,7 @@ bool State::needs_outliers(GroupId group) const {
 }
 
 Result<Answer> State::run(const PlaceAll& command) {
-    Branch& branch = *TRY(active_branch(command.group));
+    Branch& branch = *TRY(live_branch(command.group));
     if (std::ranges::is_permutation(command.nodes, wanted_nodes(branch))) {
         return Answer{.number = branch.change};
     }

@@ -168,7 +168,7 @@ State cluster_of(std::uint64_t nodes, std::uint64_t partitions, std::uint64_t re
     };
     apply(bootstrap_of(partitions, replication_factor));
     for (std::uint64_t number = 2; number <= nodes; ++number) {
-        apply(Activate{apply(join_of(number)).node});
+        apply(StartServing{apply(join_of(number)).node});
     }
     return state;
 }

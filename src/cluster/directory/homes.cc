@@ -122,7 +122,7 @@ bool State::may_lose(const Branch& home) const {
 }
 
 Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
-    Branch* const home = TRY(active_branch(group));
+    Branch* const home = TRY(live_branch(group));
     if (!home->is_home() || home->epoch != epoch) {
         return fail(Errc::kInvalid, "partition {} is at epoch {}{}: plan again", group, home->epoch,
                     home->is_home() ? "" : ", and not the home");
@@ -162,7 +162,7 @@ void State::begin_epoch(GroupId home, GroupId next) {
 }
 
 Result<Answer> State::run(const MoveHome& command) {
-    Branch& next = *TRY(active_branch(command.to));
+    Branch& next = *TRY(live_branch(command.to));
     if (next.is_home() && next.epoch == command.epoch + 1 && next.deposed == Deposed::kNo) {
         return Answer{};
     }
@@ -235,7 +235,7 @@ Result<Answer> State::run(const FailOver& command) {
     Answer answer;
     for (const auto& [group, epoch] : command.homes) {
         if (command.forgotten_from != Hlc{}) {
-            if (active_branch(group) && cluster().regions.contains(command.to)) {
+            if (live_branch(group) && cluster().regions.contains(command.to)) {
                 answer.changed |= note_forgotten(command, revision() + 1,
                                                  contents_.keyspaces.at(find(group)->keyspace));
             }

@@ -29,7 +29,7 @@ ThreeBranches three_branches() {
     done(state, bootstrap_of(1, 1));
     for (const std::uint64_t number : {2, 3}) {
         done(state, join_of(number, number == 2 ? "away" : "far"));
-        done(state, Activate{NodeId{number}});
+        done(state, StartServing{NodeId{number}});
     }
     done(state, SetRegions{kMoving, 1, {kFirstHome, kNextHome, kFar}});
     done(state, OpenBranches{kMoving, kNextHome, {{NodeId{2}}}});
@@ -105,7 +105,7 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     Join join = join_of(4, "vote");
     join.info.weight = 0;
     const NodeId node = state.apply(join).value().node;
-    ASSERT_TRUE(state.apply(Activate{node}));
+    ASSERT_TRUE(state.apply(StartServing{node}));
     EXPECT_TRUE(state.apply(SetDirectoryVoters{{NodeId{1}, node}}));
     refused(state, SetRegions{kMoving, 2, {kFirstHome, state.find(node)->region}}, kInvalid,
             "vote holds no data");
@@ -114,7 +114,7 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     refused(state, anywhere, kInvalid, "weight 0");
     anywhere.placement = {{NodeId{1}}};
     const GroupId group = state.branches_in(state.apply(anywhere).value().keyspace).front();
-    refused(state, Place{group, 1, node, {}}, kInvalid, "weight 0");
+    refused(state, PlaceReplica{group, 1, node, {}}, kInvalid, "weight 0");
     refused(state, UpdateMember{NodeId{2}, incarnation_of(2), join.info, at(9)}, kInvalid,
             "drain it first");
 }

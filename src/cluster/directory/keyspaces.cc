@@ -147,7 +147,7 @@ Result<void> State::check_new(const CreateKeyspace& command) const {
     TRY(check_new_child(command.policy));
     TRY(check_new_database(command.policy.database));
     const auto is_view = [](const auto& each) {
-        return !each.second.view.empty() && each.second.state == KeyspaceState::kActive;
+        return !each.second.view.empty() && each.second.state == KeyspaceState::kLive;
     };
     const auto is_succeeded = [&](const auto& each) {
         return is_view(each) && !each.second.name.starts_with(kViewPrefix) &&
@@ -234,18 +234,18 @@ Result<Answer> State::run(const CreateKeyspace& command) {
     }
     if (const auto there = keyspace_named(command.name)) {
         const Keyspace& keyspace = *find(*there);
-        if (keyspace.created == command.created && keyspace.state == KeyspaceState::kActive &&
+        if (keyspace.created == command.created && keyspace.state == KeyspaceState::kLive &&
             keyspace.partitions == command.placement.size()) {
             return Answer{.keyspace = *there};
         }
         // A command of its own could come after the successor has become the view, and drop that.
-        if (keyspace.state == KeyspaceState::kActive && command.name.starts_with(kViewPrefix) &&
+        if (keyspace.state == KeyspaceState::kLive && command.name.starts_with(kViewPrefix) &&
             keyspace.created < command.created) {
             TRY(check_new(command));
             static_cast<void>(TRY(run(DropKeyspace{*there})));
             return Answer{.changed = true, .keyspace = add_keyspace(command)};
         }
-        if (keyspace.state == KeyspaceState::kActive) {
+        if (keyspace.state == KeyspaceState::kLive) {
             return fail(Errc::kInvalid, "keyspace '" + command.name + "' already exists");
         }
         // A dead node may keep its replicas for ever, so the name is free at once. But a late retry

@@ -68,7 +68,7 @@ Result<Answer> State::run(const Bootstrap& command) {
                                     .info = command.info,
                                     .said = command.created},
                                    RegionId{1});
-    contents_.members[node].state = MemberState::kActive;
+    contents_.members[node].state = MemberState::kServing;
     contents_.members[node].directory_voter = true;
     CreateKeyspace first{.name = std::string(kDefaultKeyspace),
                          .policy = {.replication_factor = command.replication_factor},
@@ -208,13 +208,13 @@ Result<Answer> State::run(const UpdateMember& command) {
     return Answer{.changed = true, .node = command.node};
 }
 
-Result<Answer> State::run(const Activate& command) {
+Result<Answer> State::run(const StartServing& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kDraining) {
         return fail(Errc::kInvalid,
                     "node " + to_string(command.node) + " is draining: undrain it to keep it");
     }
-    const MemberState before = std::exchange(member.state, MemberState::kActive);
+    const MemberState before = std::exchange(member.state, MemberState::kServing);
     return Answer{.changed = before != member.state};
 }
 
@@ -234,7 +234,7 @@ Result<Answer> State::run(const Undrain& command) {
         return fail(Errc::kInvalid,
                     "node " + to_string(command.node) + " is joining, not draining");
     }
-    const MemberState before = std::exchange(member.state, MemberState::kActive);
+    const MemberState before = std::exchange(member.state, MemberState::kServing);
     return Answer{.changed = before != member.state};
 }
 

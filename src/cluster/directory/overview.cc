@@ -95,7 +95,7 @@ std::string_view name_of(MemberState state) {
 }
 
 std::string_view name_of(KeyspaceState state) {
-    return state == KeyspaceState::kActive ? "active" : "dropping";
+    return state == KeyspaceState::kLive ? "active" : "dropping";
 }
 
 std::string_view name_of(Role role) {

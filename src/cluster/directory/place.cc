@@ -20,7 +20,7 @@ std::string name_of_branch(const State& state, const Branch& branch) {
 }
 
 // Whether the command repeats the last decision.
-bool is_repeated(const Place& command, const Branch& branch) {
+bool is_repeated(const PlaceReplica& command, const Branch& branch) {
     if (branch.change != command.expected_change + 1) {
         return false;
     }
@@ -39,7 +39,7 @@ bool is_repeated(const Place& command, const Branch& branch) {
 
 // Two repairs are allowed during a change: replacing a joining replica whose node cannot take it,
 // and adding one in place of a joining replica that died, before the old one leaves.
-bool is_repair(const Place& command, const Branch& branch, std::uint64_t factor) {
+bool is_repair(const PlaceReplica& command, const Branch& branch, std::uint64_t factor) {
     if (command.add == kNoNode) {
         return false;
     }
@@ -51,7 +51,7 @@ bool is_repair(const Place& command, const Branch& branch, std::uint64_t factor)
            (found->second.role == Role::kNone || found->second.role == Role::kLearner);
 }
 
-Result<void> check_numbers(const Place& command, const Branch& branch, std::uint64_t factor,
+Result<void> check_numbers(const PlaceReplica& command, const Branch& branch, std::uint64_t factor,
                            const std::string& name) {
     const std::size_t before = wanted_voters(branch);
     const std::size_t after =
@@ -75,7 +75,7 @@ Result<void> check_numbers(const Place& command, const Branch& branch, std::uint
 
 }  // namespace
 
-Result<Branch*> State::active_branch(GroupId group) {
+Result<Branch*> State::live_branch(GroupId group) {
     const auto found = contents_.branches.find(group);
     if (found == contents_.branches.end()) {
         return fail(Errc::kNotFound, "there is no partition " + to_string(group));
@@ -86,7 +86,7 @@ Result<Branch*> State::active_branch(GroupId group) {
     return &found->second;
 }
 
-Result<void> State::check_place(const Place& command, const Branch& branch) const {
+Result<void> State::check_place(const PlaceReplica& command, const Branch& branch) const {
     const std::string name = name_of_branch(*this, branch);
     const std::uint64_t factor = replicas_wanted(branch);
     if (branch.change != command.expected_change) {
@@ -111,7 +111,7 @@ Result<void> State::check_place(const Place& command, const Branch& branch) cons
     }
     if (command.add != kNoNode) {
         const Member* member = find(command.add);
-        if (member == nullptr || member->state != MemberState::kActive) {
+        if (member == nullptr || member->state != MemberState::kServing) {
             return fail(Errc::kInvalid,
                         "node " + to_string(command.add) + " is not active: choose another one");
         }
@@ -142,8 +142,8 @@ Result<void> State::check_place(const Place& command, const Branch& branch) cons
     return check_numbers(command, branch, factor, name);
 }
 
-Result<Answer> State::run(const Place& command) {
-    Branch& branch = *TRY(active_branch(command.group));
+Result<Answer> State::run(const PlaceReplica& command) {
+    Branch& branch = *TRY(live_branch(command.group));
     if (is_repeated(command, branch)) {
         return Answer{
             .replica = command.add == kNoNode ? raft::kNobody : wanted_on(branch, command.add),
@@ -161,7 +161,7 @@ Result<Answer> State::run(const Place& command) {
 }
 
 Result<Answer> State::run(const PreferLeader& command) {
-    Branch& branch = *TRY(active_branch(command.group));
+    Branch& branch = *TRY(live_branch(command.group));
     const auto found = branch.replicas.find(command.replica);
     if (command.replica != raft::kNobody &&
         (found == branch.replicas.end() || !found->second.is_wanted())) {

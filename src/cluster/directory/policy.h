@@ -80,7 +80,7 @@ struct Policy {
     // If not 0, it has the keys of that keyspace that begin with `prefix`. Neither ever changes.
     KeyspaceId parent = {};
     Bytes prefix = {};
-    // If not 0, clients can SELECT it by this number too. No two active keyspaces have the same.
+    // If not 0, clients can SELECT it by this number too. No two live keyspaces have the same.
     std::uint64_t database = 0;
     Growth growth = Growth::kFixed;
     // Only with kFixed: partitions split until there are this many equal ones. A power of two, or 0

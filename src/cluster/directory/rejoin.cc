@@ -28,7 +28,7 @@ bool is_decision(const Command& command) {
     const bool ends_with_its_epoch =
         is_one_of<FailOver, MoveHome, SetStandbys, GiveUpCut, FollowSun, Rejoin>(command);
     const bool comes_again_if_needed =
-        is_one_of<UpdateMember, Activate, SetDirectoryVoters, PreferLeader, ReportMembers,
+        is_one_of<UpdateMember, StartServing, SetDirectoryVoters, PreferLeader, ReportMembers,
                   ConfirmPin, SetDead>(command);
     return !ends_with_its_epoch && !comes_again_if_needed;
 }
@@ -69,7 +69,7 @@ Result<Answer> State::run(const Rejoin& command) {
     Answer answer{.changed = revision() < command.revision, .node = command.node};
     contents_.cluster.revision = std::max(revision(), command.revision);
     for (const auto& [group, epoch] : command.epochs) {
-        if (!active_branch(group) || find(group)->epoch > epoch) {
+        if (!live_branch(group) || find(group)->epoch > epoch) {
             continue;
         }
         const GroupId home = find(group)->is_home() ? group : find(group)->follows;

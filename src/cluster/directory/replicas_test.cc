@@ -58,7 +58,7 @@ TEST(DirectoryReplicas, ASoleFounderIsNotFoundedAgainOnceAnotherHasJoined) {
                                .placement = {{NodeId{1}}}});
     const ReplicaId founder = state.find(kGroup)->initial.front();
     done(state, ReportMembers{kGroup, 0, 1, {{founder, Role::kVoter}}});
-    const ReplicaId other = done(state, Place{kGroup, 1, NodeId{2}, {}}).replica;
+    const ReplicaId other = done(state, PlaceReplica{kGroup, 1, NodeId{2}, {}}).replica;
     EXPECT_EQ(duties_of(state, NodeId{1}).back().task, Task::kFound);
     done(state, ReportMembers{kGroup, 5, 2, {{founder, Role::kVoter}, {other, Role::kLearner}}});
     EXPECT_EQ(duties_of(state, NodeId{1}).back().task, Task::kKeep);
@@ -67,7 +67,7 @@ TEST(DirectoryReplicas, ASoleFounderIsNotFoundedAgainOnceAnotherHasJoined) {
 TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
     Three t;
     EXPECT_FALSE(is_changing(t.branch()));
-    const Place move{kGroup, 1, NodeId{4}, t.three};
+    const PlaceReplica move{kGroup, 1, NodeId{4}, t.three};
     const Answer answer = t.must(move);
     EXPECT_EQ(answer.number, 2);
     t.ignores(move);
@@ -92,7 +92,7 @@ TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
     EXPECT_FALSE(is_changing(t.branch()));
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kDestroy);
     EXPECT_TRUE(may_destroy(t.state, kGroup, t.three));
-    t.refuses(Place{kGroup, 2, NodeId{3}, t.two}, Errc::kRetry, "not destroyed yet");
+    t.refuses(PlaceReplica{kGroup, 2, NodeId{3}, t.two}, Errc::kRetry, "not destroyed yet");
     t.refuses(ReplicaGone{kGroup, t.three, NodeId{2}}, Errc::kInvalid, "is on node 3");
 
     t.must(ReplicaGone{kGroup, t.three, NodeId{3}});
@@ -101,48 +101,48 @@ TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
     EXPECT_TRUE(may_destroy(t.state, kGroup, t.three)) << "should it turn up again";
     EXPECT_TRUE(t.state.branches_on(NodeId{3}).empty());
     t.ignores(move);
-    t.must(Place{kGroup, 2, NodeId{3}, t.two});
+    t.must(PlaceReplica{kGroup, 2, NodeId{3}, t.two});
 }
 
 TEST(DirectoryReplicas, PlaceRefusesWhatCannotBe) {
     Three t;
     const ReplicaId none;
-    t.refuses(Place{GroupId{99}, 1, NodeId{4}, none}, Errc::kNotFound, "no partition 99");
-    t.refuses(Place{kDirectoryGroup, 1, NodeId{4}, none}, Errc::kNotFound, "no partition 1");
-    t.refuses(Place{kGroup, 7, NodeId{4}, t.three}, Errc::kInvalid, "plan again");
-    t.refuses(Place{kGroup, 1, kNoNode, none}, Errc::kInvalid, "nothing to add");
-    t.refuses(Place{kGroup, 1, NodeId{2}, t.three}, Errc::kInvalid, "choose another one");
-    t.refuses(Place{kGroup, 1, NodeId{3}, t.three}, Errc::kInvalid, "choose another one");
-    t.refuses(Place{kGroup, 1, NodeId{9}, t.three}, Errc::kInvalid, "not active");
-    t.refuses(Place{kGroup, 1, NodeId{4}, ReplicaId{1}}, Errc::kInvalid, "does not exist");
-    t.refuses(Place{kGroup, 1, NodeId{4}, none}, Errc::kInvalid,
+    t.refuses(PlaceReplica{GroupId{99}, 1, NodeId{4}, none}, Errc::kNotFound, "no partition 99");
+    t.refuses(PlaceReplica{kDirectoryGroup, 1, NodeId{4}, none}, Errc::kNotFound, "no partition 1");
+    t.refuses(PlaceReplica{kGroup, 7, NodeId{4}, t.three}, Errc::kInvalid, "plan again");
+    t.refuses(PlaceReplica{kGroup, 1, kNoNode, none}, Errc::kInvalid, "nothing to add");
+    t.refuses(PlaceReplica{kGroup, 1, NodeId{2}, t.three}, Errc::kInvalid, "choose another one");
+    t.refuses(PlaceReplica{kGroup, 1, NodeId{3}, t.three}, Errc::kInvalid, "choose another one");
+    t.refuses(PlaceReplica{kGroup, 1, NodeId{9}, t.three}, Errc::kInvalid, "not active");
+    t.refuses(PlaceReplica{kGroup, 1, NodeId{4}, ReplicaId{1}}, Errc::kInvalid, "does not exist");
+    t.refuses(PlaceReplica{kGroup, 1, NodeId{4}, none}, Errc::kInvalid,
               "partition 0 of 'x' would have 4 voters");
-    t.refuses(Place{kGroup, 1, kNoNode, t.three}, Errc::kInvalid, "would have 2 voters");
+    t.refuses(PlaceReplica{kGroup, 1, kNoNode, t.three}, Errc::kInvalid, "would have 2 voters");
     t.must(Drain{NodeId{4}});
-    t.refuses(Place{kGroup, 1, NodeId{4}, t.three}, Errc::kInvalid, "not active");
-    t.must(Place{kGroup, 1, NodeId{5}, t.three});
-    t.refuses(Place{kGroup, 2, NodeId{4}, t.two}, Errc::kRetry, "changing already");
+    t.refuses(PlaceReplica{kGroup, 1, NodeId{4}, t.three}, Errc::kInvalid, "not active");
+    t.must(PlaceReplica{kGroup, 1, NodeId{5}, t.three});
+    t.refuses(PlaceReplica{kGroup, 2, NodeId{4}, t.two}, Errc::kRetry, "changing already");
 }
 
 TEST(DirectoryReplicas, TheFactorGrowsAndShrinks) {
     Three t;
     t.must(SetPolicy{KeyspaceId{2}, 1, {4}});
-    const ReplicaId four = t.must(Place{kGroup, 1, NodeId{4}, {}}).replica;
+    const ReplicaId four = t.must(PlaceReplica{kGroup, 1, NodeId{4}, {}}).replica;
     Roles roles = t.voters();
     roles[four] = Role::kVoter;
     t.must(ReportMembers{kGroup, 3, 2, roles});
     t.must(SetPolicy{KeyspaceId{2}, 2, {2}});
-    t.must(Place{kGroup, 2, kNoNode, four});
+    t.must(PlaceReplica{kGroup, 2, kNoNode, four});
     t.must(ReportMembers{kGroup, 4, 3, t.voters()});
-    t.must(Place{kGroup, 3, kNoNode, t.one});
+    t.must(PlaceReplica{kGroup, 3, kNoNode, t.one});
     EXPECT_EQ(wanted_voters(t.branch()), 2);
     t.must(ReportMembers{kGroup, 5, 4, {{t.two, Role::kVoter}, {t.three, Role::kVoter}}});
-    t.refuses(Place{kGroup, 4, kNoNode, t.two}, Errc::kInvalid, "would have 1 voters");
+    t.refuses(PlaceReplica{kGroup, 4, kNoNode, t.two}, Errc::kInvalid, "would have 1 voters");
 }
 
 TEST(DirectoryReplicas, ReportsOnlyGoForward) {
     Three t;
-    const ReplicaId four = t.must(Place{kGroup, 1, NodeId{4}, t.three}).replica;
+    const ReplicaId four = t.must(PlaceReplica{kGroup, 1, NodeId{4}, t.three}).replica;
     const Roles moved = {{t.one, Role::kVoter}, {t.two, Role::kVoter}, {four, Role::kVoter}};
     t.must(ReportMembers{kGroup, 9, 2, moved});
     t.ignores(ReportMembers{kGroup, 9, 2, moved});
@@ -154,7 +154,7 @@ TEST(DirectoryReplicas, ReportsOnlyGoForward) {
     t.refuses(ReportMembers{kGroup, 10, 2, {{ReplicaId{999}, Role::kVoter}}}, Errc::kInvalid,
               "not one of its own");
     t.refuses(ReportMembers{GroupId{99}, 10, 2, moved}, Errc::kNotFound, "never existed");
-    const ReplicaId five = t.must(Place{kGroup, 2, NodeId{5}, four}).replica;
+    const ReplicaId five = t.must(PlaceReplica{kGroup, 2, NodeId{5}, four}).replica;
     EXPECT_NE(five, four);
     t.refuses(ReportMembers{kGroup, 9, 3, t.voters()}, Errc::kInvalid, "an earlier report");
     EXPECT_TRUE(t.must(ReportMembers{kGroup, 9, 3, moved}).changed) << "it knows of the change";
@@ -162,8 +162,8 @@ TEST(DirectoryReplicas, ReportsOnlyGoForward) {
 
 TEST(DirectoryReplicas, OneThatTheLeaderMayStillAddIsNotDestroyed) {
     Three t;
-    const ReplicaId four = t.must(Place{kGroup, 1, NodeId{4}, t.three}).replica;
-    const Place exchange{kGroup, 2, NodeId{5}, four};
+    const ReplicaId four = t.must(PlaceReplica{kGroup, 1, NodeId{4}, t.three}).replica;
+    const PlaceReplica exchange{kGroup, 2, NodeId{5}, four};
     const ReplicaId five = t.must(exchange).replica;
     t.ignores(exchange);
     EXPECT_EQ(wanted_voters(t.branch()), 3);
@@ -180,12 +180,12 @@ TEST(DirectoryReplicas, OneThatTheLeaderMayStillAddIsNotDestroyed) {
 
 TEST(DirectoryReplicas, AnotherOneComesWhereOneDiedOnItsWay) {
     Three t;
-    const ReplicaId four = t.must(Place{kGroup, 1, NodeId{4}, t.three}).replica;
+    const ReplicaId four = t.must(PlaceReplica{kGroup, 1, NodeId{4}, t.three}).replica;
     t.must(Remove{NodeId{4}, true});
     EXPECT_FALSE(t.branch().replicas.contains(four)) << "nobody will speak for it";
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kFound) << "no successor, no departure";
-    t.must(Place{kGroup, 3, NodeId{5}, {}});
-    t.refuses(Place{kGroup, 4, NodeId{5}, t.two}, Errc::kRetry, "changing already");
+    t.must(PlaceReplica{kGroup, 3, NodeId{5}, {}});
+    t.refuses(PlaceReplica{kGroup, 4, NodeId{5}, t.two}, Errc::kRetry, "changing already");
 }
 
 TEST(DirectoryReplicas, ALeaderIsPreferredUntilItGoes) {
@@ -194,7 +194,7 @@ TEST(DirectoryReplicas, ALeaderIsPreferredUntilItGoes) {
     t.ignores(PreferLeader{kGroup, t.three});
     t.refuses(PreferLeader{kGroup, ReplicaId{1}}, Errc::kInvalid, "does not exist");
     t.refuses(PreferLeader{GroupId{77}, t.one}, Errc::kNotFound, "no partition 77");
-    t.must(Place{kGroup, 1, NodeId{4}, t.three});
+    t.must(PlaceReplica{kGroup, 1, NodeId{4}, t.three});
     EXPECT_EQ(t.branch().preferred_leader, raft::kNobody);
     t.refuses(PreferLeader{kGroup, t.three}, Errc::kInvalid, "does not exist");
     t.must(PreferLeader{kGroup, t.one});
@@ -236,7 +236,7 @@ TEST(DirectoryReplicas, WhereTheMajorityIsLostPeopleDecide) {
     EXPECT_EQ(t.task(NodeId{3}, t.three), std::nullopt) << "kept to be looked at";
     EXPECT_FALSE(may_destroy(t.state, kGroup, t.three));
     const std::uint64_t change = t.branch().change;
-    t.refuses(Place{kGroup, change, NodeId{4}, {}}, Errc::kInvalid, "lost its majority");
+    t.refuses(PlaceReplica{kGroup, change, NodeId{4}, {}}, Errc::kInvalid, "lost its majority");
     t.must(DropKeyspace{KeyspaceId{2}});
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kDestroy);
 }
@@ -244,18 +244,18 @@ TEST(DirectoryReplicas, WhereTheMajorityIsLostPeopleDecide) {
 TEST(DirectoryReplicas, AGroupMayHaveBecomeWhatIsLost) {
     Three t;
     t.must(SetPolicy{KeyspaceId{2}, 1, {1}});
-    t.must(Place{kGroup, 1, kNoNode, t.three});
+    t.must(PlaceReplica{kGroup, 1, kNoNode, t.three});
     t.must(ReportMembers{kGroup, 4, 2, {{t.one, Role::kVoter}, {t.two, Role::kVoter}}});
-    t.must(Place{kGroup, 2, kNoNode, t.two});
+    t.must(PlaceReplica{kGroup, 2, kNoNode, t.two});
     t.must(ReportMembers{kGroup, 5, 3, {{t.one, Role::kVoter}}});
-    const ReplicaId four = t.must(Place{kGroup, 3, NodeId{4}, t.one}).replica;
+    const ReplicaId four = t.must(PlaceReplica{kGroup, 3, NodeId{4}, t.one}).replica;
     t.must(ReportMembers{kGroup, 6, 4, {{t.one, Role::kVoter}, {four, Role::kLearner}}});
     // The learner may be the only voter by now.
     EXPECT_EQ(t.must(ReplicaLost{kGroup, four, NodeId{4}}).replica, raft::kNobody);
     EXPECT_TRUE(has_lost_majority(t.branch()));
     t.must(ReportMembers{kGroup, 7, 5, {{t.one, Role::kVoter}}});
     EXPECT_FALSE(has_lost_majority(t.branch())) << "it was not";
-    t.must(Place{kGroup, 5, NodeId{5}, {}});
+    t.must(PlaceReplica{kGroup, 5, NodeId{5}, {}});
 }
 
 TEST(DirectoryReplicas, ARemovedNodeGivesUpWhatItHad) {
@@ -265,10 +265,10 @@ TEST(DirectoryReplicas, ARemovedNodeGivesUpWhatItHad) {
     const Replica& gone = t.at_of(t.two);
     EXPECT_TRUE(!gone.is_wanted() && gone.lost && gone.destroyed);
     EXPECT_EQ(t.branch().change, 2);
-    t.refuses(Place{kGroup, 2, NodeId{2}, {}}, Errc::kInvalid, "not active");
-    t.refuses(Place{kGroup, 2, NodeId{4}, t.one}, Errc::kRetry, "changing already");
-    t.must(Place{kGroup, 2, NodeId{4}, {}});
-    t.refuses(Place{kGroup, 3, NodeId{5}, {}}, Errc::kRetry, "changing already");
+    t.refuses(PlaceReplica{kGroup, 2, NodeId{2}, {}}, Errc::kInvalid, "not active");
+    t.refuses(PlaceReplica{kGroup, 2, NodeId{4}, t.one}, Errc::kRetry, "changing already");
+    t.must(PlaceReplica{kGroup, 2, NodeId{4}, {}});
+    t.refuses(PlaceReplica{kGroup, 3, NodeId{5}, {}}, Errc::kRetry, "changing already");
     t.must(ReportMembers{kGroup, 4, 3, {{t.one, Role::kVoter}, {t.three, Role::kVoter}}});
     EXPECT_FALSE(t.branch().replicas.contains(t.two));
 }

@@ -41,7 +41,7 @@ std::vector<RegionId> regions_with_data(const State& state) {
 std::optional<SetRegions> next_spread(const State& state, KeyspaceId id) {
     const Keyspace& keyspace = *state.find(id);
     const std::vector<RegionId> all = regions_with_data(state);
-    if (!keyspace.spreads || keyspace.state != KeyspaceState::kActive || all.size() < 2) {
+    if (!keyspace.spreads || keyspace.state != KeyspaceState::kLive || all.size() < 2) {
         return std::nullopt;
     }
     std::vector<RegionId> regions = keyspace.regions;
@@ -55,7 +55,7 @@ std::optional<SetRegions> next_spread(const State& state, KeyspaceId id) {
             more += keyspace.partitions;
         }
     }
-    // A home without an active node must fail over first.
+    // A home without a serving node must fail over first.
     if (regions == keyspace.regions || !std::ranges::binary_search(all, regions.front())) {
         return std::nullopt;
     }

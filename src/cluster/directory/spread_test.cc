@@ -16,7 +16,7 @@ protected:
     void join(const std::string& region, std::uint64_t weight = 100) {
         Join command = join_of(state.cluster().next_node.value, region);
         command.info.weight = weight;
-        done(state, Activate{done(state, command).node});
+        done(state, StartServing{done(state, command).node});
     }
     // Returns how many regions the keyspace has then.
     std::size_t spread() {

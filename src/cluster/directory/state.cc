@@ -56,14 +56,14 @@ const Branch* State::find(GroupId group) const {
     return find_in(contents_.branches, group);
 }
 
-// Returns the one that is active, or else the newest of those that are being dropped.
+// Returns the one that is live, or else the newest of those that are being dropped.
 std::optional<KeyspaceId> State::keyspace_named(std::string_view name) const {
     std::optional<KeyspaceId> newest;
     for (const auto& [id, keyspace] : contents_.keyspaces) {
         if (keyspace.name != name) {
             continue;
         }
-        if (keyspace.state == KeyspaceState::kActive) {
+        if (keyspace.state == KeyspaceState::kLive) {
             return id;
         }
         newest = id;
@@ -74,7 +74,7 @@ std::optional<KeyspaceId> State::keyspace_named(std::string_view name) const {
 std::optional<KeyspaceId> State::keyspace_numbered(std::uint64_t database) const {
     for (const auto& [id, keyspace] : contents_.keyspaces) {
         if (database != 0 && keyspace.database == database &&
-            keyspace.state == KeyspaceState::kActive) {
+            keyspace.state == KeyspaceState::kLive) {
             return id;
         }
     }
@@ -92,7 +92,7 @@ std::optional<RegionId> State::region_named(std::string_view name) const {
 
 std::optional<GroupId> State::branch_of(KeyspaceId keyspace, SlotId slot, RegionId region) const {
     const Keyspace* found = find(keyspace);
-    if (found == nullptr || found->state != KeyspaceState::kActive || slot.value >= model::kSlots) {
+    if (found == nullptr || found->state != KeyspaceState::kLive || slot.value >= model::kSlots) {
         return std::nullopt;
     }
     const auto branches =

@@ -37,7 +37,7 @@ public:
     [[nodiscard]] std::optional<KeyspaceId> keyspace_numbered(std::uint64_t database) const;
     [[nodiscard]] std::optional<RegionId> region_named(std::string_view name) const;
 
-    // Returns the home of a slot in an active keyspace or, given a region, the branch there if any.
+    // Returns the home of a slot in a live keyspace or, given a region, the branch there if any.
     [[nodiscard]] std::optional<GroupId> branch_of(KeyspaceId keyspace, SlotId slot,
                                                    RegionId region = {}) const;
 
@@ -110,7 +110,7 @@ private:
     Result<Answer> run(const SetFeatureLevel& command);
     Result<Answer> run(const Join& command);
     Result<Answer> run(const UpdateMember& command);
-    Result<Answer> run(const Activate& command);
+    Result<Answer> run(const StartServing& command);
     Result<Answer> run(const Drain& command);
     Result<Answer> run(const Undrain& command);
     static Result<Answer> run(const Rehearse& /*command*/) { return Answer{}; }
@@ -225,10 +225,10 @@ private:
     static void make_first(RegionId region, Keyspace& keyspace);
 
     // place.cc
-    Result<Answer> run(const Place& command);
+    Result<Answer> run(const PlaceReplica& command);
     Result<Answer> run(const PreferLeader& command);
-    Result<Branch*> active_branch(GroupId group);
-    [[nodiscard]] Result<void> check_place(const Place& command, const Branch& branch) const;
+    Result<Branch*> live_branch(GroupId group);
+    [[nodiscard]] Result<void> check_place(const PlaceReplica& command, const Branch& branch) const;
 
     // report.cc: reports from groups and nodes
     Result<Answer> run(const ReportMembers& command);

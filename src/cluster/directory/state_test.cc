@@ -46,7 +46,7 @@ TEST(DirectoryState, BootstrapMakesTheFirstNodeAndTheDefaultKeyspace) {
     EXPECT_EQ(answer.node, NodeId{1});
     EXPECT_EQ(answer.keyspace, KeyspaceId{1});
     EXPECT_EQ(state.keyspace_named("default"), KeyspaceId{1});
-    EXPECT_EQ(state.find(NodeId{1})->state, MemberState::kActive);
+    EXPECT_EQ(state.find(NodeId{1})->state, MemberState::kServing);
     EXPECT_TRUE(state.find(NodeId{1})->directory_voter);
     EXPECT_EQ(state.branches_in(KeyspaceId{1}),
               (std::vector{GroupId{2}, GroupId{3}, GroupId{4}, GroupId{5}}));
@@ -241,20 +241,20 @@ TEST(DirectoryState, StatesOfAMember) {
     const NodeId node = done(state, join_of(2)).node;
     refused(state, Drain{node}, Errc::kInvalid, "holds no data yet");
     refused(state, Undrain{node}, Errc::kInvalid, "is joining");
-    EXPECT_TRUE(done(state, Activate{node}).changed);
-    unchanged(state, Activate{node});
+    EXPECT_TRUE(done(state, StartServing{node}).changed);
+    unchanged(state, StartServing{node});
     unchanged(state, Undrain{node});
     EXPECT_TRUE(done(state, Drain{node}).changed);
     unchanged(state, Drain{node});
-    refused(state, Activate{node}, Errc::kInvalid, "undrain it");
+    refused(state, StartServing{node}, Errc::kInvalid, "undrain it");
     EXPECT_TRUE(done(state, Undrain{node}).changed);
     EXPECT_TRUE(done(state, Remove{node}).changed);
     unchanged(state, Remove{node});
     for (const Command& command :
-         {Command(Activate{node}), Command(Drain{node}), Command(Undrain{node})}) {
+         {Command(StartServing{node}), Command(Drain{node}), Command(Undrain{node})}) {
         refused(state, command, Errc::kInvalid, "has been removed");
     }
-    refused(state, Activate{NodeId{7}}, Errc::kNotFound, "no node 7");
+    refused(state, StartServing{NodeId{7}}, Errc::kNotFound, "no node 7");
 }
 
 TEST(DirectoryState, AllVotersOfTheDirectoryAtOnce) {
@@ -334,7 +334,7 @@ TEST(DirectoryState, ADroppedKeyspaceGoesWithItsLastReplica) {
     unchanged(state, DropKeyspace{keyspace});
     EXPECT_EQ(state.branch_of(keyspace, SlotId{0}), std::nullopt);
     refused(state, made, Errc::kRetry, "is being dropped");
-    refused(state, Place{group, 2, NodeId{2}, {}}, Errc::kInvalid, "is being dropped");
+    refused(state, PlaceReplica{group, 2, NodeId{2}, {}}, Errc::kInvalid, "is being dropped");
     refused(state, SetPolicy{keyspace, 1, {2}}, Errc::kNotFound, "any more");
     unchanged(state, ReportMembers{group, 5, 1, {{replicas[0], Role::kVoter}}});
     done(state, ReplicaGone{group, replicas[0], NodeId{1}});

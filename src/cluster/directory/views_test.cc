@@ -12,7 +12,7 @@ struct Wish {
     std::string_view rack;
     bool votes;
     bool up = true;
-    MemberState state = MemberState::kActive;
+    MemberState state = MemberState::kServing;
     std::uint64_t region = 1;
 };
 Wish in(std::uint64_t region, bool votes, std::string_view rack = "a") {
@@ -142,7 +142,7 @@ TEST(DirectoryOverview, CountsWhatPeopleAskFor) {
     done(state, ReportMembers{group, 0, 1, {{first, Role::kVoter}}});
     done(state,
          ReportMembers{GroupId{3}, 0, 1, {{state.find(GroupId{3})->initial[0], Role::kVoter}}});
-    const ReplicaId second = done(state, Place{group, 1, NodeId{2}, first}).replica;
+    const ReplicaId second = done(state, PlaceReplica{group, 1, NodeId{2}, first}).replica;
     done(state, Remove{NodeId{4}});
     done(state, CreateKeyspace{.name = "new",
                                .policy = {.replication_factor = 3},

@@ -34,13 +34,13 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
     const auto drains = [](const Member& member) { return member.state == MemberState::kDraining; };
     Candidates candidates;
     for (const auto& [node, member] : state.contents().members) {
-        if (seen.votes(node) || (member.state == MemberState::kActive && seen.works(node))) {
+        if (seen.votes(node) || (member.state == MemberState::kServing && seen.works(node))) {
             candidates[node] = &member;
         }
     }
     const bool spreads = room_with(candidates, 1) >= 3;
     // Three living voters survive a further death, which three of five would not.
-    const auto active = static_cast<std::size_t>(std::ranges::count_if(
+    const auto serving = static_cast<std::size_t>(std::ranges::count_if(
         candidates, [&](const auto& at) { return !drains(*at.second) && !at.second->is_dead; }));
     std::map<RegionId, std::size_t> regions;  // The number of voters chosen in each region.
     std::map<std::pair<RegionId, std::string>, std::size_t> racks;
@@ -49,7 +49,7 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
     const std::size_t count =
         room_with(candidates, 1, by_rack) >= 3 && room_with(candidates, 2, by_rack) < 5
             ? 3
-            : std::max(count_for(active), std::min<std::size_t>(count_for(candidates.size()), 3));
+            : std::max(count_for(serving), std::min<std::size_t>(count_for(candidates.size()), 3));
     while (chosen.size() < count) {
         // Regions with room come first, then nodes that are up, then those that stay; then the
         // region and the rack with the fewest voters, nodes that are wanted already, nodes that

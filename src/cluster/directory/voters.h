@@ -5,7 +5,7 @@
 
 namespace distkv::directory {
 
-// Returns one, three or five of the active nodes, as many as possible, in ascending order. They are
+// Returns one, three or five of the serving nodes, as many as possible, in ascending order. They are
 // spread evenly over regions and racks, with as few changes as that allows. A node that is not up
 // does not begin to vote. A voter that is not up stays if no other node can take its place: fewer
 // voters would not help.

@@ -10,7 +10,7 @@ inline bool holds_no_data(const Member& member) {
 }
 
 inline bool takes_replicas(const Member& member) {
-    return member.state == MemberState::kActive && !holds_no_data(member);
+    return member.state == MemberState::kServing && !holds_no_data(member);
 }
 
 }  // namespace distkv::directory

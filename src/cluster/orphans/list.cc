@@ -37,7 +37,7 @@ void drop_doubles(std::vector<Listed>& all) {
 }  // namespace
 
 std::optional<KeyspaceId> listed_by(const directory::Keyspace& list) {
-    if (!list.name.starts_with(kListPrefix) || list.state != directory::KeyspaceState::kActive) {
+    if (!list.name.starts_with(kListPrefix) || list.state != directory::KeyspaceState::kLive) {
         return std::nullopt;
     }
     const auto id = crdt::parse_integer(list.name.substr(kListPrefix.size()));

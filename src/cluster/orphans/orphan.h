@@ -27,7 +27,7 @@ enum class Kind : std::uint8_t {
 // How far a transaction had come in the partition that has lost its write.
 enum class Part : std::uint8_t {
     kNone = 0,      // The write is no part of a transaction.
-    kDecided = 1,   // The partition is its primary.
+    kDecided = 1,   // The partition is its decider.
     kFinished = 2,  // An owner had applied it.
     kPrepared = 3,  // An owner had only the intent. The transaction may not have committed.
 };

@@ -326,7 +326,7 @@ void Search::add_outcome(const partition::Outcome& outcome, Hlc at, Part part,
             orphan.write.at = at;
             orphan.part = part;
             orphan.transaction = transaction;
-            // Only the primary knows of a retry, and only if the changes name their request.
+            // Only the decider knows of a retry, and only if the changes name their request.
             orphan.unsure =
                 orphan.unsure || orphan.is_of_an_owner() || outcome.request == transaction;
         }

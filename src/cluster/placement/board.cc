@@ -50,7 +50,7 @@ void Board::take_members(const Cluster& cluster) {
     for (const Member* member : by_id(cluster.members)) {
         CHECK(member->weight >= 1 && member->weight <= kWeightMax);
         rack_names_[member->id] = member->rack;
-        if (member->state == MemberState::kActive || MUTANT(placement_counts_leaving_replicas)) {
+        if (member->state == MemberState::kServing || MUTANT(placement_counts_leaving_replicas)) {
             const auto rack = static_cast<std::uint32_t>(racks.size());
             nodes_.push_back({.id = member->id,
                               .rack = racks.try_emplace(member->rack, rack).first->second,

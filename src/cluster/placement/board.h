@@ -1,4 +1,4 @@
-// The planner's working copy: the active nodes and, for each partition, the nodes that hold it now,
+// The planner's working copy: the serving nodes and, for each partition, the nodes that hold it now,
 // held it at the start, or must lose it. Everything is numbered in the order of ids, so that the
 // result does not depend on the order of the input.
 #pragma once
@@ -34,8 +34,8 @@ struct Row {
     PartitionName name;
     std::uint32_t space = 0;
     std::uint64_t hash = 0;
-    std::vector<NodeIndex> holders;  // The active nodes that hold it now.
-    std::vector<NodeIndex> start;    // The active nodes that held it at the start.
+    std::vector<NodeIndex> holders;  // The serving nodes that hold it now.
+    std::vector<NodeIndex> start;    // The serving nodes that held it at the start.
     std::vector<NodeIndex> leaving;  // Nodes that cannot take a replica of it yet.
     std::vector<NodeId> gone;        // Holders that no longer exist.
     std::vector<NodeId> draining;    // Holders that are draining.
@@ -47,7 +47,7 @@ struct Row {
 
 // A keyspace.
 struct Space {
-    std::uint32_t replicas = 0;  // Per partition; at most the number of active nodes.
+    std::uint32_t replicas = 0;  // Per partition; at most the number of serving nodes.
     RowIndex first = 0;
     RowIndex end = 0;
     Tally tally;

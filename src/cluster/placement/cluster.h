@@ -20,7 +20,7 @@ inline constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
 using model::PartitionId;
 
 enum class MemberState : std::uint8_t {
-    kActive = 0,
+    kServing = 0,
     kDraining = 1,  // Still serves its replicas, but must give them up.
     kGone = 2,      // Dead: its replicas count as lost.
 };
@@ -36,7 +36,7 @@ struct Member {
     NodeId id;
     std::string rack;  // Nodes of one rack fail together. Nodes with an empty name share a rack.
     std::uint32_t weight = kWeightOrdinary;  // 1 to kWeightMax.
-    MemberState state = MemberState::kActive;
+    MemberState state = MemberState::kServing;
 };
 
 // The load that a partition puts on its nodes.
@@ -54,7 +54,7 @@ struct Partition {
 
 struct Keyspace {
     KeyspaceId id;
-    std::uint64_t replicas_wanted = 3;  // At least 1; capped by the number of active nodes.
+    std::uint64_t replicas_wanted = 3;  // At least 1; capped by the number of serving nodes.
     std::vector<Partition> partitions;
 };
 

@@ -18,7 +18,7 @@ void widen(Tally& tally, std::uint32_t percent) {
 LeaderBoard::LeaderBoard(const Cluster& cluster) {
     std::vector<NodeId> draining;
     for (const Member* member : by_id(cluster.members)) {
-        if (member->state == MemberState::kActive) {
+        if (member->state == MemberState::kServing) {
             nodes_.push_back({.id = member->id, .weight = member->weight});
         } else if (member->state == MemberState::kDraining) {
             draining.push_back(member->id);

@@ -7,13 +7,13 @@
 
 namespace distkv::placement {
 
-// A partition that has a leader, and an active node that could lead it.
+// A partition that has a leader, and a serving node that could lead it.
 struct LedRow {
     PartitionName name;
     std::uint32_t space = 0;
     NodeId led_at_start_by;
     std::optional<NodeIndex> leader;  // nullopt: a draining node leads.
-    std::vector<NodeIndex> replicas;  // On active nodes.
+    std::vector<NodeIndex> replicas;  // On serving nodes.
     std::int64_t rate = 0;            // Requests a second.
     bool moved_for_load = false;
 };

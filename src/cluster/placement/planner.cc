@@ -25,7 +25,7 @@ bool is_new(const Board& board, NodeIndex node) {
     return board.behind_at_start(node) * 2 > board.total().share[node];
 }
 
-Why why_between_active(const Board& board, const Row& row, NodeIndex to) {
+Why why_between_serving(const Board& board, const Row& row, NodeIndex to) {
     Row before = row;
     before.holders = row.start;
     if (before.holders.size() >= board.spaces()[row.space].replicas && !board.spread(before)) {
@@ -93,7 +93,7 @@ void add_moves(const Board& board, const Row& row, std::vector<Urgent>& moves) {
             urgent.move.why = goes.why;
             if (goes.why == Why::kBalance) {
                 urgent.move.why =
-                    i < coming.size() ? why_between_active(board, row, coming[i]) : Why::kTooMany;
+                    i < coming.size() ? why_between_serving(board, row, coming[i]) : Why::kTooMany;
             }
         }
         moves.push_back(urgent);

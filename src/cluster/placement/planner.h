@@ -2,7 +2,7 @@
 //
 // A plan starts from the present placement, not just from the list of members, which keeps it
 // small. Its goals, by priority:
-//   1. Each partition has as many replicas as wanted, or as there are active nodes, on different
+//   1. Each partition has as many replicas as wanted, or as there are serving nodes, on different
 //      nodes; none is on a node that drains or is gone.
 //   2. No rack holds more replicas of a partition than it must. With too few racks, this yields
 //      to a bound on what one node gets (share.h).

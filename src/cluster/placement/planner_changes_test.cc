@@ -34,7 +34,7 @@ void change(Cluster& cluster, base::Rng& rng) {
     } else if (dice < 60) {
         some_member(cluster, rng).state = MemberState::kGone;
     } else if (dice < 65) {
-        some_member(cluster, rng).state = MemberState::kActive;
+        some_member(cluster, rng).state = MemberState::kServing;
     } else if (dice < 70) {
         some_member(cluster, rng).weight = static_cast<std::uint32_t>(50 + rng.below(300));
     } else if (dice < 75) {
@@ -86,7 +86,7 @@ void execute(const std::vector<Move>& moves, Cluster& cluster) {
 }
 
 bool has_active(const Cluster& cluster) {
-    return !active_members(cluster).empty();
+    return !serving_members(cluster).empty();
 }
 
 TEST(PlannerChanges, AnyChangeIsRepairedAndThenNothingIsLeftToDo) {

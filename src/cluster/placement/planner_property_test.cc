@@ -71,7 +71,7 @@ TEST(PlannerProperty, PlannedIsStable) {
 
 std::size_t racks_of(const Cluster& cluster) {
     std::set<std::string> racks;
-    for (const Member* member : active_members(cluster)) {
+    for (const Member* member : serving_members(cluster)) {
         racks.insert(member->rack);
     }
     return racks.size();

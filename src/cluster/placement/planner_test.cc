@@ -48,7 +48,7 @@ TEST(Planner, GoldenJoin) {
                   "1/4: node 1 to node 4, node 4 joined", "1/5: node 3 to node 4, node 4 joined"}));
 }
 
-TEST(Planner, WithoutActiveNodesNothingCanBeDone) {
+TEST(Planner, WithoutServingNodesNothingCanBeDone) {
     Cluster cluster = planned(1, empty_keyspace(1, 4, 1));
     cluster.members[0].state = MemberState::kGone;
     EXPECT_TRUE(plan(cluster).empty());
@@ -187,7 +187,7 @@ TEST(Planner, RacksStayApartEvenForTheLastNodeOfOne) {
     cluster.members[6].state = MemberState::kGone;
     apply_plan(cluster);
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 128U) << "and none has all three";
-    cluster.members[3].state = MemberState::kActive;
+    cluster.members[3].state = MemberState::kServing;
     apply_plan(cluster);
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);
 }

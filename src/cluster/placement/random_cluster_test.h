@@ -74,18 +74,18 @@ inline Cluster planned_cluster(base::Rng& rng, const Shape& shape) {
     return cluster;
 }
 
-inline std::vector<const Member*> active_members(const Cluster& cluster) {
-    std::vector<const Member*> active;
+inline std::vector<const Member*> serving_members(const Cluster& cluster) {
+    std::vector<const Member*> serving;
     for (const Member& member : cluster.members) {
-        if (member.state == MemberState::kActive) {
-            active.push_back(&member);
+        if (member.state == MemberState::kServing) {
+            serving.push_back(&member);
         }
     }
-    return active;
+    return serving;
 }
 
 inline std::uint64_t replicas_of(const Cluster& cluster, const Keyspace& keyspace) {
-    return std::min<std::uint64_t>(keyspace.replicas_wanted, active_members(cluster).size());
+    return std::min<std::uint64_t>(keyspace.replicas_wanted, serving_members(cluster).size());
 }
 
 inline std::map<NodeId, std::uint64_t> counts_of(const std::vector<Keyspace>& keyspaces) {
@@ -113,11 +113,11 @@ inline std::map<NodeId, std::uint64_t> fair_shares(const Cluster& cluster,
             each * (replicas_of(cluster, keyspace) -
                     std::min<std::uint64_t>(replicas_of(cluster, keyspace), shares.size()));
         std::uint64_t weights = 0;
-        for (const Member* member : active_members(cluster)) {
+        for (const Member* member : serving_members(cluster)) {
             weights += shares.contains(member->id) ? 0 : member->weight;
         }
         std::map<NodeId, std::uint64_t> others;
-        for (const Member* member : active_members(cluster)) {
+        for (const Member* member : serving_members(cluster)) {
             if (!shares.contains(member->id)) {
                 const std::uint64_t share = rest * member->weight / weights;
                 again = again || share > each;
@@ -131,12 +131,12 @@ inline std::map<NodeId, std::uint64_t> fair_shares(const Cluster& cluster,
     return shares;
 }
 
-// Checks that each partition has the right number of replicas, on distinct and active nodes.
+// Checks that each partition has the right number of replicas, on distinct and serving nodes.
 // Returns what is wrong, or an empty text.
 inline std::string faults(const Cluster& cluster) {
-    std::set<NodeId> active;
-    for (const Member* member : active_members(cluster)) {
-        active.insert(member->id);
+    std::set<NodeId> serving;
+    for (const Member* member : serving_members(cluster)) {
+        serving.insert(member->id);
     }
     for (const Keyspace& keyspace : cluster.keyspaces) {
         for (const Partition& partition : keyspace.partitions) {
@@ -148,8 +148,8 @@ inline std::string faults(const Cluster& cluster) {
             if (nodes.size() != replicas_of(cluster, keyspace)) {
                 return name + " has " + std::to_string(nodes.size()) + " replicas";
             }
-            if (!std::ranges::includes(active, nodes)) {
-                return name + " is on a node that is not active";
+            if (!std::ranges::includes(serving, nodes)) {
+                return name + " is on a node that is not serving";
             }
         }
     }

@@ -6,7 +6,7 @@
 
 namespace distkv::placement {
 
-// Gives each partition its wanted number of replicas on active nodes, and removes surplus ones.
+// Gives each partition its wanted number of replicas on serving nodes, and removes surplus ones.
 // Where there is a choice, the ring decides among the nodes that still lack replicas.
 void fill(Board& board);
 

@@ -24,14 +24,14 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
     : parts_(parts),
       counts_(counts),
       options_(std::move(options)),
-      group_(convoy().front()->primary),
-      keyspace_(convoy().front()->request.context.keyspace),
-      policy_version_(convoy().front()->request.policy_version),
-      age_{convoy().front()->request.id.sequence},
-      primary_(partition_of(*convoy().front()->request.slot())),
+      group_(batch().front()->decider),
+      keyspace_(batch().front()->request.context.keyspace),
+      policy_version_(batch().front()->request.policy_version),
+      age_{batch().front()->request.id.sequence},
+      decider_(partition_of(*batch().front()->request.slot())),
       fetched_(parts.partitions.replicas.store().interpreter(), base::limits::kBytesReadMax) {
-    for (Member* const member : convoy()) {
-        CHECK(member->primary == group_);
+    for (Member* const member : batch()) {
+        CHECK(member->decider == group_);
         if (const model::Context& context = member->request.context; member->request.writes()) {
             floor_ = std::max(floor_, context.seen);
             is_strong_ = is_strong_ || context.write_level == model::WriteLevel::kStrong;
@@ -42,7 +42,7 @@ Attempt::Attempt(const Parts& parts, Counts& counts, Options options)
                               .node = parts_.world.node(),
                               .group = group_,
                               .span = model::Span::of(member->queued_at, began_),
-                              .count = convoy().size()});
+                              .count = batch().size()});
         }
     }
 }
@@ -55,8 +55,8 @@ Task<std::optional<Failure>> Attempt::decide() {
         co_await std::move(evaluating);
     }
     if (!failure_ && fetched_.take_refused_listing() && options_.partitions.size() == 1 &&
-        std::ranges::any_of(convoy(), &Member::may_return)) {
-        convoy().front()->lists_keys = convoy().size() == 1;
+        std::ranges::any_of(batch(), &Member::may_return)) {
+        batch().front()->lists_keys = batch().size() == 1;
         fail({Failure::Kind::kRefusal, commands::cannot_list_keys().error()});
     } else if (!failure_ && has_stalled_ && !replies_.front()) {
         fail({Failure::Kind::kRefusal, replies_.front().error()});
@@ -83,7 +83,7 @@ Result<std::map<SlotId, Share>> Attempt::take_shares(bool with_changes) {
         return *std::exchange(shares_, std::nullopt);
     }
     const Run::PartitionOf partition = [this](SlotId slot) { return partition_of(slot); };
-    return with_changes ? run_->split(partition, primary_) : run_->reads(partition);
+    return with_changes ? run_->split(partition, decider_) : run_->reads(partition);
 }
 
 // A retry must leave its answer in the log, because an earlier call may still arrive. A strong
@@ -97,11 +97,11 @@ bool Attempt::needs_entry() const {
                 partition::Retries::began_before(request.id, here->machine.now().reigns.last()));
     };
     return !shares_locks_ && replies_.front() &&
-           (run_->has_changes() || is_strong_ || std::ranges::any_of(convoy(), may_be_retry));
+           (run_->has_changes() || is_strong_ || std::ranges::any_of(batch(), may_be_retry));
 }
 
 bool Attempt::needs_room() const {
-    return std::ranges::any_of(convoy(), [](const Member* member) {
+    return std::ranges::any_of(batch(), [](const Member* member) {
         return std::ranges::any_of(member->request.ops, model::needs_room, &model::Op::action);
     });
 }
@@ -112,7 +112,7 @@ Task<void> Attempt::confirm(std::map<SlotId, Share> shares) {
     for (auto& [slot, owner] : owners_) {
         // The owner's clock is behind. Other readers must not find the key alive after this run.
         if (shares_locks_ && shares[slot].expired_until > owner.reply.fetched.now) {
-            convoy().front()->shares_locks = false;
+            batch().front()->shares_locks = false;
             co_return fail({Failure::Kind::kConflict, {Errc::kRetry, "a key is about to expire"}});
         }
         owner.call.step =
@@ -143,21 +143,21 @@ Task<void> Attempt::confirm_refusal() {
     }
 }
 
-// A failover lists lost changes under their request. Those of a convoy go under the attempt.
+// A failover lists lost changes under their request. Those of a batch go under the attempt.
 void Attempt::describe(partition::Outcome& changes) const {
     changes.request = options_.id;
     changes.span = partition::span_of(start_.first.hlc, run_->last().hlc);
     changes.hints.is_strong = is_strong_;
-    for (std::size_t i = 0; changes.labels && i < convoy().size(); ++i) {
-        changes.cause = std::max(changes.cause, convoy()[i]->request.context.seen);
+    for (std::size_t i = 0; changes.labels && i < batch().size(); ++i) {
+        changes.cause = std::max(changes.cause, batch()[i]->request.context.seen);
     }
-    const model::Request& request = convoy().front()->request;
-    if (convoy().size() == 1) {
+    const model::Request& request = batch().front()->request;
+    if (batch().size() == 1) {
         changes.request = request.id;
         changes.needs_from = request.needs_from;
         changes.client = request.context.client;
     } else if (changes.labels) {
-        const bool is_of_one = std::ranges::all_of(convoy(), [&request](const auto& member) {
+        const bool is_of_one = std::ranges::all_of(batch(), [&request](const auto& member) {
             return member->request.context.client == request.context.client;
         });
         changes.client = is_of_one ? request.context.client : model::Client{.name = "(several)"};
@@ -175,7 +175,7 @@ Result<partition::Prepare> Attempt::prepare_for(Share& share, const Owner& owner
     prepare.needs_room = needs_room();
     prepare.intent = {.attempt = options_.id,
                       .request = share.changes.request,
-                      .decider = primary_,
+                      .decider = decider_,
                       .first = start_.first.hlc,
                       .last = run_->last(),
                       .keys = std::move(share.keys),
@@ -195,7 +195,7 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
     CHECK(!failure_);
     CHECK(!shares_locks_, "other readers may hold the same locks");
     partition::Participant& participant = parts_.partitions.participant;
-    Share& own = shares[primary_];
+    Share& own = shares[decider_];
     describe(own.changes);
     partition::Decide decide{.decision = {.attempt = options_.id, .is_strong = is_strong_},
                              .above = run_->last().hlc,
@@ -205,7 +205,7 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
                              .keys = std::move(own.keys)};
     std::vector<Owner*> others;
     for (auto& [slot, owner] : owners_) {
-        if (slot == primary_) {
+        if (slot == decider_) {
             continue;
         }
         Result<partition::Prepare> prepare = prepare_for(shares[slot], owner);
@@ -218,8 +218,8 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
         owner.call.step = *std::move(prepare);
         others.push_back(&owner);
     }
-    const Owner& primary = owner_at(primary_);
-    if (!participant.hold_firm(group_, options_.id, primary.hold)) {
+    const Owner& decider = owner_at(decider_);
+    if (!participant.hold_firm(group_, options_.id, decider.hold)) {
         co_return fail({Failure::Kind::kConflict, {Errc::kRetry, "it has lost its first lock"}});
     }
     co_await ask_all(others, model::StepKind::kPrepared);
@@ -229,16 +229,16 @@ Task<void> Attempt::commit(std::map<SlotId, Share> shares) {
     for (const Owner* const owner : others) {
         decide.above = std::max(decide.above, owner->reply.at);
     }
-    for (std::size_t i = 0; i < convoy().size(); ++i) {
+    for (std::size_t i = 0; i < batch().size(); ++i) {
         CHECK(replies_[i].has_value(), "a request that has failed may have left half its changes");
-        if (convoy()[i]->request.writes()) {
-            decide.answers.push_back({&convoy()[i]->request, &*replies_[i]});
+        if (batch()[i]->request.writes()) {
+            decide.answers.push_back({&batch()[i]->request, &*replies_[i]});
         }
     }
     // Nothing waits between the append and the return, so the deadline cannot hide a decision.
     Result<partition::PendingWrite> pending = co_await world::with_deadline(
         parts_.world.scheduler(), parts_.world.mono_now() + kPrepareTimeout,
-        participant.decide(group_, primary.call, primary.hold, decide));
+        participant.decide(group_, decider.call, decider.hold, decide));
     if (!pending) {
         co_return fail_here(std::move(pending).error());
     }
@@ -288,7 +288,7 @@ std::vector<partition::TxnCall> Attempt::abort() {
     parts_.partitions.participant.release(group_, options_.id);
     std::vector<partition::TxnCall> calls;
     for (auto& [slot, owner] : owners_) {
-        if (slot != primary_) {
+        if (slot != decider_) {
             owner.call.step = partition::Abort();
             calls.push_back(owner.call);
         }
@@ -344,23 +344,23 @@ Task<void> Attempt::ask_all(std::vector<Owner*> owners, model::StepKind kind) {
 
 Task<void> Attempt::ask(Owner& owner) {
     auto* const fetch = std::get_if<partition::Fetch>(&owner.call.step);
-    const bool is_primary = owner.call.slot == primary_;
+    const bool is_decider = owner.call.slot == decider_;
     do {
         const MonoTime now = parts_.world.mono_now();
         const auto is_given_up = [now](const Member* member) { return member->is_given_up(now); };
-        if (fetch != nullptr && std::ranges::all_of(convoy(), is_given_up)) {
+        if (fetch != nullptr && std::ranges::all_of(batch(), is_given_up)) {
             co_return fail_here({Errc::kRetry, "its client has gone"});
         }
         const auto budget = time::Budget::starting(now, fetch ? kFetchTimeout : kPrepareTimeout);
         Result<TxnReply> reply;
-        if (is_primary) {
+        if (is_decider) {
             reply = co_await world::with_deadline(
                 parts_.world.scheduler(), budget.deadline(),
                 parts_.partitions.participant.serve(group_, owner.call));
         } else {
             reply = co_await parts_.coordinator.ask_partition(owner.call, budget);
         }
-        if (!reply && (is_primary || is_refusal(reply.error().code))) {
+        if (!reply && (is_decider || is_refusal(reply.error().code))) {
             co_return fail_here(std::move(reply).error());
         }
         if (!reply) {
@@ -390,7 +390,7 @@ void Attempt::fail_here(Error error) {
         fail({Failure::Kind::kRefusal, std::move(error)});
     } else {
         error.code = error.code == Errc::kUnknown ? Errc::kRetry : error.code;
-        fail({Failure::Kind::kPrimary, std::move(error)});
+        fail({Failure::Kind::kLocal, std::move(error)});
     }
 }
 
@@ -398,7 +398,7 @@ void Attempt::explain(MonoTime began, model::Step step) {
     step.node = parts_.world.node();
     step.group = group_;
     step.span = model::Span::of(began, parts_.world.mono_now());
-    for (Member* const member : convoy()) {
+    for (Member* const member : batch()) {
         if (member->how) {
             member->how->add(step);
         }

@@ -1,12 +1,12 @@
-// One attempt at a transaction, for a convoy of requests with the same first key:
+// One attempt at a transaction, for a batch of requests with the same first key:
 //
 //     1. lock      fetch keys from their owners          ┐ again, until a run
 //     2. evaluate  run the requests on them (run.h)      ┘ misses nothing
 //     3. prepare   each owner logs its intent, or confirms what was read
-//     4. decide    the primary logs its changes, the answers and the decision
+//     4. decide    the decider logs its changes, the answers and the decision
 //     5. finish    the owners apply their intents (finisher.h)
 //
-// An attempt that changes nothing ends after step 3, which the primary takes too.
+// An attempt that changes nothing ends after step 3, which the decider takes too.
 #pragma once
 
 #include "txn/member.h"
@@ -22,9 +22,9 @@ struct Failure {
         kConflict,  // It has lost a lock.
         kSilence,   // The owner of `slot` does not answer.
         kRefusal,   // A request is at fault: it is too large, or there is no room for it.
-        kPrimary,   // This node cannot go on with it.
+        kLocal,     // This node cannot go on with it.
     };
-    Kind kind = Kind::kPrimary;
+    Kind kind = Kind::kLocal;
     Error error;
     SlotId slot = {};
 };
@@ -33,10 +33,10 @@ class Attempt {
 public:
     struct Options {
         partition::AttemptId id;
-        std::vector<Member*> convoy;               // Oldest first.
+        std::vector<Member*> batch;                // Oldest first.
         std::vector<model::SlotRange> partitions;  // Of the keyspace, ascending.
         std::vector<SlotId> silent;                // The first slots of some of them.
-        // Takes a member that has left the convoy, with the error to answer if it cannot wait.
+        // Takes a member that has left the batch, with the error to answer if it cannot wait.
         std::function<void(Member&, std::optional<Error>)> leave;
     };
     Attempt(const Parts& parts, Counts& counts, Options options);
@@ -54,8 +54,8 @@ public:
     // Frees the locks here, and returns the calls that tell the other owners.
     std::vector<partition::TxnCall> abort();
 
-    [[nodiscard]] const std::vector<Member*>& convoy() const { return options_.convoy; }
-    // One for each member of the convoy.
+    [[nodiscard]] const std::vector<Member*>& batch() const { return options_.batch; }
+    // One for each member of the batch.
     [[nodiscard]] std::vector<Result<model::Reply>>& replies() { return replies_; }
     // nullopt: the attempt needed no entry.
     [[nodiscard]] const std::optional<partition::Decision>& decision() const { return decision_; }
@@ -79,9 +79,9 @@ private:
     Result<model::Reply> run_member(Member& member);
     Task<void> evaluate();
     Result<void> follow_true_time();
-    bool run_convoy();
+    bool run_batch();
     [[nodiscard]] std::optional<Error> silence_among_missing() const;
-    void cut_convoy(std::size_t size);
+    void cut_batch(std::size_t size);
     Task<void> fetch(WantedKeys wanted);
     [[nodiscard]] Hlc latest_here() const;
     Result<void> raise_floor(Hlc floor, Hlc now, std::optional<SlotId> partition);
@@ -114,13 +114,13 @@ private:
     KeyspaceId keyspace_;
     std::uint64_t policy_version_;
     Hlc age_;
-    SlotId primary_;  // The first slot of the primary's partition.
-    bool is_large_ = convoy().front()->is_large;
+    SlotId decider_;  // The first slot of the decider's partition.
+    bool is_large_ = batch().front()->is_large;
     bool is_strong_ = false;
     bool shares_locks_ = true;  // Only if all members do.
     bool has_commit_wait_ = false;
 
-    std::map<SlotId, Owner> owners_;  // All that were asked, the primary too.
+    std::map<SlotId, Owner> owners_;  // All that were asked, the decider too.
     FetchedKeys fetched_;
     std::uint64_t rounds_ = 0;
     Hlc floor_;         // The highest of the owners and the sessions.

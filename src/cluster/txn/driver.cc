@@ -12,9 +12,9 @@ using model::Request;
 
 namespace {
 
-constexpr std::size_t kConvoyMax = 256;
-constexpr std::size_t kConvoyBytesMax = std::size_t{1} << 20;  // Or one larger request.
-constexpr std::size_t kConvoyBytesOfOp = 256;  // At least. So a run does not stall the node.
+constexpr std::size_t kTxnBatchMax = 256;
+constexpr std::size_t kTxnBatchBytesMax = std::size_t{1} << 20;  // Or one larger request.
+constexpr std::size_t kTxnBatchBytesOfOp = 256;  // At least. So a run does not stall the node.
 constexpr std::uint64_t kLargeAtOnceMax = 4;
 constexpr Duration kResultKeptFor = std::chrono::seconds(2);
 constexpr Duration kProbeTimeout = std::chrono::seconds(1);
@@ -22,7 +22,7 @@ constexpr Duration kProbeTimeout = std::chrono::seconds(1);
 std::size_t bytes_of(const Request& request) {
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
-        bytes += std::max(model::bytes_of(op), kConvoyBytesOfOp);
+        bytes += std::max(model::bytes_of(op), kTxnBatchBytesOfOp);
     }
     return bytes;
 }
@@ -96,16 +96,16 @@ private:
 
 Driver::Driver(Parts parts) : parts_(parts) {
     parts_.partitions.replicas.set_driver(
-        [this](GroupId primary, const Request& request, Drive how) {
-            return request.context.as_of ? read_past(request) : drive(primary, request, how);
+        [this](GroupId decider, const Request& request, Drive how) {
+            return request.context.as_of ? read_past(request) : drive(decider, request, how);
         });
 }
 
 // A call of drive() points to its member, so it must end first. Most calls belong to tasks that end
-// before the driver does. But a request of another reactor belongs to the lanes, which outlive it.
+// before the driver does. But a request of another reactor belongs to the channels, which outlive it.
 Driver::~Driver() {
     parts_.partitions.replicas.set_driver({});
-    parts_.coordinator.lanes().cancel_guests();
+    parts_.coordinator.channels().cancel_guests();
     for (const auto& [id, member] : members_) {
         CHECK(member->callers == 0, "a request still waits for a driver that ends");
     }
@@ -126,8 +126,8 @@ Task<Driver::Driven> Driver::read_past(const Request& request) {
 
 // ---- Members
 
-Task<Driver::Driven> Driver::drive(GroupId primary, const Request& request, Drive how) {
-    Member& member = *CO_TRY(join(primary, request, how.is_large));
+Task<Driver::Driven> Driver::drive(GroupId decider, const Request& request, Drive how) {
+    Member& member = *CO_TRY(join(decider, request, how.is_large));
     member.may_return = how.may_return;
     const Caller caller(*this, member);
     while (!member.result) {
@@ -151,18 +151,18 @@ Result<model::ProposalId> Driver::new_id() {
                              .sequence = TRY(parts_.clock.stamp_now()).word};
 }
 
-Result<Member*> Driver::join(GroupId primary, const Request& request, bool is_large) {
+Result<Member*> Driver::join(GroupId decider, const Request& request, bool is_large) {
     const model::ProposalId id = request.id.sequence != 0 ? request.id : TRY(new_id());
     if (const auto found = members_.find(id); found != members_.end()) {
         Member& member = *found->second;
-        if (member.primary != primary || (member.result && !member.is_kept)) {
+        if (member.decider != decider || (member.result && !member.is_kept)) {
             return fail(Errc::kUnknown, "an earlier call of the request is ending");
         }
         member.request.is_repeated = request.writes();
         return &member;
     }
     ++counts_.requests;
-    Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, primary,
+    Member& member = *(members_[id] = std::make_unique<Member>(parts_.world, decider,
                                                                to_drive(request, is_large)));
     member.request.id = id;
     member.is_large = is_large || names_many_keys(member.request);
@@ -180,7 +180,7 @@ void Driver::enqueue(Member& member) {
     CHECK(!member.result, "an answered request must not run again");
     const model::ProposalId& id = member.request.id;
     const auto [line, is_new] =
-        lines_.try_emplace({member.primary, Bytes(member.request.first_key())});
+        lines_.try_emplace({member.decider, Bytes(member.request.first_key())});
     const bool is_added = line->second.emplace(std::pair(id.sequence, id), &member).second;
     CHECK(is_added, "a request stands in its line once");
     member.queued_at = parts_.world.mono_now();
@@ -226,15 +226,15 @@ Task<void> Driver::drop_later(model::ProposalId id) {
 
 // ---- Lines
 
-// The next convoy begins while the last one still waits for its standbys.
+// The next batch begins while the last one still waits for its standbys.
 Task<void> Driver::serve(LineName name) {
     for (Line& line = lines_.at(name); !line.empty();) {
         const bool takes_turn = line.begin()->second->is_large;
         if (takes_turn) {
             co_await await_turn();
         }
-        if (std::vector<Member*> convoy = take_convoy(line); !convoy.empty()) {
-            co_await run(std::move(convoy));
+        if (std::vector<Member*> batch = take_batch(line); !batch.empty()) {
+            co_await run(std::move(batch));
         }
         if (takes_turn) {
             CHECK(turns_ended_ < turns_drawn_);
@@ -256,10 +256,10 @@ Task<void> Driver::await_turn() {
     }
 }
 
-Task<void> Driver::run(std::vector<Member*> convoy) {
-    Result<std::unique_ptr<Attempt>> attempt = begin_attempt(convoy);
+Task<void> Driver::run(std::vector<Member*> batch) {
+    Result<std::unique_ptr<Attempt>> attempt = begin_attempt(batch);
     if (!attempt) {
-        for (Member* const member : convoy) {
+        for (Member* const member : batch) {
             settle(*member, std::unexpected(attempt.error()));
         }
         co_return;
@@ -273,33 +273,33 @@ Task<void> Driver::run(std::vector<Member*> convoy) {
     }
 }
 
-std::vector<Member*> Driver::take_convoy(Line& line) {
-    std::vector<Member*> convoy;
-    for (std::size_t bytes = 0; !line.empty() && convoy.size() < kConvoyMax;) {
+std::vector<Member*> Driver::take_batch(Line& line) {
+    std::vector<Member*> batch;
+    for (std::size_t bytes = 0; !line.empty() && batch.size() < kTxnBatchMax;) {
         Member& member = *line.begin()->second;
         bytes += bytes_of(member.request);
-        if (!convoy.empty() &&
-            (bytes > kConvoyBytesMax || is_alone(member) || is_alone(*convoy.front()))) {
+        if (!batch.empty() &&
+            (bytes > kTxnBatchBytesMax || is_alone(member) || is_alone(*batch.front()))) {
             break;
         }
         line.erase(line.begin());
         if (member.is_given_up(parts_.world.mono_now())) {
             settle(member, fail(Errc::kRetry, "its client has gone"));
         } else if (member.request.writes() &&
-                   parts_.partitions.participant.has_run(member.primary, member.request.id)) {
+                   parts_.partitions.participant.has_run(member.decider, member.request.id)) {
             settle(member, fail(Errc::kUnknown, "another call of the request has run"));
         } else {
-            convoy.push_back(&member);
+            batch.push_back(&member);
         }
     }
-    return convoy;
+    return batch;
 }
 
-Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*>& convoy) {
-    const KeyspaceId keyspace = convoy.front()->request.context.keyspace;
+Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*>& batch) {
+    const KeyspaceId keyspace = batch.front()->request.context.keyspace;
     const auto id = TRY(new_id());
     auto partitions = TRY(parts_.coordinator.partitions_of(keyspace));
-    Attempt::Options options{.id = id, .convoy = convoy, .partitions = std::move(partitions)};
+    Attempt::Options options{.id = id, .batch = batch, .partitions = std::move(partitions)};
     for (const auto& [its_keyspace, slot] : silent_) {
         if (its_keyspace == keyspace) {
             options.silent.push_back(slot);
@@ -309,18 +309,18 @@ Result<std::unique_ptr<Attempt>> Driver::begin_attempt(const std::vector<Member*
         error ? settle(member, std::unexpected(*std::move(error))) : enqueue(member);
     };
     ++counts_.attempts;
-    if (convoy.size() > 1) {
-        parts_.world.mark(world::Mark::kConvoy);
+    if (batch.size() > 1) {
+        parts_.world.mark(world::Mark::kTxnBatch);
     }
     return std::make_unique<Attempt>(parts_, counts_, std::move(options));
 }
 
 // ---- The end of an attempt
 
-// If the fate of the decision is unknown, the finisher of the primary's leader finds it out.
+// If the fate of the decision is unknown, the finisher of the decider's leader finds it out.
 Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
-    const std::vector<Member*>& convoy = attempt->convoy();
-    CHECK(attempt->replies().size() == convoy.size());
+    const std::vector<Member*>& batch = attempt->batch();
+    CHECK(attempt->replies().size() == batch.size());
     const std::optional<partition::Decision>& decision = attempt->decision();
     std::optional<partition::CommitWait::Interval> interval;
     if (decision && attempt->has_commit_wait()) {
@@ -335,14 +335,14 @@ Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
         retries_.succeeded();
     }
     if (decided && decision) {
-        finisher_.finish(convoy[0]->primary, convoy[0]->request.context.keyspace, *decision);
+        finisher_.finish(batch[0]->decider, batch[0]->request.context.keyspace, *decision);
     }
     // The keys need not stay locked meanwhile: each answer that shows them waits by itself.
     if (decided && attempt->has_commit_wait()) {
         decided = co_await attempt->await_true_time();
     }
-    for (std::size_t i = 0; i < convoy.size(); ++i) {
-        Member& member = *convoy[i];
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        Member& member = *batch[i];
         Result<Reply>& reply = attempt->replies()[i];
         if (!decided) {
             settle(member, std::unexpected(decided.error()));
@@ -357,22 +357,22 @@ Task<void> Driver::answer(std::unique_ptr<Attempt> attempt) {
 void Driver::after_failure(Attempt& attempt, const Failure& failure) {
     using enum Failure::Kind;
     finisher_.abort(attempt.abort());
-    const std::vector<Member*>& convoy = attempt.convoy();
+    const std::vector<Member*>& batch = attempt.batch();
     if (failure.kind == kConflict) {
         ++counts_.conflicts;
-        convoy.front()->known = convoy.front()->is_large ? WantedKeys() : attempt.known();
-        tasks_.spawn("pause", enqueue_later(convoy));
+        batch.front()->known = batch.front()->is_large ? WantedKeys() : attempt.known();
+        tasks_.spawn("pause", enqueue_later(batch));
         return;
     }
     if (failure.kind == kSilence) {
-        const model::Request& request = convoy.front()->request;
+        const model::Request& request = batch.front()->request;
         if (const Partition owner{request.context.keyspace, failure.slot};
             silent_.insert(owner).second) {
             tasks_.spawn("probe", probe(owner, request.id));
         }
     }
-    for (Member* const member : convoy) {
-        if (failure.kind == kPrimary || (failure.kind == kRefusal && convoy.size() == 1)) {
+    for (Member* const member : batch) {
+        if (failure.kind == kLocal || (failure.kind == kRefusal && batch.size() == 1)) {
             settle(*member, std::unexpected(failure.error));
         } else {
             member->runs_alone = member->runs_alone || failure.kind == kRefusal;

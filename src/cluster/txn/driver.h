@@ -1,7 +1,7 @@
 // Runs requests as transactions over several partitions, by two-phase commit (decision 36). The
-// partition of a request's first key is its *primary*, and that partition's leader drives it.
+// partition of a request's first key is its *decider*, and that partition's leader drives it.
 //
-// Requests with the same first key wait in one *line*. The oldest of them form a *convoy*, and
+// Requests with the same first key wait in one *line*. The oldest of them form a *transaction batch*, and
 // share one attempt (attempt.h). So a hot key is locked once for many requests.
 #pragma once
 
@@ -32,9 +32,9 @@ private:
 
     using Drive = partition::LocalReplicas::Drive;
     using Driven = partition::LocalReplicas::Driven;
-    Task<Driven> drive(GroupId primary, const model::Request& request, Drive how);
+    Task<Driven> drive(GroupId decider, const model::Request& request, Drive how);
     Task<Driven> read_past(const model::Request& request);
-    Result<Member*> join(GroupId primary, const model::Request& request, bool is_large);
+    Result<Member*> join(GroupId decider, const model::Request& request, bool is_large);
     Result<model::ProposalId> new_id();
     void enqueue(Member& member);
     void settle(Member& member, Result<model::Reply> result);
@@ -43,9 +43,9 @@ private:
 
     Task<void> serve(LineName name);
     Task<void> await_turn();
-    Task<void> run(std::vector<Member*> convoy);
-    std::vector<Member*> take_convoy(Line& line);
-    Result<std::unique_ptr<Attempt>> begin_attempt(const std::vector<Member*>& convoy);
+    Task<void> run(std::vector<Member*> batch);
+    std::vector<Member*> take_batch(Line& line);
+    Result<std::unique_ptr<Attempt>> begin_attempt(const std::vector<Member*>& batch);
     Task<void> answer(std::unique_ptr<Attempt> attempt);
     void after_failure(Attempt& attempt, const Failure& failure);
     Task<void> enqueue_later(std::vector<Member*> members);

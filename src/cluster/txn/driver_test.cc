@@ -165,7 +165,7 @@ TEST_F(Transactions, AnAttemptThatHasLostALockRunsAgain) {
     EXPECT_EQ(driver_of("a").counts().conflicts, 1U);
 }
 
-TEST_F(Transactions, EachMemberOfAConvoySeesThoseBeforeIt) {
+TEST_F(Transactions, EachMemberOfABatchSeesThoseBeforeIt) {
     std::vector<Sent> all(20);
     std::ranges::generate(all, [&] { return send(home_of("a"), ops_of("INCR a, INCR c"), {}); });
     std::set<std::string> heard;  // Clients that start together run in any order.
@@ -179,7 +179,7 @@ TEST_F(Transactions, EachMemberOfAConvoySeesThoseBeforeIt) {
     EXPECT_EQ(say("MGET a c"), "20 20");
 }
 
-TEST_F(Transactions, OnlyOneMemberOfAConvoyWinsAWatchedKey) {
+TEST_F(Transactions, OnlyOneMemberOfABatchWinsAWatchedKey) {
     say("SET a 0");
     const Asking watching{.watched = {watch("a")}};
     send(home_of("a"), ops_of("GET a, INCR d"), {});  // The others line up behind this one.

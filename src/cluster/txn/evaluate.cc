@@ -11,8 +11,8 @@ namespace distkv::txn {
 
 namespace {
 
-// Each round runs the whole convoy again. After this many, those that still miss cells leave it.
-constexpr std::uint64_t kConvoyRoundsMax = 16;
+// Each round runs the whole batch again. After this many, those that still miss cells leave it.
+constexpr std::uint64_t kTxnBatchRoundsMax = 16;
 // A request that needs more is large, and fetches while it runs.
 constexpr std::uint64_t kRoundsMax = 64;
 constexpr Duration kSlowRun = std::chrono::milliseconds(100);
@@ -20,11 +20,11 @@ constexpr Duration kSlowRun = std::chrono::milliseconds(100);
 }  // namespace
 
 Task<void> Attempt::evaluate() {
-    WantedKeys known = std::exchange(convoy().front()->known, {});
+    WantedKeys known = std::exchange(batch().front()->known, {});
     while (!failure_) {
-        const bool is_whole = run_convoy();
+        const bool is_whole = run_batch();
         WantedKeys missing = fetched_.take_missing();
-        if (convoy().empty()) {
+        if (batch().empty()) {
             fail_here({Errc::kRetry, "all requests have left"});
         } else if (is_whole && missing.empty()) {
             const Result<bool> stays = partition::stays_in_tick(start_.first.hlc, run_->last().hlc);
@@ -36,7 +36,7 @@ Task<void> Attempt::evaluate() {
             }
             floor_ = partition::end_of_tick(start_.first.hlc);
         } else if (is_whole) {
-            if (owners_.contains(primary_) && options_.silent.empty()) {
+            if (owners_.contains(decider_) && options_.silent.empty()) {
                 missing.merge(std::exchange(known, {}));
             }
             ++counts_.fetches;
@@ -51,7 +51,7 @@ Result<void> Attempt::follow_true_time() {
     partition::LocalReplicas& replicas = parts_.partitions.replicas;
     has_commit_wait_ = TRY(replicas.here(group_)).machine.now().state.commit_wait;
     const auto writes = [](const Member* member) { return member->request.writes(); };
-    if (has_commit_wait_ && std::ranges::any_of(convoy(), writes)) {
+    if (has_commit_wait_ && std::ranges::any_of(batch(), writes)) {
         floor_ = std::max(floor_, TRY(replicas.commit_wait().floor()));
     }
     return {};
@@ -90,30 +90,30 @@ Result<model::Reply> Attempt::run_member(Member& member) {
 }
 
 // Returns false if the attempt has failed, or members have left and the others must run again.
-bool Attempt::run_convoy() {
+bool Attempt::run_batch() {
     prepare_start();
     run_ = std::make_unique<Run>(fetched_, start_);
     replies_.clear();
-    for (std::size_t i = 0; i < convoy().size(); ++i) {
+    for (std::size_t i = 0; i < batch().size(); ++i) {
         const bool was_complete = fetched_.missing().empty();
         const MonoTime began = parts_.world.mono_now();
-        replies_.push_back(run_member(*convoy()[i]));
+        replies_.push_back(run_member(*batch()[i]));
         has_stalled_ = !replies_.back() && !commands::is_failed_step(replies_.back().error()) &&
                        parts_.world.mono_now() - began >= kSlowRun;
-        if (const auto silence = silence_among_missing(); silence || convoy()[i]->is_large) {
-            Member& member = *convoy()[i];
-            std::erase(options_.convoy, &member);
+        if (const auto silence = silence_among_missing(); silence || batch()[i]->is_large) {
+            Member& member = *batch()[i];
+            std::erase(options_.batch, &member);
             options_.leave(member, silence);
             return false;
         }
         // The limits of a workspace count for all members together. And a snapshot is as of the end
-        // of a microsecond, so it shows the convoy whole only if its stamps stay in one.
+        // of a microsecond, so it shows the batch whole only if its stamps stay in one.
         const bool is_complete = fetched_.missing().empty();
         const bool is_too_much =
             is_complete ? !replies_.back() || run_->last().hlc > start_.first.hlc.end_of_micro()
-                        : was_complete && rounds_ > kConvoyRoundsMax;
+                        : was_complete && rounds_ > kTxnBatchRoundsMax;
         if (is_too_much) {
-            cut_convoy(std::max<std::size_t>(i, 1));
+            cut_batch(std::max<std::size_t>(i, 1));
             return i == 0;
         }
     }
@@ -124,7 +124,7 @@ std::optional<Error> Attempt::silence_among_missing() const {
     for (auto key = fetched_.missing().begin();
          !options_.silent.empty() && key != fetched_.missing().end(); ++key) {
         const SlotId slot = model::slot_of(key->first);
-        if (partition_of(slot) != primary_ &&
+        if (partition_of(slot) != decider_ &&
             std::ranges::count(options_.silent, partition_of(slot)) > 0) {
             return Error{
                 Errc::kRetry,
@@ -135,18 +135,18 @@ std::optional<Error> Attempt::silence_among_missing() const {
     return std::nullopt;
 }
 
-void Attempt::cut_convoy(std::size_t size) {
-    for (; convoy().size() > size; options_.convoy.pop_back()) {
-        options_.leave(*convoy().back(), std::nullopt);
+void Attempt::cut_batch(std::size_t size) {
+    for (; batch().size() > size; options_.batch.pop_back()) {
+        options_.leave(*batch().back(), std::nullopt);
     }
 }
 
-// The primary's keys are locked first. So an attempt that waits for its first key holds no others.
+// The decider's keys are locked first. So an attempt that waits for its first key holds no others.
 Task<void> Attempt::fetch(WantedKeys wanted) {
-    const bool is_first = !owners_.contains(primary_);
+    const bool is_first = !owners_.contains(decider_);
     std::vector<Owner*> asked;
     for (auto& [slot, keys] : by_partition(options_.partitions, std::move(wanted))) {
-        if (is_first && slot != primary_) {
+        if (is_first && slot != decider_) {
             continue;
         }
         Owner& owner = *asked.emplace_back(&owner_at(slot));
@@ -154,9 +154,9 @@ Task<void> Attempt::fetch(WantedKeys wanted) {
     }
     co_await ask_all(asked, model::StepKind::kFetched);
     if (is_first && !failure_) {
-        start_.now = owner_at(primary_).reply.fetched.now;
+        start_.now = owner_at(decider_).reply.fetched.now;
         start_.lag = parts_.clock.lag();
-        start_.first.origin = owner_at(primary_).reply.fetched.origin;
+        start_.first.origin = owner_at(decider_).reply.fetched.origin;
     }
     for (auto owner = asked.begin(); owner != asked.end() && !failure_; ++owner) {
         if (Result<void> taken = take(**owner); !taken) {

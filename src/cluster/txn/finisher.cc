@@ -76,27 +76,27 @@ Task<Result<TxnReply>> Finisher::ask(TxnCall call) {
         std::move(call), time::Budget::starting(parts_.world.mono_now(), kFinishTimeout));
 }
 
-// ---- As a primary
+// ---- As a decider
 
-void Finisher::finish(GroupId primary, KeyspaceId keyspace, Decision decision) {
+void Finisher::finish(GroupId decider, KeyspaceId keyspace, Decision decision) {
     if (decision.owners.empty()) {
         return;
     }
     // A round may have taken it up already, if the standbys were slow.
-    if (!std::exchange(known_[{primary, decision.attempt}].is_busy, true)) {
-        tasks_.spawn("finish", finish_owners(primary, keyspace, std::move(decision)));
+    if (!std::exchange(known_[{decider, decision.attempt}].is_busy, true)) {
+        tasks_.spawn("finish", finish_owners(decider, keyspace, std::move(decision)));
     }
 }
 
 // The answer to an inquiry waits until the standbys have the decision.
-Task<void> Finisher::resume(GroupId primary, TxnCall call, Decision decision) {
+Task<void> Finisher::resume(GroupId decider, TxnCall call, Decision decision) {
     call.is_strong = decision.is_strong;
     call.step = partition::Inquire();
     const Result<TxnReply> reply = co_await world::with_deadline(
         parts_.world.scheduler(), parts_.world.mono_now() + kFinishTimeout,
-        parts_.partitions.participant.serve(primary, call));
+        parts_.partitions.participant.serve(decider, call));
     if (!reply || reply->status != TxnReply::Status::kDone) {
-        known_.at({primary, call.attempt}).is_busy = false;
+        known_.at({decider, call.attempt}).is_busy = false;
         co_return;
     }
     ++counts_.resumed;
@@ -104,10 +104,10 @@ Task<void> Finisher::resume(GroupId primary, TxnCall call, Decision decision) {
     if (MUTANT(txn_forgets_decisions)) {
         decision.owners.clear();
     }
-    co_await finish_owners(primary, call.keyspace, std::move(decision));
+    co_await finish_owners(decider, call.keyspace, std::move(decision));
 }
 
-Task<void> Finisher::finish_owners(GroupId primary, KeyspaceId keyspace, Decision decision) {
+Task<void> Finisher::finish_owners(GroupId decider, KeyspaceId keyspace, Decision decision) {
     std::size_t left = decision.owners.size();
     Hlc finished_at = decision.at;
     const auto finish_at = [&](SlotId owner) -> Task<void> {
@@ -126,7 +126,7 @@ Task<void> Finisher::finish_owners(GroupId primary, KeyspaceId keyspace, Decisio
         calls.spawn("finish_owner", finish_at(owner));
     }
     co_await calls.join();
-    Known& known = known_.at({primary, decision.attempt});
+    Known& known = known_.at({decider, decision.attempt});
     CHECK(known.is_busy, "one task at a time works on a decision");
     known.is_busy = false;
     known.finished_at = left == 0 ? finished_at : Hlc{};
@@ -143,10 +143,10 @@ void Finisher::abort(std::vector<TxnCall> calls) {
     }
 }
 
-// If the attempt has committed, its primary sends the finish.
-Task<void> Finisher::inquire(GroupId owner, TxnCall here, SlotId primary) {
+// If the attempt has committed, its decider sends the finish.
+Task<void> Finisher::inquire(GroupId owner, TxnCall here, SlotId decider) {
     const Result<TxnReply> reply = co_await ask({.keyspace = here.keyspace,
-                                                 .slot = primary,
+                                                 .slot = decider,
                                                  .attempt = here.attempt,
                                                  .step = partition::Inquire()});
     const partition::StoreMachine* const machine = parts_.partitions.replicas.store().find(owner);

@@ -1,7 +1,7 @@
 // Ends the transactions of the partitions that this reactor leads, also those whose driver is gone.
 //
-// As a primary, it has the owners of each decision finish, and then forgets the decision. As an
-// owner, it asks the primary about an intent that stays, and aborts it if the attempt has failed.
+// As a decider, it has the owners of each decision finish, and then forgets the decision. As an
+// owner, it asks the decider about an intent that stays, and aborts it if the attempt has failed.
 #pragma once
 
 #include "txn/parts.h"
@@ -17,7 +17,7 @@ public:
     Task<void> run();
 
     // Begins step 5. The standbys must have the decision.
-    void finish(GroupId primary, KeyspaceId keyspace, partition::Decision decision);
+    void finish(GroupId decider, KeyspaceId keyspace, partition::Decision decision);
     // Tells owners that an attempt has failed. Those that miss it find out by themselves.
     void abort(std::vector<partition::TxnCall> calls);
 
@@ -32,9 +32,9 @@ private:
     void look_at(GroupId group);
     // Returns whether a task should begin on it: it has stayed for a round, and none is running.
     bool is_due(const Name& name);
-    Task<void> resume(GroupId primary, partition::TxnCall call, partition::Decision decision);
-    Task<void> finish_owners(GroupId primary, KeyspaceId keyspace, partition::Decision decision);
-    Task<void> inquire(GroupId owner, partition::TxnCall here, SlotId primary);
+    Task<void> resume(GroupId decider, partition::TxnCall call, partition::Decision decision);
+    Task<void> finish_owners(GroupId decider, KeyspaceId keyspace, partition::Decision decision);
+    Task<void> inquire(GroupId owner, partition::TxnCall here, SlotId decider);
     Task<Result<partition::TxnReply>> ask(partition::TxnCall call);
 
     const Parts& parts_;

@@ -3,8 +3,9 @@
 // they are meanwhile, and steps 3 and 4 check that it has kept them.
 //
 // A run can also wait for a cell that it misses. But the stamps of a write must be above those of
-// all its keys, and a script finds its keys only as it goes. So a *scout* runs first, with stamps
-// far ahead, only to lock them. A request that only reads has no stamps, and its scout counts.
+// all its keys, and a script finds its keys only as it goes. So a *locking run* comes first, with
+// stamps far ahead, whose only purpose is to find the keys and lock them. A request that only reads
+// has no stamps, so the result of its locking run is used as it is.
 
 #include "partition/write/ticks.h"
 #include "txn/attempt.h"
@@ -29,7 +30,7 @@ constexpr std::size_t kPageBytesOfName = kPageBytes / 512;  // At least.
 // this many runs, each cell evidently names the next, and the run waits for it.
 constexpr std::uint64_t kGuessingRunsMax = 12;
 
-constexpr Duration kScoutsAhead = std::chrono::hours(1);
+constexpr Duration kLockingRunAhead = std::chrono::hours(1);
 
 // The attempt holds its locks while it waits for a list of keys. Its coordinator tries again.
 constexpr Duration kListingTimeout = std::chrono::seconds(4);
@@ -79,7 +80,7 @@ Task<void> free_in_steps(World& world, Keys keys, ElementsOf elements_of) {
 class Attempt::Steps final : public FetchedKeys::Waits {
 public:
     Steps(Attempt& attempt, world::Fiber& fiber) : attempt_(attempt), fiber_(fiber) {
-        attempt_.fetched_.set_waits(this, attempt_.lists_by_pages(*attempt_.convoy().front()));
+        attempt_.fetched_.set_waits(this, attempt_.lists_by_pages(*attempt_.batch().front()));
     }
     ~Steps() { attempt_.fetched_.set_waits(nullptr); }
     Steps(const Steps&) = delete;
@@ -96,7 +97,7 @@ public:
         attempt_.shares_ = TRY(attempt_.take_shares(reply && request_.writes()));
         const Hlc first = attempt_.start_.first.hlc;
         const bool stays =
-            is_scout_ || TRY(partition::stays_in_tick(first, attempt_.run_->last().hlc));
+            is_locking_run_ || TRY(partition::stays_in_tick(first, attempt_.run_->last().hlc));
         CHECK(stays, "a run begins with a tick");
         return {};
     }
@@ -107,15 +108,15 @@ private:
         if (attempt_.run_) {
             TRY(await(free_in_steps(world_, attempt_.run_->release(), &commands::OpenKey::parts)));
         }
-        is_scout_ = std::exchange(needs_scout_, false) || !request_.writes();
+        is_locking_run_ = std::exchange(needs_locking_run_, false) || !request_.writes();
         attempt_.floor_ = partition::end_of_tick(std::max(attempt_.floor_, attempt_.start_.now));
         attempt_.prepare_start();
         Run::Start start = attempt_.start_;
         start.is_large = true;
         start.notified = notified_ = start.notified;
-        if (is_scout_) {
-            start.seen.raise({start.first.hlc.ahead_by(kScoutsAhead), start.first.origin});
-            start.first.hlc = start.first.hlc.ahead_by(2 * kScoutsAhead);
+        if (is_locking_run_) {
+            start.seen.raise({start.first.hlc.ahead_by(kLockingRunAhead), start.first.origin});
+            start.first.hlc = start.first.hlc.ahead_by(2 * kLockingRunAhead);
         }
         ++runs_;
         work_ = peeked_bytes_ = 0;
@@ -124,8 +125,8 @@ private:
         attempt_.replies_.clear();
         attempt_.replies_.push_back(attempt_.run_->add(request_));
         TRY(check_unfailed());
-        return pages_.end_run() && !needs_scout_ &&
-               !((is_scout_ || is_below_pages_) && request_.writes()) &&
+        return pages_.end_run() && !needs_locking_run_ &&
+               !((is_locking_run_ || is_below_pages_) && request_.writes()) &&
                attempt_.fetched_.missing().empty() && start.now == attempt_.start_.now;
     }
 
@@ -166,8 +167,8 @@ private:
     }
 
     Result<void> miss(const model::KeyName& name, Wanted wanted) override {
-        if (!wanted.has_core && !is_scout_) {
-            needs_scout_ = true;
+        if (!wanted.has_core && !is_locking_run_) {
+            needs_locking_run_ = true;
             return base::fail(Errc::kInvalid, "not locked");
         }
         if (!home_here(name) && runs_ <= kGuessingRunsMax) {
@@ -222,7 +223,7 @@ private:
 
     Task<void> pause() {
         co_await world_.pace(world::Share::kHalf);
-        if (attempt_.convoy().front()->is_given_up(world_.mono_now())) {
+        if (attempt_.batch().front()->is_given_up(world_.mono_now())) {
             attempt_.fail_here({Errc::kRetry, "its client has gone"});
         }
     }
@@ -242,7 +243,7 @@ private:
     Attempt& attempt_;
     world::Fiber& fiber_;
     World& world_ = attempt_.parts_.world;
-    const model::Request& request_ = attempt_.convoy().front()->request;
+    const model::Request& request_ = attempt_.batch().front()->request;
     const std::uint64_t work_of_step_ =
         std::min(kWorkOfStep, attempt_.parts_.partitions.replicas.options().work_at_once);
     lua::Interpreter interpreter_{[this] { return world_.mono_now(); }};
@@ -259,13 +260,13 @@ private:
     // Of the present run:
     std::uint64_t work_ = 0;
     std::size_t peeked_bytes_ = 0;
-    bool is_scout_ = false;
-    bool is_below_pages_ = false;  // A page has shown a write that is later than its stamps.
-    bool needs_scout_ = false;     // It has ended at a key that is not locked.
+    bool is_locking_run_ = false;
+    bool is_below_pages_ = false;     // A page has shown a write that is later than its stamps.
+    bool needs_locking_run_ = false;  // It has ended at a key that is not locked.
 };
 
 Task<void> Attempt::evaluate_large() {
-    CHECK(convoy().size() == 1);
+    CHECK(batch().size() == 1);
     ++counts_.large;
     world::Scope meanwhile(parts_.world.scheduler());
     if (!MUTANT(txn_large_lets_locks_lapse)) {

@@ -15,12 +15,12 @@ inline constexpr std::size_t kLargeFromKeys = 1000;
 
 struct Member {
     Member(World& world, GroupId group, model::Request asked)
-        : primary(group),
+        : decider(group),
           request(std::move(asked)),
           backoff(world.rng()),
           answered(world.scheduler()) {}
 
-    GroupId primary;
+    GroupId decider;
     // Its id is its age, and a read gets one too. Its context points to nothing of the caller's.
     model::Request request;
     coordinator::Backoff backoff;
@@ -28,7 +28,7 @@ struct Member {
 
     std::optional<model::Explanation> how;  // If the client asked for one.
     MonoTime queued_at{};
-    bool runs_alone = false;       // A convoy with it has failed, and it may be the reason.
+    bool runs_alone = false;       // A batch with it has failed, and it may be the reason.
     bool is_large = false;         // It runs alone, and in steps (large.cc).
     bool may_return = false;       // See partition::LocalReplicas::Drive.
     bool lists_keys = false;       // And so it is returned.

@@ -16,7 +16,7 @@ struct Parts {
 struct Counts {
     std::uint64_t requests = 0;
     std::uint64_t large = 0;      // Attempts that ran in steps.
-    std::uint64_t attempts = 0;   // One serves all requests of a convoy.
+    std::uint64_t attempts = 0;   // One serves all requests of a batch.
     std::uint64_t commits = 0;    // Attempts that have succeeded, with or without changes.
     std::uint64_t conflicts = 0;  // Attempts that have lost their locks.
     std::uint64_t fetches = 0;    // Rounds of step 1.

@@ -71,7 +71,7 @@ std::map<SlotId, Share> Run::reads(const PartitionOf& partition_of) {
     return shares;
 }
 
-Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, SlotId primary) {
+Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, SlotId decider) {
     commands::Written written = TRY(keys_.finish());
     std::map<SlotId, Share> shares = reads(partition_of);
     for (const auto& [name, key] : keys_.keys()) {
@@ -124,7 +124,7 @@ Result<std::map<SlotId, Share>> Run::split(const PartitionOf& partition_of, Slot
                                ? shares.find(partition_of(model::slot_of(event.name)))
                                : shares.end();
         const bool has_intent = owner != shares.end() && !owner->second.keys.all.empty();
-        (has_intent ? owner->second : shares[primary]).changes.messages.push_back(std::move(event));
+        (has_intent ? owner->second : shares[decider]).changes.messages.push_back(std::move(event));
     }
     return shares;
 }

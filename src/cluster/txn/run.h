@@ -1,4 +1,4 @@
-// Step 2: one run of a convoy's requests on what is fetched, in one workspace. Nothing here waits.
+// Step 2: one run of a batch's requests on what is fetched, in one workspace. Nothing here waits.
 #pragma once
 
 #include "model/request.h"
@@ -52,7 +52,7 @@ public:
     // Both return shares by the first slot of their partition. split() ends the run.
     using PartitionOf = std::function<SlotId(SlotId)>;
     std::map<SlotId, Share> reads(const PartitionOf& partition_of);
-    Result<std::map<SlotId, Share>> split(const PartitionOf& partition_of, SlotId primary);
+    Result<std::map<SlotId, Share>> split(const PartitionOf& partition_of, SlotId decider);
 
 private:
     FetchedKeys& fetched_;

@@ -157,7 +157,7 @@ Task<Result<Hlc>> Snapshot::commit(model::Context context, bool checks_reads) {
     checks_reads = checks_reads || !run_->has_changes();
     std::vector<Bytes> keys =
         checks_reads && !MUTANT(txn_commit_ignores_reads) ? fetched_.names() : run_->opened();
-    // The first watched key chooses the primary.
+    // The first watched key chooses the decider.
     const Bytes first(writes_.first_key());
     std::erase(keys, first);
     keys.insert(keys.begin(), first);

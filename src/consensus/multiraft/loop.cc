@@ -96,7 +96,7 @@ Result<raft::Position> Loop::propose(Group& group, raft::Body body) {
     sleep_.update_core(group);
     std::vector<raft::Body> bodies;
     bodies.push_back(std::move(body));
-    Result<raft::Position> at = group.core.propose(group.sleep.active_at, std::move(bodies));
+    Result<raft::Position> at = group.core.propose(group.sleep.last_used_at, std::move(bodies));
     after_step(group);
     return at;
 }

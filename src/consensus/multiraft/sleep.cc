@@ -256,7 +256,7 @@ void Sleep::add(Group& group) {
 }
 
 void Sleep::keep_awake(Group& group) const {
-    group.sleep.active_at = host_.world.pass_began();
+    group.sleep.last_used_at = host_.world.pass_began();
 }
 
 Group& Sleep::group_of(Sleeper sleeper) const {
@@ -284,7 +284,7 @@ void Sleep::after_step(Group& group) {
 
 void Sleep::after_tick(Group& group) {
     const MonoTime now = host_.world.mono_now();
-    if (now - group.sleep.active_at < host_.options.sleep_after || !group.core.can_sleep() ||
+    if (now - group.sleep.last_used_at < host_.options.sleep_after || !group.core.can_sleep() ||
         group.applied.at.index < group.core.commit()) {
         return;
     }

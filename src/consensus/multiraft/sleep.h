@@ -39,7 +39,7 @@ public:
         bool operator==(const TimedFor&) const = default;
     };
     struct PerGroup {
-        MonoTime active_at{};  // Its last request or log write.
+        MonoTime last_used_at{};  // Its last request or log write.
         TimedFor timed_for;
         // Whether it is in the lists of the neighbours in `peers`. The rest is valid only then.
         bool is_listed = false;

@@ -18,7 +18,7 @@ bool Log::segment_is_full() const {
 }
 
 // Requires that no other block is in flight. Returns the places of the records.
-Task<Result<std::vector<Place>>> Log::write_block(const std::vector<const Record*>& records) {
+Task<Result<std::vector<Location>>> Log::write_block(const std::vector<const Record*>& records) {
     if (segment_is_full()) {
         CO_TRY(co_await next_segment());
     }

@@ -6,10 +6,10 @@
 namespace distkv::wal {
 
 struct Log::Block {
-    Place at;
+    Location at;
     std::size_t size = 0;
     Bytes bytes;  // Emptied once they are handed to the disk.
-    std::vector<Place> places;
+    std::vector<Location> places;
     Summary summary_before;     // Restored if the block is taken back.
     bool zeros_behind = false;  // Also write zeros behind it, for later small blocks.
 };

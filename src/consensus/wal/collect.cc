@@ -149,7 +149,7 @@ Task<Result<void>> Log::copy_forward(std::vector<GroupLog::Live> live) {
     for (const GroupLog::Live& each : live) {
         records.push_back(&each.record);
     }
-    const std::vector<Place> places = CO_TRY(co_await write_block(records));
+    const std::vector<Location> places = CO_TRY(co_await write_block(records));
     for (std::size_t i = 0; i < live.size(); ++i) {
         apply(*records[i], places[i], kRecordHeaderBytes + records[i]->body.size());
         ++counts_.records_copied;

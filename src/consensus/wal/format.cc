@@ -29,7 +29,7 @@ T get(ByteView bytes, std::size_t at) {
 
 // Includes the place in the checksum, so that bytes which belong elsewhere (an old block that a
 // lost write uncovered, a copy of a log inside a value) are not mistaken for ours.
-std::uint32_t placed_crc(ByteView bytes, std::uint64_t log_id, Place at) {
+std::uint32_t placed_crc(ByteView bytes, std::uint64_t log_id, Location at) {
     const std::uint64_t place[] = {log_id, at.segment, at.offset};
     return base::crc32c(bytes, base::crc32c({reinterpret_cast<const char*>(place), sizeof place}));
 }
@@ -60,7 +60,7 @@ std::string_view name_of(RecordKind kind) {
     return kNames[static_cast<std::size_t>(kind)];
 }
 
-std::string to_string(const Place& place) {
+std::string to_string(const Location& place) {
     return fmt::format("segment {} at {}", place.segment, place.offset);
 }
 
@@ -110,7 +110,7 @@ void summarise(std::vector<SummaryLine>& lines, const Record& record) {
     lines.push_back({record.kind, record.group, record.index, record.index});
 }
 
-BlockBuilder::BlockBuilder(std::uint64_t log_id, Place at, const Summary& about_the_block_before)
+BlockBuilder::BlockBuilder(std::uint64_t log_id, Location at, const Summary& about_the_block_before)
     : log_id_(log_id), at_(at) {
     Encoder said;
     base::write_fields(said, about_the_block_before);
@@ -124,10 +124,10 @@ BlockBuilder::BlockBuilder(std::uint64_t log_id, Place at, const Summary& about_
     records_at_ = bytes_.size();
 }
 
-Place BlockBuilder::add(const Record& record) {
+Location BlockBuilder::add(const Record& record) {
     CHECK(record.body.size() <= base::limits::kLogRecordBytesMax);
     const std::size_t start = bytes_.size();
-    const Place place{at_.segment, at_.offset + start};
+    const Location place{at_.segment, at_.offset + start};
     bytes_.resize(start + kRecordHeaderBytes);
     char* const header = bytes_.data() + start;
     put(header + 4, base::crc32c(record.body));
@@ -154,7 +154,7 @@ Bytes BlockBuilder::finish(Summary& summary) {
     return std::move(bytes_);
 }
 
-std::optional<BlockHeader> parse_block(ByteView bytes, Place at) {
+std::optional<BlockHeader> parse_block(ByteView bytes, Location at) {
     if (bytes.size() < kBlockHeaderBytes || get<std::uint32_t>(bytes, 4) != kBlockMagic ||
         get<std::uint64_t>(bytes, 16) != at.segment || get<std::uint64_t>(bytes, 24) != at.offset) {
         return std::nullopt;
@@ -178,7 +178,7 @@ std::optional<BlockHeader> parse_block(ByteView bytes, Place at) {
 
 // ---- records
 
-ParsedRecord parse_record(ByteView bytes, std::uint64_t log_id, Place at) {
+ParsedRecord parse_record(ByteView bytes, std::uint64_t log_id, Location at) {
     ParsedRecord parsed;
     if (bytes.size() < kRecordHeaderBytes) {
         return parsed;

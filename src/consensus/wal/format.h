@@ -40,14 +40,14 @@ inline constexpr std::size_t kRecordHeaderBytes = 40;
 inline constexpr std::size_t kBlockAlignment = 8;
 
 // A place in the log.
-struct Place {
+struct Location {
     std::uint64_t segment = 0;
     std::uint64_t offset = 0;
 
-    auto operator<=>(const Place&) const = default;
+    auto operator<=>(const Location&) const = default;
 };
 
-std::string to_string(const Place& place);  // "segment 3 at 4096"
+std::string to_string(const Location& place);  // "segment 3 at 4096"
 
 struct SegmentHeader {
     std::uint64_t log_id = 0;
@@ -71,7 +71,7 @@ struct SummaryLine {
 };
 
 struct Summary {
-    Place of;  // The start of the block that this describes.
+    Location of;  // The start of the block that this describes.
     std::vector<SummaryLine> lines;
 
     bool operator==(const Summary&) const = default;
@@ -80,13 +80,13 @@ struct Summary {
 // Collects records into the block that is to stand at `at`.
 class BlockBuilder {
 public:
-    BlockBuilder(std::uint64_t log_id, Place at, const Summary& about_the_block_before);
+    BlockBuilder(std::uint64_t log_id, Location at, const Summary& about_the_block_before);
 
     // Reserves room for this many bytes of records, headers included.
     void reserve(std::size_t bytes) { bytes_.reserve(bytes_.size() + bytes + kBlockAlignment); }
 
     // Returns the place that the record will have.
-    Place add(const Record& record);
+    Location add(const Record& record);
 
     [[nodiscard]] std::size_t records() const { return count_; }
 
@@ -95,7 +95,7 @@ public:
 
 private:
     std::uint64_t log_id_;
-    Place at_;
+    Location at_;
     Bytes bytes_;
     std::size_t records_at_ = 0;
     std::uint32_t count_ = 0;
@@ -116,7 +116,7 @@ struct BlockHeader {
 };
 
 // The header and summary of the block that begins these bytes, if it is valid there.
-std::optional<BlockHeader> parse_block(ByteView bytes, Place at);
+std::optional<BlockHeader> parse_block(ByteView bytes, Location at);
 
 // The result of parsing a record.
 struct ParsedRecord {
@@ -126,7 +126,7 @@ struct ParsedRecord {
     Record record;         // Without a body unless it is whole.
     std::size_t size = 0;  // Header and body; 0 when the header is damaged.
 };
-ParsedRecord parse_record(ByteView bytes, std::uint64_t log_id, Place at);
+ParsedRecord parse_record(ByteView bytes, std::uint64_t log_id, Location at);
 
 // Adds a record to the summary lines of the records before it.
 void summarise(std::vector<SummaryLine>& lines, const Record& record);

@@ -19,7 +19,7 @@ std::vector<std::uint64_t> GroupLog::notes() const {
     return numbers;
 }
 
-const EntryPlace* GroupLog::entry(std::uint64_t index) const {
+const EntryLocation* GroupLog::entry(std::uint64_t index) const {
     return index < first() || index <= base_ || index > last() ? nullptr
                                                                : &entries_[index - base_ - 1];
 }
@@ -42,7 +42,8 @@ std::vector<IndexRange> GroupLog::holes() const {
     return holes;
 }
 
-void GroupLog::apply(const Record& record, Place at, std::size_t size, PlaceObserver& observer) {
+void GroupLog::apply(const Record& record, Location at, std::size_t size,
+                     LocationObserver& observer) {
     CHECK(record.group == group_);
     switch (record.kind) {
         case RecordKind::kEntry:
@@ -75,7 +76,7 @@ void GroupLog::apply(const Record& record, Place at, std::size_t size, PlaceObse
 
 // Gaps arise only where records were lost, or where older entries come later in the log as copies.
 // At the end of a scan, only the gaps from damage are left.
-EntryPlace& GroupLog::slot(std::uint64_t index) {
+EntryLocation& GroupLog::slot(std::uint64_t index) {
     CHECK(index >= first());
     if (entries_.empty()) {
         base_ = index - 1;
@@ -90,21 +91,21 @@ EntryPlace& GroupLog::slot(std::uint64_t index) {
     return entries_[index - base_ - 1];
 }
 
-void GroupLog::fill(EntryPlace& slot, const Record& record, Place at, std::size_t size,
-                    PlaceObserver& observer) {
+void GroupLog::fill(EntryLocation& slot, const Record& record, Location at, std::size_t size,
+                    LocationObserver& observer) {
     release(slot, observer);
     slot = {record.term, at, static_cast<std::uint32_t>(size), nullptr};
     observer.placed(group_, at, size);
 }
 
-void GroupLog::release(EntryPlace& slot, PlaceObserver& observer) {
+void GroupLog::release(EntryLocation& slot, LocationObserver& observer) {
     if (slot.there()) {
         observer.released(group_, slot.at, slot.size);
     }
 }
 
-void GroupLog::put_entry(const Record& record, Place at, std::size_t size,
-                         PlaceObserver& observer) {
+void GroupLog::put_entry(const Record& record, Location at, std::size_t size,
+                         LocationObserver& observer) {
     if (record.index < first()) {
         return;  // Cut meanwhile.
     }
@@ -112,11 +113,12 @@ void GroupLog::put_entry(const Record& record, Place at, std::size_t size,
     fill(slot(record.index), record, at, size, observer);
 }
 
-void GroupLog::put_copy(const Record& record, Place at, std::size_t size, PlaceObserver& observer) {
+void GroupLog::put_copy(const Record& record, Location at, std::size_t size,
+                        LocationObserver& observer) {
     if (record.index < first()) {
         return;
     }
-    EntryPlace& place = slot(record.index);
+    EntryLocation& place = slot(record.index);
     if (!place.there() || place.term == record.term) {
         const auto cached = std::move(place.cached);
         fill(place, record, at, size, observer);
@@ -124,7 +126,7 @@ void GroupLog::put_copy(const Record& record, Place at, std::size_t size, PlaceO
     }
 }
 
-void GroupLog::truncate(std::uint64_t from, PlaceObserver& observer) {
+void GroupLog::truncate(std::uint64_t from, LocationObserver& observer) {
     while (!entries_.empty() && last() >= from) {
         release(entries_.back(), observer);
         entries_.pop_back();
@@ -134,7 +136,8 @@ void GroupLog::truncate(std::uint64_t from, PlaceObserver& observer) {
     }
 }
 
-void GroupLog::cut_to(const Record& record, Place at, std::size_t size, PlaceObserver& observer) {
+void GroupLog::cut_to(const Record& record, Location at, std::size_t size,
+                      LocationObserver& observer) {
     const Cut cut{record.index, record.term};
     if (cut.index < cut_.index) {
         return;
@@ -152,7 +155,8 @@ void GroupLog::cut_to(const Record& record, Place at, std::size_t size, PlaceObs
     }
 }
 
-void GroupLog::put_note(const Record& record, Place at, std::size_t size, PlaceObserver& observer) {
+void GroupLog::put_note(const Record& record, Location at, std::size_t size,
+                        LocationObserver& observer) {
     Placed<Bytes>& note = notes_[record.index];
     replace(note, record.body, at, size, observer);
     notes_lost_.erase(record.index);
@@ -161,8 +165,8 @@ void GroupLog::put_note(const Record& record, Place at, std::size_t size, PlaceO
 }
 
 template <class T>
-void GroupLog::replace(Placed<T>& placed, T value, Place at, std::size_t size,
-                       PlaceObserver& observer) {
+void GroupLog::replace(Placed<T>& placed, T value, Location at, std::size_t size,
+                       LocationObserver& observer) {
     outdate(placed, observer);
     placed = {std::move(value), at, size};
     observer.placed(group_, at, size);
@@ -173,7 +177,7 @@ void GroupLog::replace(Placed<T>& placed, T value, Place at, std::size_t size,
 // An older record is no substitute for a lost one: if it were copied forward, it would pass for the
 // newest.
 template <class T>
-void GroupLog::outdate(Placed<T>& placed, PlaceObserver& observer) {
+void GroupLog::outdate(Placed<T>& placed, LocationObserver& observer) {
     if (placed.size > 0) {
         observer.released(group_, placed.at, placed.size);
     }
@@ -181,7 +185,7 @@ void GroupLog::outdate(Placed<T>& placed, PlaceObserver& observer) {
     placed.size = 0;
 }
 
-void GroupLog::lose(const SummaryLine& line, PlaceObserver& observer) {
+void GroupLog::lose(const SummaryLine& line, LocationObserver& observer) {
     switch (line.kind) {
         case RecordKind::kEntry:
         case RecordKind::kCopy:
@@ -210,20 +214,20 @@ void GroupLog::lose(const SummaryLine& line, PlaceObserver& observer) {
 }
 
 // Clears the slots: they hold older entries, not the lost ones.
-void GroupLog::lose_entries(const SummaryLine& line, PlaceObserver& observer) {
+void GroupLog::lose_entries(const SummaryLine& line, LocationObserver& observer) {
     for (std::uint64_t index = std::max(line.first, first()); index <= line.last; ++index) {
         if (line.kind == RecordKind::kEntry) {
             truncate(index, observer);
         }
-        EntryPlace& place = slot(index);
+        EntryLocation& place = slot(index);
         release(place, observer);
         place = {};
     }
 }
 
-void GroupLog::lose_entry(std::uint64_t index, PlaceObserver& observer) {
+void GroupLog::lose_entry(std::uint64_t index, LocationObserver& observer) {
     if (index >= first() && index > base_ && index <= last()) {
-        EntryPlace& place = entries_[index - base_ - 1];
+        EntryLocation& place = entries_[index - base_ - 1];
         release(place, observer);
         place = {};
     }
@@ -236,15 +240,15 @@ void GroupLog::cache(std::uint64_t index, std::shared_ptr<const Bytes> body) {
     entries_[index - base_ - 1].cached = std::move(body);
 }
 
-void GroupLog::uncache(std::uint64_t index, Place at) {
-    if (const EntryPlace* const place = entry(index); place != nullptr && place->at == at) {
+void GroupLog::uncache(std::uint64_t index, Location at) {
+    if (const EntryLocation* const place = entry(index); place != nullptr && place->at == at) {
         entries_[index - base_ - 1].cached = nullptr;
     }
 }
 
 // ---- collection
 
-void GroupLog::release_all(PlaceObserver& observer) {
+void GroupLog::release_all(LocationObserver& observer) {
     truncate(0, observer);
     const auto drop = [&](const auto& placed) {
         if (placed.size > 0) {
@@ -281,7 +285,7 @@ std::vector<GroupLog::Live> GroupLog::live_in(std::uint64_t segment) const {
         }
     }
     for (std::uint64_t index = base_ + 1; index <= last(); ++index) {
-        const EntryPlace* const place = entry(index);
+        const EntryLocation* const place = entry(index);
         if (place->there() && place->at.segment == segment) {
             live.push_back(
                 {{RecordKind::kCopy, group_, index, place->term, {}}, place->at, place->size});
@@ -290,7 +294,7 @@ std::vector<GroupLog::Live> GroupLog::live_in(std::uint64_t segment) const {
     return live;
 }
 
-void GroupLog::free_segment(std::uint64_t segment, PlaceObserver& observer) {
+void GroupLog::free_segment(std::uint64_t segment, LocationObserver& observer) {
     std::erase_if(notes_, [&](const auto& note) {
         const bool goes = note.second.value.empty() && note.second.at.segment == segment;
         if (goes) {
@@ -311,7 +315,7 @@ bool GroupLog::is_live(const Live& live) const {
             return note != notes_.end() && note->second.at == live.at;
         }
         case RecordKind::kCopy: {
-            const EntryPlace* const place = entry(live.record.index);
+            const EntryLocation* const place = entry(live.record.index);
             return place != nullptr && place->there() && place->at == live.at;
         }
         default:

@@ -7,9 +7,9 @@
 
 namespace distkv::wal {
 
-struct EntryPlace {
+struct EntryLocation {
     std::uint64_t term = 0;
-    Place at;
+    Location at;
     std::uint32_t size = 0;  // Header and body; 0: the entry is damaged or missing.
     std::shared_ptr<const Bytes> cached;
 
@@ -24,15 +24,15 @@ struct IndexRange {
 };
 
 // Is told when a record begins or ceases to keep a segment from being freed.
-class PlaceObserver {
+class LocationObserver {
 public:
-    PlaceObserver() = default;
-    virtual ~PlaceObserver() = default;
-    PlaceObserver(const PlaceObserver&) = delete;
-    PlaceObserver& operator=(const PlaceObserver&) = delete;
+    LocationObserver() = default;
+    virtual ~LocationObserver() = default;
+    LocationObserver(const LocationObserver&) = delete;
+    LocationObserver& operator=(const LocationObserver&) = delete;
 
-    virtual void placed(GroupId group, Place at, std::size_t bytes) = 0;
-    virtual void released(GroupId group, Place at, std::size_t bytes) = 0;
+    virtual void placed(GroupId group, Location at, std::size_t bytes) = 0;
+    virtual void released(GroupId group, Location at, std::size_t bytes) = 0;
 };
 
 class GroupLog {
@@ -57,7 +57,7 @@ public:
     [[nodiscard]] std::vector<std::uint64_t> notes() const;
 
     // Returns null outside [first, last].
-    [[nodiscard]] const EntryPlace* entry(std::uint64_t index) const;
+    [[nodiscard]] const EntryLocation* entry(std::uint64_t index) const;
 
     // Entries that are damaged or missing; the group must not vote or lead before they are back.
     [[nodiscard]] std::vector<IndexRange> holes() const;
@@ -70,30 +70,30 @@ public:
     [[nodiscard]] bool is_whole() const { return !promises_lost() && holes().empty(); }
 
     // Applies a durable record of this group. It must not be a `kForget`.
-    void apply(const Record& record, Place at, std::size_t size, PlaceObserver& observer);
+    void apply(const Record& record, Location at, std::size_t size, LocationObserver& observer);
 
     // Applies a loss that a scan found, in the order of the log. It must not be a `kForget`.
-    void lose(const SummaryLine& line, PlaceObserver& observer);
+    void lose(const SummaryLine& line, LocationObserver& observer);
 
     // Call when a read finds the entry's body damaged.
-    void lose_entry(std::uint64_t index, PlaceObserver& observer);
+    void lose_entry(std::uint64_t index, LocationObserver& observer);
 
     void cache(std::uint64_t index, std::shared_ptr<const Bytes> body);
-    void uncache(std::uint64_t index, Place at);
+    void uncache(std::uint64_t index, Location at);
 
     // Call before the group is removed.
-    void release_all(PlaceObserver& observer);
+    void release_all(LocationObserver& observer);
 
     // The records that stand in this segment and are still needed; entries without their bodies.
     struct Live {
         Record record;
-        Place at;
+        Location at;
         std::size_t size = 0;  // 0: the record has its body.
     };
     [[nodiscard]] std::vector<Live> live_in(std::uint64_t segment) const;
 
     // Call before the segment, which must be the oldest, is freed.
-    void free_segment(std::uint64_t segment, PlaceObserver& observer);
+    void free_segment(std::uint64_t segment, LocationObserver& observer);
 
     // Whether a record that live_in() returned is still current.
     [[nodiscard]] bool is_live(const Live& live) const;
@@ -102,31 +102,32 @@ private:
     template <class T>
     struct Placed {
         T value{};
-        Place at;
+        Location at;
         std::size_t size = 0;  // 0: never written.
     };
 
-    void put_entry(const Record& record, Place at, std::size_t size, PlaceObserver& observer);
-    void put_copy(const Record& record, Place at, std::size_t size, PlaceObserver& observer);
-    void truncate(std::uint64_t from, PlaceObserver& observer);
-    void lose_entries(const SummaryLine& line, PlaceObserver& observer);
-    void cut_to(const Record& record, Place at, std::size_t size, PlaceObserver& observer);
-    void put_note(const Record& record, Place at, std::size_t size, PlaceObserver& observer);
-    EntryPlace& slot(std::uint64_t index);
-    void fill(EntryPlace& slot, const Record& record, Place at, std::size_t size,
-              PlaceObserver& observer);
-    void release(EntryPlace& slot, PlaceObserver& observer);
+    void put_entry(const Record& record, Location at, std::size_t size, LocationObserver& observer);
+    void put_copy(const Record& record, Location at, std::size_t size, LocationObserver& observer);
+    void truncate(std::uint64_t from, LocationObserver& observer);
+    void lose_entries(const SummaryLine& line, LocationObserver& observer);
+    void cut_to(const Record& record, Location at, std::size_t size, LocationObserver& observer);
+    void put_note(const Record& record, Location at, std::size_t size, LocationObserver& observer);
+    EntryLocation& slot(std::uint64_t index);
+    void fill(EntryLocation& slot, const Record& record, Location at, std::size_t size,
+              LocationObserver& observer);
+    void release(EntryLocation& slot, LocationObserver& observer);
     template <class T>
-    void outdate(Placed<T>& placed, PlaceObserver& observer);
+    void outdate(Placed<T>& placed, LocationObserver& observer);
     template <class T>
-    void replace(Placed<T>& placed, T value, Place at, std::size_t size, PlaceObserver& observer);
+    void replace(Placed<T>& placed, T value, Location at, std::size_t size,
+                 LocationObserver& observer);
     [[nodiscard]] Record cut_record() const;
     [[nodiscard]] Record hard_state_record() const;
 
     GroupId group_;
     Cut cut_;
     std::uint64_t base_ = 0;  // The index before that of entries_.front().
-    std::deque<EntryPlace> entries_;
+    std::deque<EntryLocation> entries_;
     Placed<Cut> cut_placed_;
     Placed<HardState> hard_state_;
     std::map<std::uint64_t, Placed<Bytes>> notes_;

@@ -72,7 +72,7 @@ GroupLog& Log::group(GroupId id) {
     return groups_.try_emplace(id, id).first->second;
 }
 
-void Log::apply(const Record& record, Place at, std::size_t size) {
+void Log::apply(const Record& record, Location at, std::size_t size) {
     if (record.kind == RecordKind::kForget) {
         if (const auto found = groups_.find(record.group); found != groups_.end()) {
             found->second.release_all(*this);
@@ -83,12 +83,12 @@ void Log::apply(const Record& record, Place at, std::size_t size) {
     group(record.group).apply(record, at, size, *this);
 }
 
-void Log::placed(GroupId group, Place at, std::size_t bytes) {
+void Log::placed(GroupId group, Location at, std::size_t bytes) {
     live_bytes_ += bytes;
     ++segments_.at(at.segment).live[group];
 }
 
-void Log::released(GroupId group, Place at, std::size_t bytes) {
+void Log::released(GroupId group, Location at, std::size_t bytes) {
     CHECK(live_bytes_ >= bytes);
     live_bytes_ -= bytes;
     const auto segment = segments_.find(at.segment);

@@ -85,7 +85,7 @@ Record hard_state(GroupId group, const HardState& state);
 Record note(GroupId group, std::uint64_t number, Bytes value);
 Record forget(GroupId group);
 
-class Log : private PlaceObserver {
+class Log : private LocationObserver {
 public:
     // Fails with kCorrupt or kInvalid only if nothing could be read. recovery() reports damage.
     static Task<Result<std::unique_ptr<Log>>> open(World& world, LogOptions options);
@@ -150,14 +150,14 @@ private:
     struct Cached {
         GroupId group;
         std::uint64_t index;
-        Place at;
+        Location at;
         std::size_t bytes;
     };
 
     Log(World& world, LogOptions options);
 
-    void placed(GroupId group, Place at, std::size_t bytes) override;
-    void released(GroupId group, Place at, std::size_t bytes) override;
+    void placed(GroupId group, Location at, std::size_t bytes) override;
+    void released(GroupId group, Location at, std::size_t bytes) override;
 
     // recover.cc
     struct OldSegment;
@@ -188,7 +188,7 @@ private:
     // block.cc
     struct Block;
     [[nodiscard]] bool segment_is_full() const;
-    Task<Result<std::vector<Place>>> write_block(const std::vector<const Record*>& records);
+    Task<Result<std::vector<Location>>> write_block(const std::vector<const Record*>& records);
     Block make_block(const std::vector<const Record*>& records);
     Task<Result<void>> put(Block& block);
     static Task<Result<void>> put(world::File& file, std::uint64_t offset, Bytes bytes,
@@ -214,9 +214,9 @@ private:
     Task<Result<std::vector<Record>>> read_run(GroupId group, IndexRange range);
     [[nodiscard]] IndexRange run_on_disk(const GroupLog& group, std::uint64_t first,
                                          std::uint64_t last, std::size_t bytes_max) const;
-    void keep_in_memory(GroupLog& group, Record entry, Place at, std::uint64_t bytes_max);
+    void keep_in_memory(GroupLog& group, Record entry, Location at, std::uint64_t bytes_max);
 
-    void apply(const Record& record, Place at, std::size_t size);
+    void apply(const Record& record, Location at, std::size_t size);
     GroupLog& group(GroupId id);
     [[nodiscard]] std::string path_of(std::uint64_t number) const;
 

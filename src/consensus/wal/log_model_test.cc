@@ -31,7 +31,7 @@ Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& m
         co_return who + "notes differ";
     }
     for (const auto& [index, entry] : expected.entries) {
-        const EntryPlace* const place = log.find(id)->entry(index);
+        const EntryLocation* const place = log.find(id)->entry(index);
         if (place == nullptr || place->term != entry.first) {
             co_return who + "entry " + std::to_string(index) + " has another term or is not there";
         }

@@ -10,7 +10,7 @@ constexpr std::size_t kRunBytesMax = std::size_t{1} << 20;  // One read of adjac
 
 }  // namespace
 
-void Log::keep_in_memory(GroupLog& group, Record entry, Place at, std::uint64_t bytes_max) {
+void Log::keep_in_memory(GroupLog& group, Record entry, Location at, std::uint64_t bytes_max) {
     if (entry.body.size() > bytes_max || entry.index < group.first()) {
         return;
     }
@@ -36,7 +36,7 @@ Task<Result<std::vector<Record>>> Log::read(GroupId id, IndexRange range, std::s
     std::uint64_t next = range.first;
     while (next <= range.last && (records.empty() || bytes < bytes_max)) {
         const GroupLog* const group = find(id);
-        const EntryPlace* const place = group == nullptr ? nullptr : group->entry(next);
+        const EntryLocation* const place = group == nullptr ? nullptr : group->entry(next);
         if (place == nullptr) {
             if (!records.empty()) {
                 break;
@@ -77,13 +77,13 @@ Task<Result<std::vector<Record>>> Log::read(GroupId id, IndexRange range, std::s
 IndexRange Log::run_on_disk(const GroupLog& group, std::uint64_t first, std::uint64_t last,
                             std::size_t bytes_max) const {
     IndexRange run{first, first};
-    const EntryPlace* before = group.entry(first);
+    const EntryLocation* before = group.entry(first);
     std::size_t bytes = before->size;
     const std::size_t limit = std::min(bytes_max, kRunBytesMax);
     while (run.last < last && bytes < limit) {
-        const EntryPlace* const place = group.entry(run.last + 1);
+        const EntryLocation* const place = group.entry(run.last + 1);
         if (place == nullptr || !place->there() || place->cached ||
-            place->at != Place{before->at.segment, before->at.offset + before->size}) {
+            place->at != Location{before->at.segment, before->at.offset + before->size}) {
             break;
         }
         bytes += place->size;
@@ -94,24 +94,24 @@ IndexRange Log::run_on_disk(const GroupLog& group, std::uint64_t first, std::uin
 }
 
 Task<Result<std::vector<Record>>> Log::read_run(GroupId id, IndexRange run) {
-    std::vector<EntryPlace> places;
+    std::vector<EntryLocation> places;
     std::size_t bytes = 0;
     for (std::uint64_t index = run.first; index <= run.last; ++index) {
         places.push_back(*find(id)->entry(index));
         bytes += places.back().size;
     }
-    const Place from = places.front().at;
+    const Location from = places.front().at;
     const std::shared_ptr<world::File> file = segments_.at(from.segment).file;
     const Bytes data = CO_TRY(co_await file->read(from.offset, bytes));
 
     std::vector<Record> records;
     std::size_t offset = 0;
-    for (const EntryPlace& place : places) {
+    for (const EntryLocation& place : places) {
         const std::uint64_t index = run.first + records.size();
         const ByteView rest = ByteView(data).substr(std::min(offset, data.size()));
         ParsedRecord parsed = parse_record(rest, log_id_, place.at);
         const GroupLog* const group = find(id);
-        const EntryPlace* const now = group == nullptr ? nullptr : group->entry(index);
+        const EntryLocation* const now = group == nullptr ? nullptr : group->entry(index);
         if (now == nullptr || now->term != place.term) {
             co_return fail(Errc::kRetry, "the log changed while it was read");
         }

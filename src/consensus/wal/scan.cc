@@ -38,7 +38,7 @@ std::string to_string(const Damage& damage) {
     return text + (damage.all_named ? "" : "; more may be lost");
 }
 
-std::optional<Scanner::Block> Scanner::read_block(ByteView bytes, Place at) const {
+std::optional<Scanner::Block> Scanner::read_block(ByteView bytes, Location at) const {
     auto header = parse_block(bytes.substr(at.offset), at);
     if (!header || header->log_id != log_id_) {
         return std::nullopt;
@@ -49,7 +49,7 @@ std::optional<Scanner::Block> Scanner::read_block(ByteView bytes, Place at) cons
     const std::size_t records_end = offset + block.header.records_bytes;
     bool all_whole = true;
     for (std::uint32_t i = 0; i < block.header.records && offset < block.end; ++i) {
-        const Place place{at.segment, offset};
+        const Location place{at.segment, offset};
         const ByteView rest = bytes.substr(offset, std::min(records_end, bytes.size()) - offset);
         ParsedRecord parsed = parse_record(rest, log_id_, place);
         if (parsed.state == ParsedRecord::State::kDamaged) {
@@ -73,7 +73,7 @@ std::optional<Scanner::Block> Scanner::read_block(ByteView bytes, Place at) cons
 }
 
 // Returns the offset of the first valid block header after `after`, or the end.
-std::size_t Scanner::next_block(ByteView bytes, Place after) const {
+std::size_t Scanner::next_block(ByteView bytes, Location after) const {
     for (std::size_t at = after.offset + kBlockAlignment; at + kBlockHeaderBytes <= bytes.size();
          at += kBlockAlignment) {
         const auto header = parse_block(bytes.substr(at), {after.segment, at});
@@ -89,7 +89,7 @@ void Scanner::segment(std::uint64_t number, ByteView bytes, bool last) {
     last_block_.reset();
     std::size_t offset = kFirstBlockAt;
     while (offset < bytes.size()) {
-        const Place at{number, offset};
+        const Location at{number, offset};
         auto block = read_block(bytes, at);
         if (block && block->intact) {
             take(std::move(*block));

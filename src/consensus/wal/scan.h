@@ -13,7 +13,7 @@
 namespace distkv::wal {
 
 struct Damage {
-    Place at;
+    Location at;
     std::uint64_t bytes = 0;
     std::vector<SummaryLine> lost;
     bool all_named = false;  // If false, more may be lost than `lost` says.
@@ -25,7 +25,7 @@ class Scanner {
 public:
     struct Found {
         Record record;
-        Place at;
+        Location at;
         std::size_t size;
     };
     using OnRecord = std::function<void(Found)>;
@@ -64,7 +64,7 @@ public:
 
 private:
     struct Block {
-        Place at;
+        Location at;
         BlockHeader header;
         std::vector<std::variant<Found, SummaryLine>>
             records;          // A SummaryLine is a record whose body is lost.
@@ -73,8 +73,8 @@ private:
         bool names_its_losses = true;
     };
 
-    [[nodiscard]] std::optional<Block> read_block(ByteView bytes, Place at) const;
-    [[nodiscard]] std::size_t next_block(ByteView bytes, Place after) const;
+    [[nodiscard]] std::optional<Block> read_block(ByteView bytes, Location at) const;
+    [[nodiscard]] std::size_t next_block(ByteView bytes, Location after) const;
     std::vector<SummaryLine> take(Block block);
     void begin_damage(Damage damage, std::uint64_t parsed);
     void name_damage(const Summary& summary);

@@ -21,7 +21,7 @@ struct Written {
     Written() { segment(); }
 
     std::vector<Bytes> segments;
-    std::vector<std::vector<Place>> blocks;
+    std::vector<std::vector<Location>> blocks;
     Summary summary;
 
     void segment() {
@@ -30,7 +30,7 @@ struct Written {
         blocks.emplace_back();
     }
     void block(const std::vector<Record>& records) {
-        const Place at{segments.size(), segments.back().size()};
+        const Location at{segments.size(), segments.back().size()};
         BlockBuilder builder(kLogId, at, summary);
         for (const Record& record : records) {
             builder.add(record);
@@ -94,7 +94,7 @@ TEST(LogFormat, ASegmentHeaderSurvivesTheLossOfEitherCopy) {
 TEST(LogFormat, GoldenBlock) {
     Summary summary{{1, 128}, {{RecordKind::kCut, {7}, 4, 4}}};
     BlockBuilder builder(kLogId, {1, 200}, summary);
-    EXPECT_EQ(builder.add(make(RecordKind::kEntry, 7, 5, 2, "five")), (Place{1, 256}));
+    EXPECT_EQ(builder.add(make(RecordKind::kEntry, 7, 5, 2, "five")), (Location{1, 256}));
     EXPECT_EQ(base::hex(builder.finish(summary)),
               "928b679f"
               "444b5642"

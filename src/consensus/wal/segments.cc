@@ -10,10 +10,10 @@ constexpr std::size_t kDigits = 16;
 constexpr std::string_view kEnding = ".log";
 constexpr std::string_view kSpareEnding = ".old";
 
-class NobodyCares final : public PlaceObserver {
+class NobodyCares final : public LocationObserver {
 public:
-    void placed(GroupId /*group*/, Place /*at*/, std::size_t /*bytes*/) override {}
-    void released(GroupId /*group*/, Place /*at*/, std::size_t /*bytes*/) override {}
+    void placed(GroupId /*group*/, Location /*at*/, std::size_t /*bytes*/) override {}
+    void released(GroupId /*group*/, Location /*at*/, std::size_t /*bytes*/) override {}
 };
 
 }  // namespace

@@ -217,7 +217,7 @@ void Log::tell_some(Batch& landed) {
     for (std::size_t slice = kToldAtOnce; slice > 0 && !landed.all_told(); --slice) {
         Submission& submission = landed.submissions[landed.told++];
         for (Record& record : submission.records) {
-            const Place at = landed.block->places[landed.placed++];
+            const Location at = landed.block->places[landed.placed++];
             const std::size_t size = kRecordHeaderBytes + record.body.size();
             if (record.kind != RecordKind::kEntry) {
                 apply(record, at, size);

@@ -9,8 +9,8 @@ namespace {
 
 Result<bool> is_as_watched(Workspace& keys, const model::Watched& watched, bool is_replay) {
     OpenKey& key = *TRY(keys.open(watched.key));
-    if (key.changed) {  // By an earlier request of the same convoy.
-        return MUTANT(txn_convoy_ignores_watch);
+    if (key.changed) {  // By an earlier request of the same batch.
+        return MUTANT(txn_batch_ignores_watch);
     }
     const model::Version version = version_of(key.core, keys.now());
     if (is_replay && !model::is_absence(watched.version)) {

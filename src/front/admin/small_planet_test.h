@@ -38,7 +38,7 @@ inline directory::State nodes_in(const std::vector<std::string>& regions,
                                      .region = regions[node - 1],
                                      .info = info_of(node),
                                      .said = {1}});
-        apply(state, directory::Activate{{node}});
+        apply(state, directory::StartServing{{node}});
     }
     return state;
 }

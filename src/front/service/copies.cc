@@ -36,11 +36,11 @@ constexpr std::uint8_t kTypeOfNote = 1;  // A string.
 constexpr std::size_t kCopyPageChanges = 8192;
 constexpr Duration kFillTimeout = std::chrono::seconds(10);
 // A partition gets this much in one request, unless a single step is larger.
-constexpr std::size_t kLaneBytesMax = std::size_t{128} << 10;
+constexpr std::size_t kQueueBytesMax = std::size_t{128} << 10;
 constexpr std::size_t kBesideWordBytes = 32;
 
 // The steps that wait to be sent to one partition.
-struct Lane {
+struct StepQueue {
     model::SlotRange slots;
     Bytes name;
     std::vector<Fill> parts = {};  // One for each request.
@@ -48,10 +48,10 @@ struct Lane {
     bool is_joined = false;        // A step of the batch has keys both here and elsewhere.
 };
 
-// The steps that wait to run as one transaction. Each part has consecutive steps of one lane, and
-// moves the cursor of that lane. So no step runs twice if a later batch groups them differently.
+// The steps that wait to run as one transaction. Each part has consecutive steps of one queue, and
+// moves the cursor of that queue. So no step runs twice if a later batch groups them differently.
 struct Joint {
-    std::vector<std::pair<const Lane*, Fill>> parts;
+    std::vector<std::pair<const StepQueue*, Fill>> parts;
     std::size_t bytes = 0;
 };
 
@@ -59,9 +59,9 @@ Fill part_after(const Fill& part) {
     return {part.run, part.until, part.until};
 }
 
-auto& lane_of(auto& lanes, ByteView key) {
-    return *std::ranges::upper_bound(lanes, model::slot_of(key), {},
-                                     [](const auto& lane) { return lane.slots.until; });
+auto& queue_of(auto& queues, ByteView key) {
+    return *std::ranges::upper_bound(queues, model::slot_of(key), {},
+                                     [](const auto& queue) { return queue.slots.until; });
 }
 
 Result<void> check_no_view(Cluster& cluster, KeyspaceId keyspace) {
@@ -71,38 +71,38 @@ Result<void> check_no_view(Cluster& cluster, KeyspaceId keyspace) {
                       "the keyspace is a view, which only its source fills; choose another");
 }
 
-// Marks the lanes of a step that has keys in several, and returns whether it has.
-bool join_lanes(std::vector<Lane>& lanes, std::span<const ByteView> keys) {
-    Lane& first = lane_of(lanes, keys.front());
+// Marks the queues of a step that has keys in several, and returns whether it has.
+bool join_queues(std::vector<StepQueue>& queues, std::span<const ByteView> keys) {
+    StepQueue& first = queue_of(queues, keys.front());
     bool spans = false;
     for (const ByteView key : keys.subspan(1)) {
-        if (Lane& other = lane_of(lanes, key); &other != &first) {
+        if (StepQueue& other = queue_of(queues, key); &other != &first) {
             spans = first.is_joined = other.is_joined = true;
         }
     }
     return spans;
 }
 
-void add_to_lane(Lane& lane, Fill::Step step, std::size_t bytes) {
-    if (lane.bytes > 0 && lane.bytes + bytes > kLaneBytesMax) {
-        lane.parts.push_back(part_after(lane.parts.back()));
-        lane.bytes = 0;
+void add_to_queue(StepQueue& queue, Fill::Step step, std::size_t bytes) {
+    if (queue.bytes > 0 && queue.bytes + bytes > kQueueBytesMax) {
+        queue.parts.push_back(part_after(queue.parts.back()));
+        queue.bytes = 0;
     }
-    lane.bytes += bytes;
-    lane.parts.back().until = step.position;
-    lane.parts.back().steps.push_back(std::move(step));
+    queue.bytes += bytes;
+    queue.parts.back().until = step.position;
+    queue.parts.back().steps.push_back(std::move(step));
 }
 
-// The lane must have no steps that wait. Its next part begins after this step.
-void add_to_joint(Joint& joint, Lane& lane, Fill::Step step, std::size_t bytes) {
-    if (joint.parts.empty() || joint.parts.back().first != &lane) {
-        joint.parts.emplace_back(&lane, lane.parts.back());
+// The queue must have no steps that wait. Its next part begins after this step.
+void add_to_joint(Joint& joint, StepQueue& queue, Fill::Step step, std::size_t bytes) {
+    if (joint.parts.empty() || joint.parts.back().first != &queue) {
+        joint.parts.emplace_back(&queue, queue.parts.back());
     }
     Fill& part = joint.parts.back().second;
     joint.bytes += bytes;
     part.until = step.position;
     part.steps.push_back(std::move(step));
-    lane.parts = {part_after(part)};
+    queue.parts = {part_after(part)};
 }
 
 Task<Result<void>> run_fills(Cluster& cluster, model::Context context, std::vector<model::Op> ops) {
@@ -125,8 +125,8 @@ Task<Result<void>> send_part(Cluster& cluster, model::Context context, ByteView 
 
 Task<Result<void>> send_joint(World& world, Cluster& cluster, model::Context context, Joint joint) {
     std::vector<model::Op> ops;
-    for (const auto& [lane, part] : joint.parts) {
-        ops.push_back(CO_TRY(commands::fill_partition(lane->name, part)));
+    for (const auto& [queue, part] : joint.parts) {
+        ops.push_back(CO_TRY(commands::fill_partition(queue->name, part)));
     }
     context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
     if (ops.empty()) {
@@ -137,11 +137,12 @@ Task<Result<void>> send_joint(World& world, Cluster& cluster, model::Context con
 
 // A part does not wait for the answer to the one before, so the leader works while its disks sync.
 // One that overtakes another finds a gap and does nothing. It is sent again in its turn.
-Task<Result<void>> send_lane(World& world, Cluster& cluster, model::Context context, Lane& lane) {
-    std::vector<Result<void>> sent(lane.parts.size());
+Task<Result<void>> send_queue(World& world, Cluster& cluster, model::Context context,
+                              StepQueue& queue) {
+    std::vector<Result<void>> sent(queue.parts.size());
     const auto send = [&](std::size_t i) -> Task<void> {
         context.budget = time::Budget::starting(world.mono_now(), kFillTimeout);
-        sent[i] = co_await send_part(cluster, context, lane.name, lane.parts[i]);
+        sent[i] = co_await send_part(cluster, context, queue.name, queue.parts[i]);
     };
     world::Scope calls(world.scheduler());
     for (std::size_t i = 0; i < sent.size(); ++i) {
@@ -155,23 +156,23 @@ Task<Result<void>> send_lane(World& world, Cluster& cluster, model::Context cont
         }
         CO_TRY(sent[i]);
     }
-    lane.parts = {part_after(lane.parts.back())};
-    lane.bytes = 0;
+    queue.parts = {part_after(queue.parts.back())};
+    queue.bytes = 0;
     co_return Result<void>();
 }
 
-// Sends each lane that has something to say, side by side.
-Task<Result<void>> send_lanes(World& world, Cluster& cluster, model::Context context,
-                              std::vector<Lane>& lanes) {
+// Sends each queue that has something to say, side by side.
+Task<Result<void>> send_queues(World& world, Cluster& cluster, model::Context context,
+                               std::vector<StepQueue>& queues) {
     Result<void> outcome;
-    const auto send = [&](Lane& lane) -> Task<void> {
-        const Result<void> sent = co_await send_lane(world, cluster, context, lane);
+    const auto send = [&](StepQueue& queue) -> Task<void> {
+        const Result<void> sent = co_await send_queue(world, cluster, context, queue);
         outcome = outcome ? sent : outcome;
     };
     world::Scope calls(world.scheduler());
-    for (Lane& lane : lanes) {
-        if (lane.parts.front().from < lane.parts.back().until) {
-            calls.spawn("fill", send(lane));
+    for (StepQueue& queue : queues) {
+        if (queue.parts.front().from < queue.parts.back().until) {
+            calls.spawn("fill", send(queue));
         }
     }
     co_await calls.join();
@@ -262,7 +263,7 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, KeyspaceI
         return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     for (std::size_t number = 0, named = 0; named < all.size(); ++number) {
-        if (NamedPartition& one = lane_of(all, std::to_string(number)); one.name.empty()) {
+        if (NamedPartition& one = queue_of(all, std::to_string(number)); one.name.empty()) {
             one.name = std::to_string(number);
             ++named;
         }
@@ -275,44 +276,45 @@ Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, KeyspaceI
 // takes only one part in a request, so below level 2 such a step runs alone.
 Task<Result<void>> fill(World& world, Cluster& cluster, model::Context context, Fill batch) {
     context.passes_closed = true;
-    std::vector<Lane> lanes;
+    std::vector<StepQueue> queues;
     auto partitions = CO_TRY(named_partitions(cluster, context.keyspace));
     for (auto& [slots, name] : partitions) {
-        lanes.push_back({slots, std::move(name), {{batch.run, batch.from, batch.from}}});
+        queues.push_back({slots, std::move(name), {{batch.run, batch.from, batch.from}}});
     }
-    std::vector<std::pair<Lane*, bool>> lanes_of_steps;  // With whether the step spans several.
+    std::vector<std::pair<StepQueue*, bool>>
+        queues_of_steps;  // With whether the step spans several.
     for (const Fill::Step& step : batch.steps) {
         const std::vector<ByteView> keys = CO_TRY(commands::keys_of(step));
-        lanes_of_steps.emplace_back(&lane_of(lanes, keys.front()), join_lanes(lanes, keys));
+        queues_of_steps.emplace_back(&queue_of(queues, keys.front()), join_queues(queues, keys));
     }
     const bool joins = cluster.facts().feature_level >= model::kFeatureLevel2;
     Joint joint;
     for (std::size_t i = 0; i < batch.steps.size(); ++i) {
-        const auto [lane, spans] = lanes_of_steps[i];
+        const auto [queue, spans] = queues_of_steps[i];
         std::size_t bytes = 0;
         for (const Bytes& word : batch.steps[i].words) {
             bytes += kBesideWordBytes + word.size();
         }
-        if (joins && lane->is_joined) {
-            if (joint.bytes + bytes > kLaneBytesMax) {
+        if (joins && queue->is_joined) {
+            if (joint.bytes + bytes > kQueueBytesMax) {
                 CO_TRY(co_await send_joint(world, cluster, context, std::exchange(joint, {})));
             }
-            add_to_joint(joint, *lane, std::move(batch.steps[i]), bytes);
+            add_to_joint(joint, *queue, std::move(batch.steps[i]), bytes);
             continue;
         }
         if (spans) {
-            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+            CO_TRY(co_await send_queues(world, cluster, context, queues));
         }
-        add_to_lane(*lane, std::move(batch.steps[i]), bytes);
+        add_to_queue(*queue, std::move(batch.steps[i]), bytes);
         if (spans) {
-            CO_TRY(co_await send_lanes(world, cluster, context, lanes));
+            CO_TRY(co_await send_queues(world, cluster, context, queues));
         }
     }
     CO_TRY(co_await send_joint(world, cluster, context, std::move(joint)));
-    for (Lane& lane : lanes) {
-        lane.parts.back().until = batch.until;
+    for (StepQueue& queue : queues) {
+        queue.parts.back().until = batch.until;
     }
-    co_return co_await send_lanes(world, cluster, context, lanes);
+    co_return co_await send_queues(world, cluster, context, queues);
 }
 
 Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context context) {
@@ -320,8 +322,8 @@ Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context 
     CO_TRY(check_no_view(cluster, context.keyspace));
     std::vector<model::Op> ops;
     const auto partitions = CO_TRY(named_partitions(cluster, context.keyspace));
-    for (const NamedPartition& lane : partitions) {
-        ops.push_back(commands::read_fill_cursor(lane.name));
+    for (const NamedPartition& queue : partitions) {
+        ops.push_back(commands::read_fill_cursor(queue.name));
     }
     commands::FillCursor all{.position = UINT64_MAX};
     const auto results = co_await cluster.run_each(std::move(context), ops);

@@ -142,7 +142,7 @@
     X(partition_trusts_a_lost_lock, "an owner prepares although its lock was taken")               \
     X(txn_skips_the_standbys, "a step goes on before the standbys have the one before")            \
     X(txn_forgets_decisions, "a new leader does not finish what the last one decided")             \
-    X(txn_convoy_ignores_watch, "a WATCH misses what an earlier request of the convoy wrote")      \
+    X(txn_batch_ignores_watch, "a WATCH misses what an earlier request of the batch wrote")        \
     X(txn_commit_ignores_reads, "a serializable COMMIT does not check what it has read")           \
     X(txn_large_lets_locks_lapse, "a large request does not renew its locks")                      \
     X(txn_skips_commit_wait, "a write is answered before true time has passed its stamp")          \

@@ -35,7 +35,7 @@ namespace distkv::world {
     X(kEntryShared, kPartitions, "two requests shared a log entry")                               \
     X(kLockTaken, kTransactions, "an older transaction took the locks of a younger one")          \
     X(kLockLapsed, kTransactions, "the locks of a silent driver lapsed")                          \
-    X(kConvoy, kTransactions, "several requests shared one transaction")                          \
+    X(kTxnBatch, kTransactions, "several requests shared one transaction")                        \
     X(kFetchedInRun, kTransactions, "a large request fetched a key in the middle of its run")     \
     X(kIntentAborted, kTransactions, "an owner learned from the primary that an attempt aborted") \
     X(kDecisionResumed, kTransactions, "a leader finished a decision that it had found")          \

@@ -37,7 +37,7 @@ std::optional<KeyspaceId> Databases::known(KeyspaceId chosen) const {
     }
     const auto found = directory_.state().keyspace_named(name_of(chosen));
     const bool serves =
-        found && directory_.state().find(*found)->state == directory::KeyspaceState::kActive;
+        found && directory_.state().find(*found)->state == directory::KeyspaceState::kLive;
     return serves ? found : std::nullopt;
 }
 

@@ -26,7 +26,7 @@ std::vector<std::string> successors(const Running& running) {
     std::map<directory::RegionId, std::vector<std::string>> by_region;
     std::map<Duration, directory::RegionId> by_distance;
     for (const auto& [node, member] : directory.contents().members) {
-        if (&member != self && member.state == directory::MemberState::kActive &&
+        if (&member != self && member.state == directory::MemberState::kServing &&
             !member.info.endpoints.resp.empty() && running.probes.is_up(node) &&
             !running.probes.conditions_of(node).has(control::Condition::kStopping)) {
             by_region[member.region].push_back(member.info.endpoints.resp);

@@ -289,7 +289,7 @@ Result<service::Keyspace> ServedCluster::find_keyspace(ByteView name) {
     if (!found && !copy_.was_current_since(MonoTime::min())) {
         return fail(Errc::kRetry, "this node has just started, and may not know all keyspaces");
     }
-    if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive ||
+    if (!found || directory.find(*found)->state != directory::KeyspaceState::kLive ||
         name.starts_with(directory::kViewPrefix)) {
         return fail(Errc::kNotFound,
                     "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");

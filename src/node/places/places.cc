@@ -50,7 +50,7 @@ public:
         const directory::State& state = node_.directory.state();
         bool is_needed = false;
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
-            if (keyspace.state != directory::KeyspaceState::kActive) {
+            if (keyspace.state != directory::KeyspaceState::kLive) {
                 continue;
             }
             const bool must_confirm =
@@ -145,7 +145,7 @@ void write_places(const Running& node, metrics::MetricsText& text) {
     text.family("distkv_pinning_nodes", Kind::kPeak,
                 "Nodes that have not confirmed the pin of a keyspace yet.");
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.pin.is_set() && keyspace.state == directory::KeyspaceState::kActive) {
+        if (keyspace.pin.is_set() && keyspace.state == directory::KeyspaceState::kLive) {
             text.sample({{"keyspace", keyspace.name}},
                         directory::unconfirmed_nodes(state, keyspace).size());
         }

@@ -26,7 +26,7 @@ Task<Result<void>> confirm_pin(Running& node, KeyspaceId keyspace);
 // Runs while this node leads the directory, and a keyspace follows the sun.
 Task<void> follow_sun(Running& node, admin::RegionWatch& watch);
 [[nodiscard]] inline bool follows_sun(const directory::Keyspace& keyspace) {
-    return keyspace.state == directory::KeyspaceState::kActive && keyspace.sun.is_set() &&
+    return keyspace.state == directory::KeyspaceState::kLive && keyspace.sun.is_set() &&
            !keyspace.sun.is_paused;
 }
 

@@ -46,7 +46,7 @@ Result<directory::CreateKeyspace> plan_view(Running& node, admin::NewKeyspace wa
                                             const View& view, KeyspaceId like) {
     const directory::State& state = node.directory.state();
     const directory::Keyspace* const other = state.find(like);
-    if (other == nullptr || other->state != directory::KeyspaceState::kActive) {
+    if (other == nullptr || other->state != directory::KeyspaceState::kLive) {
         return fail(Errc::kNotFound, "the keyspace has been dropped");
     }
     wanted.replication = other->replication_factor;
@@ -120,8 +120,8 @@ bool is_led(const Running& node, KeyspaceId keyspace) {
 
 std::optional<KeyspaceId> successor_of(const directory::State& state, KeyspaceId view) {
     const auto found = state.keyspace_named(directory::name_of_successor(view));
-    return found && state.find(*found)->state == directory::KeyspaceState::kActive ? found
-                                                                                   : std::nullopt;
+    return found && state.find(*found)->state == directory::KeyspaceState::kLive ? found
+                                                                                 : std::nullopt;
 }
 
 }  // namespace distkv::node

@@ -197,7 +197,7 @@ Task<Result<admin::ViewList>> answer_list_views(Running& node, admin::NoFields /
     };
     world::Scope calls(node.world.scheduler());
     for (const auto& [id, keyspace] : node.directory.state().contents().keyspaces) {
-        if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kActive) {
+        if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kLive) {
             calls.spawn("describe_view", add(keyspace.name));
         }
     }

@@ -61,7 +61,7 @@ bool leads_view(const Running& node, KeyspaceId view) {
     const auto first = node.directory.state().branch_of(view, {});
     const multiraft::GroupView* const here = first ? node.host.find(*first) : nullptr;
     return here != nullptr && here->is_leader() &&
-           node.directory.state().find(view)->state == directory::KeyspaceState::kActive;
+           node.directory.state().find(view)->state == directory::KeyspaceState::kLive;
 }
 
 class ViewRunner {
@@ -87,7 +87,7 @@ public:
 
 private:
     // The steps for one partition, and the item that each comes from.
-    struct Lane {
+    struct StepQueue {
         ViewSteps steps;
         std::vector<std::size_t> items;
     };
@@ -111,7 +111,7 @@ private:
     // Returns the view that this one is to replace.
     [[nodiscard]] std::optional<KeyspaceId> predecessor() const {
         for (const auto& [id, keyspace] : directory().contents().keyspaces) {
-            if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kActive &&
+            if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kLive &&
                 !keyspace.name.starts_with(directory::kViewPrefix) &&
                 successor_of(directory(), id) == id_) {
                 return id;
@@ -243,20 +243,20 @@ private:
     // ---- Moving the partitions
 
     Task<Result<void>> apply(const Batch& batch) {
-        std::vector<Lane> lanes(state_.partitions.size());
+        std::vector<StepQueue> queues(state_.partitions.size());
         for (std::size_t i = 0; i < batch.items.size(); ++i) {
             auto made = CO_TRY(co_await steps_for(node_.world, lua_, view_, batch.items[i]));
             for (auto& step : made) {
-                add_to_lanes(std::move(step), i, batch.items[i].after, lanes);
+                add_to_queues(std::move(step), i, batch.items[i].after, queues);
             }
         }
         Result<void> outcome;
         const auto send_one = [&](std::size_t i) -> Task<void> {
-            const Result<void> sent = co_await send(state_.partitions[i], lanes[i], batch);
+            const Result<void> sent = co_await send(state_.partitions[i], queues[i], batch);
             outcome = outcome ? sent : outcome;
         };
         world::Scope calls(node_.world.scheduler());
-        for (std::size_t i = 0; i < lanes.size(); ++i) {
+        for (std::size_t i = 0; i < queues.size(); ++i) {
             calls.spawn("advance_view", send_one(i));
         }
         co_await calls.join();
@@ -264,8 +264,8 @@ private:
     }
 
     // A partition that is past the item must not get it again, or an index would go back.
-    void add_to_lanes(commands::ViewBatch::Step step, std::size_t item, const FeedCursor& after,
-                      std::vector<Lane>& lanes) const {
+    void add_to_queues(commands::ViewBatch::Step step, std::size_t item, const FeedCursor& after,
+                       std::vector<StepQueue>& queues) const {
         const auto keys =
             view_.is_index() ? std::vector{step.key} : std::exchange(step.targets, {});
         std::map<std::size_t, std::vector<Bytes>> targets;
@@ -278,29 +278,29 @@ private:
                 targets[found - state_.partitions.begin()].push_back(key);
             }
         }
-        for (auto& [lane, its] : targets) {
-            lanes[lane].steps.push_back(step);
-            lanes[lane].steps.back().targets = view_.is_index() ? step.targets : std::move(its);
-            lanes[lane].items.push_back(item);
+        for (auto& [queue, its] : targets) {
+            queues[queue].steps.push_back(step);
+            queues[queue].steps.back().targets = view_.is_index() ? step.targets : std::move(its);
+            queues[queue].items.push_back(item);
         }
     }
 
     // A refused request is halved. So a view gets as far as the very event that fails, and a batch
     // is not refused for the work or the bytes that its steps take together.
-    Task<Result<void>> send(ViewPartition& partition, const Lane& lane, const Batch& batch) {
+    Task<Result<void>> send(ViewPartition& partition, const StepQueue& queue, const Batch& batch) {
         std::size_t most = kViewRequestSteps;
         for (std::size_t first = 0;;) {
             std::size_t end = first;
             for (std::size_t bytes = 0;
-                 end < std::min(first + most, lane.steps.size()) && bytes < kViewRequestBytes;
+                 end < std::min(first + most, queue.steps.size()) && bytes < kViewRequestBytes;
                  ++end) {
-                bytes += lane.steps[end].bytes();
+                bytes += queue.steps[end].bytes();
             }
             ViewCursor cursor = partition.cursor;
-            const FeedCursor& reached = end == lane.steps.size() ? batch.until
-                                        : lane.items[end] == 0
+            const FeedCursor& reached = end == queue.steps.size() ? batch.until
+                                        : queue.items[end] == 0
                                             ? batch.from
-                                            : batch.items[lane.items[end] - 1].after;
+                                            : batch.items[queue.items[end] - 1].after;
             if (progress_of(cursor.feed) <= progress_of(reached)) {
                 cursor.feed = reached;
             }
@@ -308,18 +308,18 @@ private:
             cursor.feed.scanned_until =
                 std::max(partition.cursor.feed.scanned_until, batch.until.scanned_until);
             for (std::size_t i = first; i < end; ++i) {
-                cursor.newest = std::max(cursor.newest, batch.items[lane.items[i]].change.at);
+                cursor.newest = std::max(cursor.newest, batch.items[queue.items[i]].change.at);
             }
             const Result<void> moved =
                 co_await advance(id_, partition, std::move(cursor),
-                                 std::span(lane.steps).subspan(first, end - first));
-            if (moved ? end == lane.steps.size()
+                                 std::span(queue.steps).subspan(first, end - first));
+            if (moved ? end == queue.steps.size()
                       : moved.error().code != Errc::kInvalid || end == first) {
                 co_return moved;
             }
             if (!moved && end == first + 1) {
                 co_return fail(Errc::kInvalid, "stream {}: {}",
-                               commands::in_quotes(lane.steps[first].key), moved.error().detail);
+                               commands::in_quotes(queue.steps[first].key), moved.error().detail);
             }
             most = moved ? most : (end - first) / 2;
             first = moved ? end : first;

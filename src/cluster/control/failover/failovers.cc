@@ -97,7 +97,7 @@ std::vector<GroupId> Failovers::homes_in_doubt() {
     std::vector<GroupId> homes;
     for (const auto& [group, branch] : state.contents().branches) {
         if (state.followers_of(group).empty() ||
-            state.find(branch.keyspace)->state != directory::KeyspaceState::kActive) {
+            state.find(branch.keyspace)->state != directory::KeyspaceState::kLive) {
             continue;
         }
         if (branch.deposed != Deposed::kNo) {

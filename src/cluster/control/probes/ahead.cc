@@ -56,7 +56,7 @@ bool Probes::runs_ahead(const directory::Branch& branch) const {
 
 bool Probes::is_fit_to_lead(const directory::State& state, NodeId node) const {
     const directory::Member* const member = state.find(node);
-    return member != nullptr && member->state == directory::MemberState::kActive &&
+    return member != nullptr && member->state == directory::MemberState::kServing &&
            !conditions_of(node).bar_leading() && !clocks_.off().contains(node);
 }
 

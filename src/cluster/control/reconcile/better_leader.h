@@ -8,8 +8,9 @@ namespace distkv::control {
 
 struct Voter {
     raft::ReplicaId id;
-    bool stays = false;  // The directory wants it, and its node is active and reports no Condition.
-    bool can = false;    // It is up, it has caught up, and its clock is right.
+    bool stays =
+        false;         // The directory wants it, and its node is serving and reports no Condition.
+    bool can = false;  // It is up, it has caught up, and its clock is right.
     Duration away{};
 };
 

@@ -21,7 +21,7 @@ void ClusterView::add_members() {
         const bool drains = member.state == directory::MemberState::kDraining;
         const bool is_here = region_ == directory::RegionId{} || member.region == region_;
         if (!is_here || directory::holds_no_data(member) ||
-            (!drains && member.state != directory::MemberState::kActive)) {
+            (!drains && member.state != directory::MemberState::kServing)) {
             continue;
         }
         has_dead_members_ = has_dead_members_ || member.is_dead;
@@ -30,13 +30,13 @@ void ClusterView::add_members() {
                                     .weight = static_cast<std::uint32_t>(member.info.weight),
                                     .state = drains           ? placement::MemberState::kDraining
                                              : member.is_dead ? placement::MemberState::kGone
-                                                              : placement::MemberState::kActive});
+                                                              : placement::MemberState::kServing});
     }
 }
 
 void ClusterView::add_keyspaces(const Probes& probes) {
     for (const auto& [id, keyspace] : state_.contents().keyspaces) {
-        if (keyspace.state != directory::KeyspaceState::kActive ||
+        if (keyspace.state != directory::KeyspaceState::kLive ||
             keyspace.regions.empty() != (region_ == directory::RegionId{}) ||
             (keyspace.regions.empty() && keyspace.is_global())) {
             continue;
@@ -114,7 +114,7 @@ bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
            !directory::has_outliers(state_, branch);
 }
 
-directory::Place ClusterView::place(GroupId group, const placement::Move& move) const {
+directory::PlaceReplica ClusterView::place(GroupId group, const placement::Move& move) const {
     CHECK(may_place(group, move));
     const directory::Branch& branch = *state_.find(group);
     return {.group = group,
@@ -188,7 +188,7 @@ void avoid_silent_nodes(const Sight& sight, const std::vector<placement::Member>
     for (const placement::Member& member : members) {
         if (!sight.is_up(member.id)) {
             silent.push_back(member.id);
-        } else if (member.state == placement::MemberState::kActive) {
+        } else if (member.state == placement::MemberState::kServing) {
             ++living;
         }
     }
@@ -217,7 +217,7 @@ void avoid_silent_nodes(const Sight& sight, const std::vector<placement::Member>
 
 void keep_one_member(placement::Cluster& region, const Probes& probes) {
     const auto oldest = std::ranges::find_if(region.members, [&](const placement::Member& one) {
-        return one.state == placement::MemberState::kActive && probes.is_up(one.id);
+        return one.state == placement::MemberState::kServing && probes.is_up(one.id);
     });
     if (oldest != region.members.end()) {
         region.members = {*oldest};

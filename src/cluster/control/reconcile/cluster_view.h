@@ -35,7 +35,7 @@ public:
 
     // Whether the move can start now. It waits until the target node's old replica has gone.
     [[nodiscard]] bool may_place(GroupId group, const placement::Move& move) const;
-    [[nodiscard]] directory::Place place(GroupId group, const placement::Move& move) const;
+    [[nodiscard]] directory::PlaceReplica place(GroupId group, const placement::Move& move) const;
 
     // Returns nullopt if that replica is already preferred, or the transfer must wait.
     [[nodiscard]] std::optional<directory::PreferLeader> prefer(

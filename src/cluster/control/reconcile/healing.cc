@@ -144,7 +144,7 @@ bool can_take(const State& state, const Sight& sight, const Branch& branch, Node
 }
 
 bool is_being_healed(const Member& member) {
-    return member.is_dead && member.state == directory::MemberState::kActive;
+    return member.is_dead && member.state == directory::MemberState::kServing;
 }
 
 bool may_take_from(const State& state, const Sight& sight, const Branch& branch, NodeId node) {

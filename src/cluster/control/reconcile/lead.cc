@@ -233,7 +233,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
     const partition::GroupState& now = machine->now().state;
     const bool is_known = now.is_decided() && now.epoch >= branch->epoch;
     // A keyspace that is being dropped names no peers any more.
-    const auto peers = keyspace.state == directory::KeyspaceState::kActive
+    const auto peers = keyspace.state == directory::KeyspaceState::kLive
                            ? origins_of_peers(client_.state(), group)
                            : now.peers;
     const bool is_paused = branch->rules().has_peers && client_.state().is_paused(*branch);
@@ -332,7 +332,7 @@ bool Reconciler::may_take_over(const multiraft::GroupView& group, ReplicaId id) 
 
 bool Reconciler::may_lead(NodeId node) const {
     const directory::Member* member = client_.state().find(node);
-    return member != nullptr && member->state == directory::MemberState::kActive &&
+    return member != nullptr && member->state == directory::MemberState::kServing &&
            !probes_.conditions_of(node).bar_leading();
 }
 

@@ -32,7 +32,7 @@ std::vector<placement::Move> moves_off_surplus(const directory::State& state,
         for (const placement::Partition& partition : keyspace.partitions) {
             const directory::Branch& branch = *state.find(groups[partition.id.value]);
             const auto is_free = [&](const auto& member) {
-                return member.state == placement::MemberState::kActive &&
+                return member.state == placement::MemberState::kServing &&
                        !directory::holds_any(branch, member.id);
             };
             for (const auto& [id, replica] : branch.replicas) {
@@ -108,7 +108,7 @@ Task<Result<void>> Planner::step() {
         co_return Result<void>();
     }
     CO_TRY(co_await raise_feature_level());
-    CO_TRY(co_await activate_members());
+    CO_TRY(co_await admit_members());
     CO_TRY(co_await choose_voters());
     CO_TRY(co_await judge_silent_nodes());
     CO_TRY(co_await spread_keyspaces());
@@ -169,7 +169,7 @@ Task<Result<void>> Planner::raise_feature_level() {
 }
 
 // Activates joining members that are up and whose copy of the directory has caught up.
-Task<Result<void>> Planner::activate_members() {
+Task<Result<void>> Planner::admit_members() {
     std::vector<NodeId> ready;
     const multiraft::GroupView* group = host_.find(kDirectoryGroup);
     for (const auto& [node, member] : client_.state().contents().members) {
@@ -179,7 +179,7 @@ Task<Result<void>> Planner::activate_members() {
         }
     }
     for (const NodeId node : ready) {
-        CO_TRY(co_await submit(directory::Activate{node}));
+        CO_TRY(co_await submit(directory::StartServing{node}));
     }
     co_return Result<void>();
 }
@@ -250,14 +250,13 @@ Task<Result<void>> Planner::open_branches() {
     std::vector<directory::OpenBranches> wanted;
     for (const auto& [id, keyspace] : client_.state().contents().keyspaces) {
         for (const directory::RegionId region : keyspace.regions) {
-            if (keyspace.state != directory::KeyspaceState::kActive ||
-                !lacks_branches(id, region)) {
+            if (keyspace.state != directory::KeyspaceState::kLive || !lacks_branches(id, region)) {
                 continue;
             }
             placement::Cluster there = ClusterView(client_.state(), probes_, region).cluster();
             std::erase_if(there.keyspaces, [&id](const auto& each) { return each.id == id; });
             std::erase_if(there.members, [this](const auto& member) {
-                return member.state != placement::MemberState::kActive ||
+                return member.state != placement::MemberState::kServing ||
                        !probes_.is_up(member.id) || probes_.runs_ahead(member.id);
             });
             if (there.members.empty()) {
@@ -289,7 +288,7 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     const ClusterView view(client_.state(), probes_, region);
     std::map<NodeId, std::size_t> busy = moves_by_node(client_.state());
     std::set<GroupId> touched;
-    std::vector<directory::Place> places;
+    std::vector<directory::PlaceReplica> places;
     std::vector<placement::Move> moves = view.moves();
     std::ranges::move(moves_off_surplus(client_.state(), view), std::back_inserter(moves));
     for (const placement::Move& move : moves) {
@@ -316,7 +315,7 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
         CHECK(!move.to || busy[*move.to] <= kMovesPerNodeMax);
         places.push_back(view.place(group, move));
     }
-    for (const directory::Place& place : places) {
+    for (const directory::PlaceReplica& place : places) {
         CO_TRY(co_await propose(place));
     }
     co_return Result<void>();

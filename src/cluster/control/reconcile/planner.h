@@ -26,7 +26,7 @@ private:
     bool has_heard_those_who_stay(GroupId group, NodeId leaving);
     Task<Result<void>> step();
     Task<Result<void>> raise_feature_level();
-    Task<Result<void>> activate_members();
+    Task<Result<void>> admit_members();
     Task<Result<void>> choose_voters();
     Task<Result<void>> judge_silent_nodes();
     Task<Result<void>> spread_keyspaces();

@@ -67,7 +67,7 @@ bool may_have_orphans(const directory::State& directory, GroupId group,
     }
     const directory::Keyspace* const keyspace = directory.find(state.keyspace);
     return !state.is_decided() ||
-           (keyspace != nullptr && keyspace->state == directory::KeyspaceState::kActive &&
+           (keyspace != nullptr && keyspace->state == directory::KeyspaceState::kLive &&
             (keyspace->may_have_conflicts() || state.rules().has_peers));
 }
 

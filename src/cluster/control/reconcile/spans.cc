@@ -22,10 +22,10 @@ std::vector<Nodes> plan_within(const State& state, const Probes& probes, RegionI
     placement::Cluster there{view.cluster().members, {}};
     // Dead nodes keep their seats unless the living ones can fill them all.
     using enum placement::MemberState;
-    if (std::cmp_less(std::ranges::count(there.members, kActive, &placement::Member::state),
+    if (std::cmp_less(std::ranges::count(there.members, kServing, &placement::Member::state),
                       keyspace.replicas_wanted)) {
         for (placement::Member& member : there.members) {
-            member.state = member.state == kGone ? kActive : member.state;
+            member.state = member.state == kGone ? kServing : member.state;
         }
     }
     for (std::uint64_t i = 0; i < keyspace.partitions.size(); ++i) {
@@ -132,7 +132,7 @@ private:
         const auto is_ready = [&](NodeId node) {
             return std::ranges::binary_search(wanted, node) ||
                    (!must_leave_first(state_.cluster(), branch, node) && probes_.is_up(node) &&
-                    state_.find(node)->state == directory::MemberState::kActive &&
+                    state_.find(node)->state == directory::MemberState::kServing &&
                     busy_[node] < kMovesPerNodeMax &&
                     (!heals || can_take(state_, sight_, branch, node, busy_[node])));
         };
@@ -187,7 +187,7 @@ std::vector<Nodes> plan_span(const State& state, const Probes& probes, KeyspaceI
 std::vector<directory::Command> next_span_steps(const State& state, const Probes& probes) {
     SpanSteps steps(state, probes);
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.state != directory::KeyspaceState::kActive) {
+        if (keyspace.state != directory::KeyspaceState::kLive) {
             continue;
         }
         if (keyspace.is_global()) {

@@ -15,7 +15,7 @@ State two_regions_at(std::uint64_t feature_level) {
     MemberInfo info = info_of(2);
     info.software = "7.1";
     done(state, UpdateMember{NodeId{2}, incarnation_of(2), info, at(5)});
-    done(state, Activate{NodeId{2}});
+    done(state, StartServing{NodeId{2}});
     done(state, SetRegions{KeyspaceId{1}, 1, {RegionId{1}, RegionId{2}}});
     done(state, OpenBranches{KeyspaceId{1}, RegionId{2}, {{NodeId{2}}}});
     return state;

@@ -35,7 +35,7 @@ Result<void> State::check_new_child(const Policy& policy) const {
                    : fail(Errc::kInvalid, "give 'parent' and 'prefix' together");
     }
     const Keyspace* const parent = find(policy.parent);
-    if (parent == nullptr || parent->state != KeyspaceState::kActive) {
+    if (parent == nullptr || parent->state != KeyspaceState::kLive) {
         return fail(Errc::kInvalid, "the parent has been dropped");
     }
     if (parent->parent != KeyspaceId{} || parent->source != KeyspaceId{} || !parent->view.empty() ||
@@ -98,7 +98,7 @@ void State::remove_child(KeyspaceId id) {
 
 Result<Answer> State::run(const OpenChild& command) {
     const Keyspace* const child = find(command.keyspace);
-    if (child == nullptr || child->state != KeyspaceState::kActive || !child->is_opening) {
+    if (child == nullptr || child->state != KeyspaceState::kLive || !child->is_opening) {
         return Answer{};
     }
     if (command.found_key) {

@@ -7,7 +7,7 @@ namespace {
 // Returns the living keyspace whose pin this one has, or else null.
 const Keyspace* source_of(const State& state, const Policy& policy) {
     const Keyspace* const source = state.find(policy.source);
-    return source != nullptr && source->state == KeyspaceState::kActive ? source : nullptr;
+    return source != nullptr && source->state == KeyspaceState::kLive ? source : nullptr;
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ Result<void> State::check_new_pin(KeyspaceId id, const Pin& pin) const {
         return fail(Errc::kInvalid, "it has the pin of '{}'; set 'allow' there", source->name);
     }
     for (const auto& [other, keyspace] : contents_.keyspaces) {
-        if (keyspace.source != id || keyspace.state != KeyspaceState::kActive) {
+        if (keyspace.source != id || keyspace.state != KeyspaceState::kLive) {
             continue;
         }
         if (const auto fits = check_pin(pin, keyspace.places()); !fits) {
@@ -109,7 +109,7 @@ void State::note_pin(KeyspaceId id, const Pin& before) {
     keyspace.unconfirmed = std::move(unconfirmed);
     keyspace.spreads = keyspace.spreads && !pin.is_set();
     for (auto& [other, its] : contents_.keyspaces) {
-        if (its.source == id && its.state == KeyspaceState::kActive) {
+        if (its.source == id && its.state == KeyspaceState::kLive) {
             its.pin = pin;
             its.spreads = its.spreads && !pin.is_set();
             its.pins = {{pin, ++its.policy_version}};

@@ -19,7 +19,7 @@ State two_of_three_regions() {
     done(state, bootstrap_of(2, 1));
     for (const std::uint64_t number : {2, 3}) {
         done(state, join_of(number, number == 2 ? "away" : "far"));
-        done(state, Activate{NodeId{number}});
+        done(state, StartServing{NodeId{number}});
     }
     done(state, SetRegions{kPlaced, 1, {kFirstPlace, kSecondPlace}});
     done(state, OpenBranches{kPlaced, kSecondPlace, {{NodeId{2}}, {NodeId{2}}}});

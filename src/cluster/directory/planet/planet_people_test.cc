@@ -43,10 +43,10 @@ ReplicaId Planet::some_replica(const Branch& branch) {
     return std::next(replicas.begin(), static_cast<std::ptrdiff_t>(any(replicas.size())))->first;
 }
 
-std::vector<NodeId> Planet::some_active_nodes(const State& copy, std::size_t count) {
+std::vector<NodeId> Planet::some_serving_nodes(const State& copy, std::size_t count) {
     std::vector<NodeId> active;
     for (const auto& [node, member] : copy.contents().members) {
-        if (member.state == MemberState::kActive) {
+        if (member.state == MemberState::kServing) {
             active.push_back(node);
         }
     }
@@ -88,7 +88,7 @@ void Planet::plan_member(const State& copy) {
         case 1:
         case 2:
         case 3:
-            return propose(Activate{node});
+            return propose(StartServing{node});
         case 4:
             return propose(Drain{node});
         case 5:
@@ -140,7 +140,7 @@ void Planet::plan_keyspace(const State& copy) {
                                 .policy = {.replication_factor = 1 + any(4)},
                                 .created = at(said_)};
             for (std::uint64_t left = std::uint64_t{1} << any(3); left > 0; --left) {
-                made.placement.push_back(some_active_nodes(copy, made.policy.replication_factor));
+                made.placement.push_back(some_serving_nodes(copy, made.policy.replication_factor));
             }
             return propose(made);
         }
@@ -151,7 +151,7 @@ void Planet::plan_keyspace(const State& copy) {
 void Planet::exchange(GroupId group, const Branch& branch, NodeId add) {
     for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted() && replica.role != Role::kVoter) {
-            return propose(Place{group, branch.change, add, id});
+            return propose(PlaceReplica{group, branch.change, add, id});
         }
     }
 }
@@ -160,9 +160,9 @@ void Planet::plan_replica(const State& copy) {
     const GroupId group = some_group(copy);
     const Branch* branch = copy.find(group);
     if (branch == nullptr) {
-        return propose(Place{group, 1, some_node(copy), ReplicaId{any(9)}});
+        return propose(PlaceReplica{group, 1, some_node(copy), ReplicaId{any(9)}});
     }
-    const auto active = some_active_nodes(copy, 1);
+    const auto active = some_serving_nodes(copy, 1);
     const NodeId add = active.empty() ? some_node(copy) : active.front();
     switch (any(12)) {
         case 10:
@@ -171,17 +171,18 @@ void Planet::plan_replica(const State& copy) {
         case 0:
             return propose(PreferLeader{group, some_replica(*branch)});
         case 1:
-            return propose(Place{group, branch->change, kNoNode, some_replica(*branch)});
+            return propose(PlaceReplica{group, branch->change, kNoNode, some_replica(*branch)});
         case 2:
             return propose(ReplicaGone{group, some_replica(*branch), some_node(copy)});
         case 3:
-            return propose(Place{group, any(branch->change + 2), add, some_replica(*branch)});
+            return propose(
+                PlaceReplica{group, any(branch->change + 2), add, some_replica(*branch)});
         case 4:
         case 5:
         case 6:
-            return propose(Place{group, branch->change, add, raft::kNobody});
+            return propose(PlaceReplica{group, branch->change, add, raft::kNobody});
         default:
-            return propose(Place{group, branch->change, add, some_replica(*branch)});
+            return propose(PlaceReplica{group, branch->change, add, some_replica(*branch)});
     }
 }
 
@@ -196,12 +197,12 @@ void Planet::repair() {
             propose(Remove{node, true});
         }
         if (member.state == MemberState::kJoining) {
-            propose(Activate{node});
+            propose(StartServing{node});
         }
-        active += member.state == MemberState::kActive ? 1 : 0;
+        active += member.state == MemberState::kServing ? 1 : 0;
     }
     if (active > 0 && history_.now().contents().members.size() > 1) {
-        const auto nodes = some_active_nodes(now, 1);
+        const auto nodes = some_serving_nodes(now, 1);
         propose(set_voter(now, nodes.front(), true));
     }
     if (active < kEnoughNodes) {
@@ -214,7 +215,7 @@ void Planet::repair() {
 
 void Planet::repair(GroupId id, const Branch& branch) {
     const State& now = history_.now();
-    if (now.find(id) == nullptr || now.find(branch.keyspace)->state != KeyspaceState::kActive) {
+    if (now.find(id) == nullptr || now.find(branch.keyspace)->state != KeyspaceState::kLive) {
         return;
     }
     const auto known = groups_.find(id);
@@ -235,16 +236,16 @@ void Planet::repair(GroupId id, const Branch& branch) {
         }
     }
     NodeId free;
-    for (const NodeId node : some_active_nodes(now, kNodesMax)) {
+    for (const NodeId node : some_serving_nodes(now, kNodesMax)) {
         if (!holds_any(branch, node)) {
             free = node;
         }
     }
     if (wanted < factor) {
-        return propose(Place{id, branch.change, free, raft::kNobody});
+        return propose(PlaceReplica{id, branch.change, free, raft::kNobody});
     }
     if (surplus != raft::kNobody) {
-        propose(Place{id, branch.change, wanted > factor ? kNoNode : free, surplus});
+        propose(PlaceReplica{id, branch.change, wanted > factor ? kNoNode : free, surplus});
     }
 }
 

@@ -16,7 +16,7 @@ Planet::Planet(PlanetOptions options) : options_(options), rng_(options.seed) {
     }
     deliver_all();
     for (const auto& [node, member] : State(history_.now()).contents().members) {
-        deliver(Activate{node});
+        deliver(StartServing{node});
     }
 }
 
@@ -160,7 +160,7 @@ void Planet::judge_rest() {
     std::map<NodeId, std::map<GroupId, ReplicaId>> wanted;
     const Contents& contents = history_.now().contents();
     for (const auto& [id, keyspace] : contents.keyspaces) {
-        if (keyspace.state != KeyspaceState::kActive) {
+        if (keyspace.state != KeyspaceState::kLive) {
             history_.complain("keyspace " + to_string(id) + " is dropped for ever");
         }
     }
@@ -183,7 +183,7 @@ void Planet::judge_rest() {
         }
         for (const auto& [replica, at] : branch.replicas) {
             wanted[at.node][id] = replica;
-            if (contents.members.at(at.node).state != MemberState::kActive) {
+            if (contents.members.at(at.node).state != MemberState::kServing) {
                 history_.complain(name + " stays on a node that drains");
             }
         }

@@ -97,7 +97,7 @@ private:
     NodeId some_node(const State& copy);
     GroupId some_group(const State& copy);
     ReplicaId some_replica(const Branch& branch);
-    std::vector<NodeId> some_active_nodes(const State& copy, std::size_t count);
+    std::vector<NodeId> some_serving_nodes(const State& copy, std::size_t count);
 
     PlanetOptions options_;
     base::Rng rng_;

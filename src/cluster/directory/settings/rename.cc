@@ -18,7 +18,7 @@ Result<Answer> State::run(const RenameKeyspace& command) {
                     "a keyspace needs a name of 1 to 64 letters a-z, digits, '_-.'");
     }
     if (const auto other = keyspace_named(command.to);
-        other && find(*other)->state == KeyspaceState::kActive) {
+        other && find(*other)->state == KeyspaceState::kLive) {
         return fail(Errc::kInvalid, "keyspace '" + command.to + "' already exists");
     }
     if (!keyspace.view.empty()) {
@@ -34,7 +34,7 @@ Result<Answer> State::run(const RenameKeyspace& command) {
     // The definition of a view names its source, and never changes.
     for (const auto& [id, other] : contents_.keyspaces) {
         if (other.source == command.keyspace && !other.view.empty() &&
-            other.state == KeyspaceState::kActive) {
+            other.state == KeyspaceState::kLive) {
             return fail(Errc::kInvalid,
                         "the view or index '{}' reads it by its name; drop that first, "
                         "and create it again afterwards",

@@ -28,7 +28,7 @@ Result<void> check_can_go_on(const State& state, GroupId group) {
         return state.find(one)->deposed != Deposed::kNo;
     };
     const std::pair<bool, const char*> obstacles[] = {
-        {keyspace.state != KeyspaceState::kActive, "the keyspace is being dropped"},
+        {keyspace.state != KeyspaceState::kLive, "the keyspace is being dropped"},
         {cause_of_split(state, home) == SplitCause::kNone, "the partition has no cause to split"},
         // A restore or an import keeps a cursor in each partition, and a new half would have none.
         {keyspace.access != model::Access::kReadWrite,
@@ -89,7 +89,7 @@ std::vector<GroupId> homes_to_split(const State& state, KeyspaceId id) {
     const Keyspace& keyspace = *state.find(id);
     if ((keyspace.growth != Growth::kSharded &&
          keyspace.partitions >= keyspace.partitions_wanted) ||
-        keyspace.state != KeyspaceState::kActive) {
+        keyspace.state != KeyspaceState::kLive) {
         return {};
     }
     const auto width = [&state](GroupId home) { return width_of(state.find(home)->slots); };

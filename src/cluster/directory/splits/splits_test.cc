@@ -22,7 +22,7 @@ struct Growing {
         first.info.reactors = 4;
         done(state, first);
         done(state, join_of(2, "away"));
-        done(state, Activate{NodeId{2}});
+        done(state, StartServing{NodeId{2}});
         done(state, SetRegions{kGrowing, 1, {RegionId{1}, RegionId{2}}});
         done(state, OpenBranches{kGrowing, RegionId{2}, {{NodeId{2}}}});
         done(state, SetStandbys{kWholeHome, 1, 0, {}, {kWholeBranch}});

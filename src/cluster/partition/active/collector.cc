@@ -245,7 +245,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
     lead.crowded_keys = walk.crowded_keys;
     if (std::exchange(lead.counters_found, members) != members) {
         for (Bytes& name : walk.counters) {
-            lead.treasury.open.try_emplace(std::move(name));
+            lead.escrow.open.try_emplace(std::move(name));
         }
     }
     if (walk.is_clean) {
@@ -327,7 +327,7 @@ Task<void> Collector::tend_counters() {
     for (;; co_await world_.sleep_aligned(kTendEvery)) {
         for (const auto& [id, machine] : replicas_.store().machines()) {
             Leading* const leading = replicas_.last_led(id);
-            if (leading != nullptr && !leading->active.treasury.open.empty() &&
+            if (leading != nullptr && !leading->active.escrow.open.empty() &&
                 tending_.insert(id).second) {
                 tending.spawn("tend", tend_some(id));
             }
@@ -339,7 +339,7 @@ Task<void> Collector::tend_some(GroupId id) {
     if (const auto leading = replicas_.lead_now(id);
         leading && !(*leading)->active.has_stand_in()) {
         ActiveLead& lead = (*leading)->active;
-        const auto& open = lead.treasury.open;
+        const auto& open = lead.escrow.open;
         std::vector<Bytes> names;
         auto next = open.upper_bound(lead.tended_last);
         for (; next != open.end() && names.size() < kTendedAtOnce; ++next) {

@@ -63,7 +63,7 @@ bool Merger::is_drained(GroupId id) {
     const ActiveLead& lead = (*leading)->active;
     const GroupState& state = store_.find(id)->now().state;
     const bool has_no_rights =
-        lead.counters_found == std::pair(state.policy_version, true) && lead.treasury.open.empty();
+        lead.counters_found == std::pair(state.policy_version, true) && lead.escrow.open.empty();
     const bool restores_nothing =
         lead.proposed.renewals == 0 && has_merged_what_missed_its_writes(**leading, state);
     return state.is_paused && ((has_no_rights && restores_nothing) || lead.proposed.is_outdated) &&
@@ -108,7 +108,7 @@ Result<void> Merger::hear(GroupId id, const Origin& peer, const PeerStatus& stat
         declare_outdated(id);
         return fail(Errc::kRetry, "this region's copy is outdated");
     }
-    leading.active.treasury.delivered[peer] = status.seen.of(state.origin);
+    leading.active.escrow.delivered[peer] = status.seen.of(state.origin);
     leading.active.news.add(peer, status, asked_at);
     return {};
 }

@@ -166,7 +166,7 @@ VersionVector PeerNews::settled(const GroupState& state, const VersionVector& ap
 
 void ActiveLead::note_changed(const commands::OpenKey& key, const model::VersionVector& seen) {
     if (key.is_active && model::hidden_kind(key.name.key) == model::Hidden::kCounter) {
-        treasury.open.try_emplace(key.name.key);
+        escrow.open.try_emplace(key.name.key);
     }
     if (key.is_active && commands::may_have_litter(key)) {
         littered.join(seen);

@@ -126,7 +126,7 @@ struct ActiveLead {
     model::Origin writer = {};           // The branch's origin, or a stand-in.
     MonoTime compares_until = {};        // Clients wait so long before a stand-in is used.
     MonoTime refuses_stamps_until = {};  // A peer's write was stamped in the future.
-    commands::Treasury treasury = {};
+    commands::EscrowState escrow = {};
     std::uint64_t backlog_attempt = 0;   // Whose pieces are arriving,
     MonoTime backlog_held_until = {};    // and when another sender may begin.
     model::VersionVector littered = {};  // No later write has left anything to collect.
@@ -134,7 +134,7 @@ struct ActiveLead {
     std::optional<std::pair<model::VersionVector, model::VersionVector>> clean_at = {};
     std::uint64_t held_bytes = 0;    // Dead cells that are not settled yet.
     std::uint64_t crowded_keys = 0;  // They have many siblings.
-    // The policy version and pause for which all counters were put into the treasury.
+    // The policy version and pause for which all counters were put into `escrow`.
     std::optional<std::pair<std::uint64_t, bool>> counters_found = {};
     Bytes tended_last = {};
 

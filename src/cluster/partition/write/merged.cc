@@ -41,14 +41,14 @@ void Writes::begin_active(Evaluation& evaluation, Leading& leading, const model:
                   : std::min(now, leading.active.news.closed_by_all(state));
     }
     // In the middle of a backlog, the rows of a counter do not add up.
-    evaluation.workspace().branch().treasury =
-        leading.active.proposed.is_busy() ? nullptr : &leading.active.treasury;
+    evaluation.workspace().branch().escrow =
+        leading.active.proposed.is_busy() ? nullptr : &leading.active.escrow;
     // Other writes do not need the fence, and should not pay for it.
-    leading.active.treasury.is_fenced =
+    leading.active.escrow.is_fenced =
         (request.id.sequence == 0 || std::ranges::any_of(request.ops, commands::releases_frozen)) &&
         leading.active.news.is_fenced(state);
     if (request.id.sequence == 0) {
-        leading.active.treasury.leaves = state.is_paused;
+        leading.active.escrow.leaves = state.is_paused;
         evaluation.workspace().branch().may_be_dropped = [this,
                                                           &state](const model::Origin& origin) {
             return replicas_.options().may_be_dropped(state, origin);

@@ -7,7 +7,7 @@
 namespace distkv::commands {
 
 // A leader's notes on its escrow counters (counters.h). None of it is durable.
-struct Treasury {
+struct EscrowState {
     struct Demand {
         std::int64_t rights = 0;  // A client waits to sell so many,
         Hlc until = {};           // and will have asked again by then.
@@ -27,7 +27,7 @@ struct ActiveBranch {
     bool has_idempotency = false;  // As in partition::GroupState.
     // Readers may have found keys missing whose deadline is not after this. It is set for writes.
     Hlc expired_until = {};
-    Treasury* treasury = nullptr;  // Set for writes, unless the branch is busy.
+    EscrowState* escrow = nullptr;  // Set for writes, unless the branch is busy.
     // Whether that origin may have been dropped while it was active, and so may still be selling.
     std::function<bool(const model::Origin&)> may_be_dropped = [](const model::Origin&) {
         return true;

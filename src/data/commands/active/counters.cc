@@ -65,7 +65,7 @@ Result<void> bcounter_incrby(Invocation& call) {
 // If the rights are elsewhere, the leader asks for them while the coordinator retries.
 Result<void> bcounter_decrby(Invocation& call) {
     const std::int64_t units = TRY(units_of_counter(call.words[3]));
-    if (call.keys.branch().treasury == nullptr) {
+    if (call.keys.branch().escrow == nullptr) {
         return refuse("ERR a read-only request tried to write");
     }
     OpenKey& key = *TRY(open_counter(call));
@@ -80,7 +80,7 @@ Result<void> bcounter_decrby(Invocation& call) {
         TRY(call.keys.source().core(stored.name, stored.core));
         const std::int64_t earlier =
             own.spent - TRY(books_of(call.keys, stored)).rows.at(books.self).spent;
-        Treasury::Demand& demand = call.keys.branch().treasury->open[key.name.key];
+        EscrowState::Demand& demand = call.keys.branch().escrow->open[key.name.key];
         if (earlier + units >= demand.rights) {
             demand = {earlier + units, call.keys.writer().dot.hlc.ahead_by(kDemandLasts)};
         }
@@ -119,8 +119,8 @@ Result<void> bcounter_rights(Invocation& call) {
 
 // The words are those of release_frozen().
 Result<void> release_frozen_units(Invocation& call) {
-    const Treasury* const treasury = call.keys.branch().treasury;
-    if (treasury == nullptr || !treasury->is_fenced) {
+    const EscrowState* const escrow = call.keys.branch().escrow;
+    if (escrow == nullptr || !escrow->is_fenced) {
         return fail(Errc::kRetry, "not all remaining regions have confirmed the drop");
     }
     const model::RegionId region{static_cast<std::uint64_t>(TRY(integer_in(call.words[1])))};
@@ -161,29 +161,29 @@ constexpr Command kCounterCommands[] = {
 }  // namespace
 
 Result<void> tend_counter(Workspace& keys, OpenKey& key) {
-    if (keys.branch().treasury == nullptr) {
+    if (keys.branch().escrow == nullptr) {
         return {};
     }
-    Treasury& treasury = *keys.branch().treasury;
+    EscrowState& escrow = *keys.branch().escrow;
     const Hlc stamp = keys.next_writer().dot.hlc;
-    Treasury::Demand& demand = treasury.open[key.name.key];
+    EscrowState::Demand& demand = escrow.open[key.name.key];
     demand.rights = stamp < demand.until ? demand.rights : 0;
     Books books = TRY(books_of(keys, key));
     crdt::EscrowRow& own = books.rows.at(books.self);
     const crdt::EscrowRow before = own;
     own.wants =
         std::clamp<std::int64_t>(std::min(demand.rights, books.value()), 0, crdt::kEscrowMax);
-    own.leaves = treasury.leaves;
-    if (treasury.is_fenced) {
+    own.leaves = escrow.leaves;
+    if (escrow.is_fenced) {
         books.inherit();
         books.adopt(stamp, keys.branch().may_be_dropped);
     }
-    books.tend(stamp, treasury.delivered);
+    books.tend(stamp, escrow.delivered);
     if (own != before && !key.is_gone()) {
         return write_books(keys, key, books);
     }
-    if (key.is_gone() || (treasury.is_fenced && demand.rights == 0 && own.raised_at == Hlc{})) {
-        treasury.open.erase(key.name.key);
+    if (key.is_gone() || (escrow.is_fenced && demand.rights == 0 && own.raised_at == Hlc{})) {
+        escrow.open.erase(key.name.key);
     }
     return {};
 }

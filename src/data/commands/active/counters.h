@@ -7,7 +7,7 @@
 
 namespace distkv::commands {
 
-// Takes the counter's next step for no client. Once it is at rest, it leaves Treasury::open.
+// Takes the counter's next step for no client. Once it is at rest, it leaves EscrowState::open.
 Result<void> tend_counter(Workspace& keys, OpenKey& key);
 
 // Answers the frozen units of a dropped region, and releases them if they are at most `agreed`. It

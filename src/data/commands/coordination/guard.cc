@@ -296,7 +296,7 @@ Result<Op> guarded(Guard guard, std::vector<Op> ops) {
         keys.push_back(model::hidden_key(Hidden::kIdempotency, *guard.key));
         guard.digest = guard.digest.empty() ? digest_of_body(within.ops) : guard.digest;
     }
-    // Requests with the same first key run as a convoy, so it must be the client's.
+    // Requests with the same first key run as a batch, so it must be the client's.
     const bool has_key = !within.ops.empty() && !within.ops.front().key.empty();
     Bytes first(has_key ? within.ops.front().key : model::name_in(keys.back()));
     std::vector<Bytes> words{Bytes(kGuardedRow), std::to_string(keys.size())};

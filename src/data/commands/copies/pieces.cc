@@ -347,9 +347,9 @@ Result<void> rehearse(const Change& change, model::Mode mode) {
     WholeKeys source([&missing](ByteView) { return &missing; });
     Workspace keys(source);
     const model::Dot first{Hlc{1}, {model::RegionId{1}, 1}};
-    Treasury treasury;
+    EscrowState escrow;
     if (rules_of(mode).merges) {
-        keys.set_active({.slots = {}, .origin = first.origin, .treasury = &treasury});
+        keys.set_active({.slots = {}, .origin = first.origin, .escrow = &escrow});
     }
     keys.begin(first.hlc, first);
     const Fill fill{.run = 1, .until = 1, .steps = {{1, write_piece(change)}}};

@@ -116,7 +116,7 @@ Task<Result<void>> check_name_is_given_up(const Parts& parts, std::string name, 
     const bool is_former =
         std::ranges::any_of(parts.state().contents().keyspaces, [&name](const auto& at) {
             return !name.empty() && at.second.former_name == name &&
-                   at.second.state == directory::KeyspaceState::kActive;
+                   at.second.state == directory::KeyspaceState::kLive;
         });
     if (!is_former) {
         co_return Result<void>();

@@ -73,7 +73,7 @@ Task<Result<SettingWords>> get_setting_words(const Parts& parts, const KeyspaceR
                                              Call& call) {
     static_cast<void>(CO_TRY(co_await confirm_caller(parts.directory, parts.service, call)));
     const KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
-    if (parts.state().find(id)->state != directory::KeyspaceState::kActive) {
+    if (parts.state().find(id)->state != directory::KeyspaceState::kLive) {
         co_return fail(Errc::kNotFound, "'" + request.name + "' is being dropped");
     }
     const directory::State& state = parts.state();

@@ -98,7 +98,7 @@ Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
     const directory::Member* const member = parts.state().find(node);
     const std::size_t holds = parts.state().branches_on(node).size();
     if (!forced && holds > 0 && member != nullptr &&
-        member->state == directory::MemberState::kActive) {
+        member->state == directory::MemberState::kServing) {
         return fail(Errc::kInvalid,
                     "node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
                     "them away first; if it is lost for good, distkv cluster remove {0} --dead",
@@ -176,7 +176,7 @@ Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
                     request.partition);
     }
     TRY(check_racks(parts.state(), branch, request));
-    return Commands{directory::Place{
+    return Commands{directory::PlaceReplica{
         .group = group, .expected_change = branch.change, .add = request.to, .remove = leaves}};
 }
 

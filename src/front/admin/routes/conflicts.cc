@@ -55,7 +55,7 @@ Result<std::optional<KeyspaceId>> active_keyspace(const directory::State& state,
     std::string names;
     bool are_several = false;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.rules().merges && keyspace.state == directory::KeyspaceState::kActive) {
+        if (keyspace.rules().merges && keyspace.state == directory::KeyspaceState::kLive) {
             names += (only ? ", " : "") + keyspace.name;
             are_several = std::exchange(only, id).has_value();
         }

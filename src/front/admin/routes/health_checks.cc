@@ -65,7 +65,7 @@ Task<Result<std::vector<Bdb>>> HealthChecks::list(Call& call) const {
     }
     std::vector<Bdb> keyspaces;
     for (const auto& [id, keyspace] : copy_.state().contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive) {
+        if (keyspace.state == directory::KeyspaceState::kLive) {
             keyspaces.push_back({.uid = id.value, .name = keyspace.name, .endpoints = endpoints});
         }
     }
@@ -95,7 +95,7 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
     const KeyspaceInRegion asked{.keyspace = {static_cast<std::uint64_t>(uid)},
                                  .region = self->region};
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
-    if (keyspace == nullptr || keyspace->state != directory::KeyspaceState::kActive) {
+    if (keyspace == nullptr || keyspace->state != directory::KeyspaceState::kLive) {
         co_return fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
     }
     CO_TRY(check_access(*keyspace));

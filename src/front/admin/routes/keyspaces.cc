@@ -59,7 +59,7 @@ KeyspaceInfo keyspace_info(const Parts& parts, KeyspaceId id, const RegionReport
     if (keyspace.growth != directory::Growth::kFixed) {
         info.growth = name_of(keyspace.growth);
     }
-    if (keyspace.is_opening && keyspace.state == directory::KeyspaceState::kActive) {
+    if (keyspace.is_opening && keyspace.state == directory::KeyspaceState::kLive) {
         info.state = "opening";
     }
     if (!keyspace.places().empty()) {
@@ -170,7 +170,7 @@ Task<Result<void>> await_opening(const Parts& parts, const CreateKeyspace& reque
         }
         const auto id = parts.state().keyspace_named(request.name);
         if (is_current &&
-            (!id || parts.state().find(*id)->state != directory::KeyspaceState::kActive)) {
+            (!id || parts.state().find(*id)->state != directory::KeyspaceState::kLive)) {
             co_return prefix_has_keys(request);
         }
         if (is_current && !parts.state().find(*id)->is_opening) {

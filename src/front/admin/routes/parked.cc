@@ -81,7 +81,7 @@ Task<std::string> verdict_on_sagas(const Parts& parts, Call& call) {
 Task<std::string> verdict_on_parked(const Parts& parts, Call& call) {
     std::vector<KeyspaceId> views;
     for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
-        if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kActive &&
+        if (!keyspace.view.empty() && keyspace.state == directory::KeyspaceState::kLive &&
             !keyspace.name.starts_with(directory::kViewPrefix) &&
             !parts.state().keyspace_named(directory::name_of_successor(id))) {
             views.push_back(id);

@@ -117,7 +117,7 @@ Task<Result<PendingList>> list_pending(const Parts& parts, ListPending request, 
     PendingList list;
     std::vector<RegionalCopy> copies;
     for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive &&
+        if (keyspace.state == directory::KeyspaceState::kLive &&
             request.keyspace.value_or(keyspace.name) == keyspace.name) {
             add_steps_of_directory(parts.watch.safety(), id, list);
             add_copies(parts.state(), id, copies);

@@ -77,7 +77,7 @@ Task<Result<Comparison>> compare_regions(const Parts& parts, const CompareRegion
     const std::uint64_t now = Hlc::at(parts.clock.stamping_wall()).micros();
     AskToCompare asked{.since_us = request.since_us.value_or(now)};
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive &&
+        if (keyspace.state == directory::KeyspaceState::kLive &&
             (!request.keyspace || id == named || keyspace.parent == named)) {
             asked.keyspaces.push_back(id);
         }
@@ -128,7 +128,7 @@ Result<Commands> set_paused(const Parts& parts, const RegionScope& request) {
     Commands commands;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         const auto place = std::ranges::find(keyspace.regions, region);
-        if (keyspace.state == directory::KeyspaceState::kActive && keyspace.rules().has_home &&
+        if (keyspace.state == directory::KeyspaceState::kLive && keyspace.rules().has_home &&
             place != keyspace.regions.end() && place != keyspace.regions.begin()) {
             commands.emplace_back(directory::PauseRegion{id, region, kPaused});
         }

@@ -28,7 +28,7 @@ Task<Result<Residency>> get_residency(const Parts& parts, const KeyspaceRequest&
         }
     }
     for (const auto& [other, its] : state.contents().keyspaces) {
-        if (its.state == directory::KeyspaceState::kActive &&
+        if (its.state == directory::KeyspaceState::kLive &&
             (its.source == id || its.parent == id)) {
             (its.source == id ? all.same_pin : all.children).push_back(its.name);
         }

@@ -100,7 +100,7 @@ Result<KeyspaceId> find_keyspace(const directory::State& state, std::string_view
     }
     std::vector<std::string> names;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive) {
+        if (keyspace.state == directory::KeyspaceState::kLive) {
             names.push_back(keyspace.name);
         }
     }

@@ -120,7 +120,7 @@ Result<void> check_lag(const State& directory, const raft::Membership& group,
 
 Result<void> check_access(const directory::Keyspace& keyspace) {
     if (keyspace.access == model::Access::kReadWrite || !keyspace.view.empty() ||
-        keyspace.state != directory::KeyspaceState::kActive) {
+        keyspace.state != directory::KeyspaceState::kLive) {
         return {};
     }
     return fail(Errc::kRetry,

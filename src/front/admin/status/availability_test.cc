@@ -52,11 +52,12 @@ TEST_F(Availability, OutlastsTheHome) {
 TEST_F(Availability, CountsOnlyThoseThatReallyVote) {
     apply(directory::Join{
         .incarnation = {.bytes = {4}}, .region = "mars", .info = test::info_of(4), .said = {1}});
-    apply(directory::Activate{{4}});
+    apply(directory::StartServing{{4}});
     apply(directory::SetDirectoryVoters{{{1}, {2}, {3}, {4}}});
     constexpr GroupId kOnMars{6};
     apply(directory::ReportMembers{kOnMars, 0, 1, {{{8}, directory::Role::kVoter}}});
-    apply(directory::Place{.group = kOnMars, .expected_change = 1, .add = {4}, .remove = {8}});
+    apply(
+        directory::PlaceReplica{.group = kOnMars, .expected_change = 1, .add = {4}, .remove = {8}});
     EXPECT_EQ(majorities({3}, {2, 3}), "yes") << "node 4 has died before it could vote";
 }
 

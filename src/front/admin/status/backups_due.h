@@ -18,7 +18,7 @@ inline std::string backup_interval_setting(KeyspaceId keyspace) {
 inline std::optional<BackupState> backup_state(const model::SharedSettings& settings, KeyspaceId id,
                                                const directory::Keyspace& keyspace, WallTime now) {
     constexpr std::int64_t kHourly = 3600;  // As the timer of the package.
-    if (keyspace.state != directory::KeyspaceState::kActive || orphans::listed_by(keyspace) ||
+    if (keyspace.state != directory::KeyspaceState::kLive || orphans::listed_by(keyspace) ||
         !keyspace.view.empty()) {
         return std::nullopt;
     }

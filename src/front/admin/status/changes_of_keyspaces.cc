@@ -13,7 +13,7 @@ std::string changes_of_keyspaces(const directory::State& state) {
     const auto add = [&text](const std::string& one) { text += (text.empty() ? "" : "; ") + one; };
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         const std::size_t left = directory::changing_partitions(state, id);
-        if (left > 0 && keyspace.state == directory::KeyspaceState::kActive) {
+        if (left > 0 && keyspace.state == directory::KeyspaceState::kLive) {
             add(fmt::format("'{}' is becoming {}, {} to go", keyspace.name,
                             rules_of(keyspace.wanted_mode()).name, partitions(left)));
         }

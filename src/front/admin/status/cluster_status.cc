@@ -255,7 +255,7 @@ std::string stopped_commit_waits(const ClusterStatus& status) {
     const std::string missing = missing_clock_bounds(status);
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
         if (!missing.empty() && keyspace.commit_wait &&
-            keyspace.state == directory::KeyspaceState::kActive) {
+            keyspace.state == directory::KeyspaceState::kLive) {
             return fmt::format(
                 "Keyspace '{}' has commit-wait and may refuse writes, because {}; or set "
                 "commit_wait=false.",
@@ -333,7 +333,7 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
     }
     for (const auto& [group, branch] : directory.contents().branches) {
         if (probes.leader_of(group) == NodeId{} && !branch.is_twin() &&
-            directory.find(branch.keyspace)->state == directory::KeyspaceState::kActive) {
+            directory.find(branch.keyspace)->state == directory::KeyspaceState::kLive) {
             ++(branch.is_sole_home() ? status.leaderless : status.leaderless_branches);
         }
     }
@@ -423,7 +423,7 @@ Verdict verdict_on_the_present(const ClusterStatus& status) {
     }
     moving += modes.empty() ? "" : "; " + modes;
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
-        if (!keyspace.unconfirmed.empty() && keyspace.state == directory::KeyspaceState::kActive &&
+        if (!keyspace.unconfirmed.empty() && keyspace.state == directory::KeyspaceState::kLive &&
             !directory::unconfirmed_nodes(status.directory, keyspace).empty()) {
             moving += "; keyspace '" + keyspace.name + "' is pinning";
         }
@@ -448,7 +448,7 @@ bool takes_all_writes(const ClusterStatus& status) {
         const bool takes_writes =
             branch.is_sole_home() ||
             (!keyspace.rules().has_home && here != nullptr && branch.region == here->region);
-        if (keyspace.state == directory::KeyspaceState::kActive && takes_writes &&
+        if (keyspace.state == directory::KeyspaceState::kLive && takes_writes &&
             !branch.is_twin() &&
             (!control::has_live_majority({appends, {}}, branch) || !check_access(keyspace))) {
             return false;

@@ -90,7 +90,7 @@ std::string failover_advice(const ClusterStatus& status) {
 std::string stopped_homes(const directory::State& state) {
     for (const auto& [group, home] : state.contents().branches) {
         const directory::Keyspace& keyspace = *state.find(home.keyspace);
-        if (keyspace.state != directory::KeyspaceState::kActive || !home.is_sole_home()) {
+        if (keyspace.state != directory::KeyspaceState::kLive || !home.is_sole_home()) {
             continue;
         }
         const bool is_sync = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
@@ -122,7 +122,7 @@ std::string stopped_homes(const directory::State& state) {
 
 std::string narrow_spans(const directory::State& state) {
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        if (keyspace.is_global() && keyspace.state == directory::KeyspaceState::kActive &&
+        if (keyspace.is_global() && keyspace.state == directory::KeyspaceState::kLive &&
             directory::seats_of(state, keyspace).empty()) {
             return fmt::format(
                 "Keyspace '{0}' is global, and needs an active node in three of its regions. Add "
@@ -140,7 +140,7 @@ std::string forgotten_writes(const ClusterStatus& status) {
     };
     std::string text;
     for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
-        if (keyspace.state == directory::KeyspaceState::kActive &&
+        if (keyspace.state == directory::KeyspaceState::kLive &&
             std::ranges::any_of(keyspace.failovers, is_news)) {
             // A home that was deposed has lost writes only if it took some after its start.
             const bool is_sure = std::ranges::any_of(keyspace.failovers, [&](const auto& one) {
@@ -177,8 +177,7 @@ std::string lost_branches(const directory::State& state) {
                 names += (names.empty() ? "" : ",") + state.cluster().regions.at(region).name;
             }
         }
-        if (!lost.empty() && !whole.empty() &&
-            keyspace.state == directory::KeyspaceState::kActive) {
+        if (!lost.empty() && !whole.empty() && keyspace.state == directory::KeyspaceState::kLive) {
             return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
                 .append(lost)
                 .append(". It is rebuilt once " + first + "a node is up there ")

@@ -233,7 +233,7 @@ FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::F
 
 bool is_draining(const State& state, RegionId region) {
     return std::ranges::none_of(state.contents().members, [&](const auto& at) {
-        return at.second.region == region && at.second.state == directory::MemberState::kActive;
+        return at.second.region == region && at.second.state == directory::MemberState::kServing;
     });
 }
 

@@ -34,7 +34,7 @@ void add_notes_on(const ClusterStatus& status, const control::Sight& sight, Node
     std::map<std::optional<control::Obstacle>, std::size_t> counts;
     for (const GroupId group : state.branches_on(node)) {
         const directory::Branch& branch = *state.find(group);
-        if (state.find(branch.keyspace)->state != directory::KeyspaceState::kActive) {
+        if (state.find(branch.keyspace)->state != directory::KeyspaceState::kLive) {
             continue;
         }
         for (const auto& [id, replica] : branch.replicas) {
@@ -82,7 +82,7 @@ bool stops_with_one_rack(const directory::State& state, const directory::Branch&
         }
     }
     return voters >= placement::kRacksEnough && 2 * most >= voters &&
-           state.find(branch.keyspace)->state == directory::KeyspaceState::kActive &&
+           state.find(branch.keyspace)->state == directory::KeyspaceState::kLive &&
            !directory::must_span(state, branch) && !directory::has_outliers(state, branch);
 }
 

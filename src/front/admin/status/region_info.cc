@@ -204,7 +204,7 @@ LagList lag_list(const directory::State& directory, const RegionReports& reports
     LagList list;
     for (const auto& [id, keyspace] : directory.contents().keyspaces) {
         if (keyspace.regions.size() < (keyspace.has_primary() ? 1 : 2) ||
-            keyspace.state != directory::KeyspaceState::kActive) {
+            keyspace.state != directory::KeyspaceState::kLive) {
             continue;  // Nothing is replicated.
         }
         const RegionId home = actual_home(directory, id);

@@ -24,7 +24,7 @@ struct Rpo {
 // Only a primary or global keyspace in regions has a state and an RPO, until it is dropped.
 inline bool has_safety(const directory::Keyspace& keyspace) {
     return !keyspace.places().empty() && keyspace.has_primary() &&
-           keyspace.state == directory::KeyspaceState::kActive;
+           keyspace.state == directory::KeyspaceState::kLive;
 }
 
 // Returns the region with most homes of the keyspace, which may not be the one that it wants; 0 if

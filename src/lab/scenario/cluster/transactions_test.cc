@@ -152,8 +152,8 @@ TEST(PlantedBugs, AWriteOfAStaleHolderIsNoticed) {
                   transact_in_one_region);
 }
 
-TEST(PlantedBugs, TwoWinnersInOneConvoyAreNoticed) {
-    expect_caught("txn_convoy_ignores_watch", "was sold twice", kTxnSeedsMax,
+TEST(PlantedBugs, TwoWinnersInOneBatchAreNoticed) {
+    expect_caught("txn_batch_ignores_watch", "was sold twice", kTxnSeedsMax,
                   transact_in_one_region);
 }
 

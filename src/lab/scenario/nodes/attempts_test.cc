@@ -85,8 +85,8 @@ TEST(Attempts, ANewOneFetchesAtOnceWhatTheLastOneKnew) {
     });
 }
 
-// A request holds up the line of key a, so both buyers are in the next convoy.
-TEST(Attempts, AWatchSeesTheEarlierMembersOfItsConvoy) {
+// A request holds up the line of key a, so both buyers are in the next batch.
+TEST(Attempts, AWatchSeesTheEarlierMembersOfItsBatch) {
     talk([](Talk& talk) -> Task<void> {
         co_await talk.say(1, "WATCH a");
         co_await talk.say(2, "WATCH a");

@@ -281,7 +281,8 @@ TEST(Healing, ReplacesAReplicaThatWasStillJoining) {
         const auto [group, branch] = *std::ranges::find_if(
             branches, [](const auto& at) { return !directory::holds_any(at.second, {4}); });
         co_await ThreeNodes::submit(
-            here.node, directory::Place{group, branch.change, {4}, branch.replicas.begin()->first});
+            here.node,
+            directory::PlaceReplica{group, branch.change, {4}, branch.replicas.begin()->first});
         co_await wait_for(here, 15s);
         EXPECT_EQ(ward.votes_of(4), 0U);
         ward.expect_whole();
@@ -297,7 +298,8 @@ TEST(Healing, TakesBackAMoveWhoseTargetHasDied) {
         const auto [group, branch] = *std::ranges::find_if(
             branches, [](const auto& at) { return !directory::holds_any(at.second, {3}); });
         const raft::ReplicaId source = branch.replicas.begin()->first;
-        co_await ThreeNodes::submit(here.node, directory::Place{group, branch.change, {3}, source});
+        co_await ThreeNodes::submit(here.node,
+                                    directory::PlaceReplica{group, branch.change, {3}, source});
         co_await set_healing(here, R"({"after_s":1})");
         co_await wait_for(here, 20s);
         ward.expect_whole();

@@ -81,7 +81,7 @@ Task<void> move_replica_of_leader(ThreeNodes& planet, Grower& here) {
     while (directory::holds_any(home(), spare)) {
         ++spare.value;
     }
-    co_await Globe::submit(here.node, directory::Place{group, home().change, spare, leader});
+    co_await Globe::submit(here.node, directory::PlaceReplica{group, home().change, spare, leader});
     co_await here.until([&] { return !home().replicas.contains(leader); });
 }
 

@@ -33,7 +33,7 @@ TEST(Reactors, ShareThePartitionsAndServeAllClients) {
     planet.act(15s, 1, [](Running& node) -> Task<void> {
         const auto groups = [](Running& there) { return there.store.machines().size(); };
         EXPECT_EQ(co_await node.reactors.ask_all(groups), std::vector<std::size_t>(4, 2));
-        const auto trips = [](Running& there) { return there.coordinator.lanes().trips(); };
+        const auto trips = [](Running& there) { return there.coordinator.channels().trips(); };
         EXPECT_GT(std::ranges::max(co_await node.reactors.ask_all(trips)), 0U);
     });
     planet.run();
@@ -67,9 +67,9 @@ TEST(Reactors, ALateReactorGainsNoPermission) {
     planet.play();
 }
 
-// One of these writes waits in a lane while other nodes take over. Its retry and a later write must
+// One of these writes waits in a reactor channel while other nodes take over. Its retry and a later write must
 // stay what they are when the reactor goes on.
-TEST(Reactors, AWriteThatWaitsInALaneCountsOnceAndKeepsItsOrder) {
+TEST(Reactors, AWriteThatWaitsInAChannelCountsOnceAndKeepsItsOrder) {
     ThreeNodes planet(1, 200s);
     planet.set_reactors({8, 2, 2});
     planet.act(15s, 2, [&](Running& node) -> Task<void> {

@@ -91,8 +91,8 @@ TEST(SagasOnNodes, GoOnWhenTheirNodeAndTheirLeaderDie) {
     });
 }
 
-// The saga's id is a key too, so the transactions on that key share the convoys of its moves.
-TEST(SagasOnNodes, AFailedStepDropsItsWritesButNotThoseOfItsConvoy) {
+// The saga's id is a key too, so the transactions on that key share the batches of its moves.
+TEST(SagasOnNodes, AFailedStepDropsItsWritesButNotThoseOfItsBatch) {
     tell_of_sagas([](ThreeNodes&, node::Running& node) -> Task<void> {
         constexpr int kClients = 12;
         const auto use = [&node](int n) -> Task<void> {

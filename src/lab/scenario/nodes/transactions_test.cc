@@ -336,7 +336,7 @@ Task<std::vector<std::string>> all_at_once(Talk& talk, std::vector<std::string> 
     co_return heard;
 }
 
-TEST(Driver, AHotKeyIsServedInConvoysAndOneBadRequestFailsAlone) {
+TEST(Driver, AHotKeyIsServedInBatchesAndOneBadRequestFailsAlone) {
     talk([](Talk& talk) -> Task<void> {
         std::vector<std::string> scripts(200,
                                          "redis.call('INCR', 'a') return redis.call('INCR', 'b')");

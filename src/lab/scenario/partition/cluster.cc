@@ -73,7 +73,7 @@ void PartitionCluster::found_directory() {
                                                 .info = info(node),
                                                 .said = {node}});
         CHECK(joined.node == NodeId{node});
-        static_cast<void>(run(directory::Activate{joined.node}));
+        static_cast<void>(run(directory::StartServing{joined.node}));
         everyone.push_back(joined.node);
     }
     keyspace_ = run(directory::CreateKeyspace{

@@ -81,7 +81,7 @@ void RaftChecker::look_at_durable(const GroupView& group, const wal::Log& log) {
         return;  // The replica has found damage, and stays silent until it is reopened.
     }
     const wal::GroupLog* disk = log.find(group.id);
-    const wal::EntryPlace* entry = disk == nullptr ? nullptr : disk->entry(index);
+    const wal::EntryLocation* entry = disk == nullptr ? nullptr : disk->entry(index);
     if (entry == nullptr || entry->term != core.log().term_at(index)) {
         violated(group.id,
                  fmt::format(
@@ -188,7 +188,7 @@ bool RaftChecker::has(const OneGroup& all, GroupId group, ReplicaId replica, Pos
         if (log == nullptr) {
             return false;
         }
-        const wal::EntryPlace* entry = log->entry(at.index);
+        const wal::EntryLocation* entry = log->entry(at.index);
         return at.index <= log->cut().index ||
                (entry != nullptr && (entry->term == at.term || !entry->there()));
     }
@@ -214,7 +214,7 @@ void RaftChecker::remember(const GroupView& group, const wal::Log& log) {
     disk.term = on_disk->hard_state().term;
     disk.cut = {.index = on_disk->cut().index, .term = on_disk->cut().term};
     for (std::uint64_t index = on_disk->first(); index <= on_disk->last(); ++index) {
-        const wal::EntryPlace* entry = on_disk->entry(index);
+        const wal::EntryLocation* entry = on_disk->entry(index);
         disk.entries.push_back({index, entry != nullptr && entry->there() ? entry->term : 0});
     }
 }

@@ -132,7 +132,7 @@ public:
     void start_afterwards(world::Scope& tasks, World& world) override {
         const directory::State& state = *bed_.newest_directory();
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
-            if (keyspace.state != directory::KeyspaceState::kActive || !keyspace.view.empty() ||
+            if (keyspace.state != directory::KeyspaceState::kLive || !keyspace.view.empty() ||
                 !keyspace.prefix.empty() || keyspace.name.starts_with('_') ||
                 keyspace.access != model::Access::kReadWrite) {
                 continue;

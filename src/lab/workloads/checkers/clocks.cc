@@ -203,7 +203,7 @@ private:
 
     [[nodiscard]] bool is_healed_member(const directory::State& state, NodeId node) const {
         const directory::Member* const member = state.find(node);
-        return member != nullptr && member->state == directory::MemberState::kActive &&
+        return member != nullptr && member->state == directory::MemberState::kServing &&
                !bed_.dead().contains(node);
     }
 

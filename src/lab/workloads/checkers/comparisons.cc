@@ -34,7 +34,7 @@ public:
 
     void start_afterwards(world::Scope& tasks, World& world) override {
         for (const auto& [id, keyspace] : bed_.newest_directory()->contents().keyspaces) {
-            if (bed_.is_all_healed() && keyspace.state == directory::KeyspaceState::kActive &&
+            if (bed_.is_all_healed() && keyspace.state == directory::KeyspaceState::kLive &&
                 !keyspace.name.starts_with('_')) {
                 const bool is_spread = keyspace.places().size() > 1;
                 tasks.spawn("comparer", compare_at_last(world, keyspace.name, is_spread));

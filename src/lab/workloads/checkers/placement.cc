@@ -46,7 +46,7 @@ public:
     void check_settled(const node::Running& leader) override {
         const directory::State& state = leader.directory.state();
         for (const auto& [node, member] : state.contents().members) {
-            if (!member.is_removed() && member.state != directory::MemberState::kActive) {
+            if (!member.is_removed() && member.state != directory::MemberState::kServing) {
                 bed_.miss(fmt::format("node {} is not active", node));
             }
         }

@@ -1,5 +1,5 @@
 // Tellers move money between accounts of different partitions. Some accounts are strings, and some
-// are fields of hashes. One is hot, so that convoys form. All begin at 0, and may go below it.
+// are fields of hashes. One is hot, so that batches form. All begin at 0, and may go below it.
 //
 // - The sum is 0 in every transaction and snapshot that reads all accounts.
 // - A coin moves between purses, which are collections. Each snapshot finds it in exactly one.

@@ -15,7 +15,7 @@ public:
 
     void check_settled(const node::Running& leader) override {
         for (const auto& [id, keyspace] : leader.directory.state().contents().keyspaces) {
-            if (keyspace.prefix.empty() || keyspace.state != directory::KeyspaceState::kActive) {
+            if (keyspace.prefix.empty() || keyspace.state != directory::KeyspaceState::kLive) {
                 continue;
             }
             ++bed_.counter("children opened");

@@ -1,7 +1,7 @@
 // Every few seconds one item is on sale. All buyers watch it, and then try to buy it at the same
 // moment. Each purchase also writes a receipt in another partition. Exactly one buyer must win.
 //
-// Some customers only look. They keep the item locked, so the buyers behind them form a convoy.
+// Some customers only look. They keep the item locked, so the buyers behind them form a batch.
 #include "workloads/support/transactions.h"
 
 namespace distkv::workloads {

@@ -35,7 +35,7 @@ bool has_its_share(const directory::State& state, NodeId node) {
 bool is_needed(const directory::State& state, NodeId node) {
     return std::ranges::any_of(state.branches_on(node), [&](GroupId group) {
         const directory::Branch& branch = *state.find(group);
-        return state.find(branch.keyspace)->state == directory::KeyspaceState::kActive &&
+        return state.find(branch.keyspace)->state == directory::KeyspaceState::kLive &&
                std::ranges::any_of(branch.replicas, [node](const auto& at) {
                    return at.second.node == node && at.second.votes();
                });

@@ -1,6 +1,6 @@
-#include "coordinator/lanes.h"
+#include "coordinator/reactor_channels.h"
 
-#include "coordinator/errand.h"
+#include "coordinator/retrying_call.h"
 
 namespace distkv::coordinator {
 
@@ -30,18 +30,19 @@ void fetch_ahead(std::span<const std::shared_ptr<Trip>> trips, std::size_t now) 
 
 }  // namespace
 
-Lanes::Lanes(World& world, partition::Partitions& partitions, LeaderOf leader_of)
+ReactorChannels::ReactorChannels(World& world, partition::Partitions& partitions,
+                                 LeaderOf leader_of)
     : world_(world),
       partitions_(partitions),
       leader_of_(std::move(leader_of)),
-      lanes_(world.reactor_count()) {
+      channels_(world.reactor_count()) {
     if (!others_.is_alone()) {
-        tasks_.spawn("lanes", post_all());
+        tasks_.spawn("channels", post_all());
         tasks_.spawn("late_guests", end_late_guests());
     }
 }
 
-std::shared_ptr<Trip> Lanes::new_trip() {
+std::shared_ptr<Trip> ReactorChannels::new_trip() {
     if (spare_.empty()) {
         return std::make_shared<Trip>();
     }
@@ -50,7 +51,7 @@ std::shared_ptr<Trip> Lanes::new_trip() {
     return trip;
 }
 
-void Lanes::recycle(std::shared_ptr<Trip> trip) {
+void ReactorChannels::recycle(std::shared_ptr<Trip> trip) {
     const auto* const request = std::get_if<model::Request>(&trip->asked);
     const auto is_small = [](const model::Op& op) { return bytes_of(op) <= kSpareOpBytesMax; };
     if (spare_.size() < kSpareTripsMax && request != nullptr && request->watched.empty() &&
@@ -61,46 +62,47 @@ void Lanes::recycle(std::shared_ptr<Trip> trip) {
 
 // A trip is refused here or not at all, so none can arrive after its sender has moved on to later
 // requests, unless its outcome was unknown.
-bool Lanes::send(ReactorId to, const std::shared_ptr<Trip>& trip) {
+bool ReactorChannels::send(ReactorId to, const std::shared_ptr<Trip>& trip) {
     CHECK(to != world_.reactor());
-    Lane& lane = lanes_.at(to.value);
-    if (lane.under_way >= base::limits::kReactorInboxMax) {
+    Channel& channel = channels_.at(to.value);
+    if (channel.under_way >= base::limits::kReactorInboxMax) {
         return false;
     }
     ++trips_;
-    ++lane.under_way;
-    lane.out.push_back(trip);
+    ++channel.under_way;
+    channel.out.push_back(trip);
     has_trips_.wake_all();
     return true;
 }
 
 // It runs after the tasks that were ready when it was woken.
-Task<void> Lanes::post_all() {
+Task<void> ReactorChannels::post_all() {
     for (;; co_await has_trips_.wait()) {
         for (; !leaving_.empty(); leaving_.pop_front()) {
             Guest& guest = leaving_.front();
             guest.attempt.reset();
             send_back(guest.from, std::move(guest.trip), guest.came);
         }
-        for (ReactorId to; to.value < lanes_.size(); ++to.value) {
-            Lane& lane = lanes_[to.value];
-            if (lane.out.empty() && lane.back.empty()) {
+        for (ReactorId to; to.value < channels_.size(); ++to.value) {
+            Channel& channel = channels_[to.value];
+            if (channel.out.empty() && channel.back.empty()) {
                 continue;
             }
             ++messages_;
-            others_.tell(to, [from = world_.reactor(), out = std::exchange(lane.out, {}),
-                              back = std::exchange(lane.back, {})](Lanes& there) mutable {
-                there.arrive(from, std::move(out), std::move(back));
-            });
+            others_.tell(to,
+                         [from = world_.reactor(), out = std::exchange(channel.out, {}),
+                          back = std::exchange(channel.back, {})](ReactorChannels& there) mutable {
+                             there.arrive(from, std::move(out), std::move(back));
+                         });
         }
     }
 }
 
-void Lanes::arrive(ReactorId from, Trips asked, Trips answered) {
-    lanes_[from.value].under_way -= answered.size();
+void ReactorChannels::arrive(ReactorId from, Trips asked, Trips answered) {
+    channels_[from.value].under_way -= answered.size();
     for (std::size_t i = 0; i < answered.size(); ++i) {
         fetch_ahead(answered, i);
-        if (Errand* const sender = answered[i]->sender) {
+        if (RetryingCall* const sender = answered[i]->sender) {
             sender->take_back();
         }
     }
@@ -110,7 +112,7 @@ void Lanes::arrive(ReactorId from, Trips asked, Trips answered) {
     }
 }
 
-void Lanes::serve(ReactorId from, std::shared_ptr<Trip> trip) {
+void ReactorChannels::serve(ReactorId from, std::shared_ptr<Trip> trip) {
     const MonoTime came = world_.pass_began();
     if (came >= trip->due) {
         trip->answer =
@@ -125,14 +127,14 @@ void Lanes::serve(ReactorId from, std::shared_ptr<Trip> trip) {
 }
 
 // The guest's own task may be running, so it is destroyed only later.
-void Lanes::let_go(std::list<Guest>::iterator guest) {
+void ReactorChannels::let_go(std::list<Guest>::iterator guest) {
     leaving_.splice(leaving_.end(), guests_, guest);
     has_trips_.wake_all();
 }
 
 // Each sender has its own timer. This only frees what it has left behind, so it need not be
 // punctual.
-Task<void> Lanes::end_late_guests() {
+Task<void> ReactorChannels::end_late_guests() {
     for (;; co_await world_.sleep_aligned(kLookForLateEvery)) {
         const MonoTime now = world_.mono_now();
         for (auto next = guests_.begin(); next != guests_.end();) {
@@ -148,13 +150,13 @@ Task<void> Lanes::end_late_guests() {
     }
 }
 
-void Lanes::send_back(ReactorId to, std::shared_ptr<Trip> trip, MonoTime came) {
+void ReactorChannels::send_back(ReactorId to, std::shared_ptr<Trip> trip, MonoTime came) {
     if (!trip->answer) {
         trip->leader = leader_of_(trip->group);
     } else if (explanation_of(trip->asked) != nullptr) {
         explain_serving(world_, trip->group, came, trip->how);
     }
-    lanes_[to.value].back.push_back(std::move(trip));
+    channels_[to.value].back.push_back(std::move(trip));
     has_trips_.wake_all();
 }
 

@@ -9,12 +9,12 @@
 
 namespace distkv::coordinator {
 
-class Lanes {
+class ReactorChannels {
 public:
     // Returns the node that leads a group as far as this reactor's replica knows, or else 0.
     using LeaderOf = std::function<NodeId(GroupId)>;
 
-    Lanes(World& world, partition::Partitions& partitions, LeaderOf leader_of);
+    ReactorChannels(World& world, partition::Partitions& partitions, LeaderOf leader_of);
 
     // Returns a trip with a request. Its operations may be left from an earlier one, so that
     // assigning new ones allocates nothing.
@@ -35,7 +35,7 @@ public:
 
 private:
     using Trips = std::vector<std::shared_ptr<Trip>>;
-    struct Lane {
+    struct Channel {
         Trips out;
         Trips back;
         std::size_t under_way = 0;  // Sent there, and not back yet.
@@ -59,7 +59,7 @@ private:
     World& world_;
     partition::Partitions& partitions_;
     LeaderOf leader_of_;
-    std::vector<Lane> lanes_;  // By reactor.
+    std::vector<Channel> channels_;  // By reactor.
     Trips spare_;
     std::list<Guest> guests_;
     std::list<Guest> leaving_;  // They have their answers, and go back with the next messages.
@@ -68,7 +68,7 @@ private:
     world::Signal has_guests_{world_.scheduler()};
     world::Signal has_trips_{world_.scheduler()};
     world::Scope tasks_{world_.scheduler()};
-    world::Counterparts<Lanes> others_{world_, *this};
+    world::Counterparts<ReactorChannels> others_{world_, *this};
 };
 
 }  // namespace distkv::coordinator

@@ -1,11 +1,11 @@
 // The only way of a question to a partition: a client's request, a scan, or a step of a
-// transaction. An *errand* is one question with all its attempts. Private to the module.
+// transaction. A *retrying call* is one question with all its attempts. Private to the module.
 //
 //     submit() ─► check, name ─► route ─► send ─► take ─► record in the session ─► the caller
 //                                  ▲        │       │
 //                                  │        │       └─► failed: pause ─┐
 //                                  └────────│──────────────────────────┘
-//                                           └─► to this reactor, by a lane, or to another node
+//                                           └─► to this reactor, by a reactor channel, or to another node
 //
 // An attempt on this node has no task and no timer of its own. Otherwise a pipeline of sixteen
 // writes would keep a hundred coroutine frames until the disk has synced. A read from memory even
@@ -22,24 +22,24 @@ namespace distkv::coordinator {
 
 inline constexpr std::string_view kNoAnswerInTime = "the deadline passed before an answer";
 
-class Errands;
+class RetryingCalls;
 
-class Errand {
+class RetryingCall {
 public:
-    Errand(Errands& errands, std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
-           std::size_t number);
-    ~Errand();
-    Errand(const Errand&) = delete;
-    Errand& operator=(const Errand&) = delete;
+    RetryingCall(RetryingCalls& calls, std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
+                 std::size_t number);
+    ~RetryingCall();
+    RetryingCall(const RetryingCall&) = delete;
+    RetryingCall& operator=(const RetryingCall&) = delete;
 
     // Its trip has come back from another reactor.
     void take_back();
 
 private:
-    friend class Errands;
+    friend class RetryingCalls;
     using Route = Coordinator::Route;
 
-    // errand.cc
+    // retrying_call.cc
     void begin();
     Task<void> await_stamp();
     void name(Hlc stamp);
@@ -62,14 +62,14 @@ private:
     // attempt.cc
     void hold(std::shared_ptr<Trip> trip);
     void send(NodeId node, MonoTime now);
-    void send_by_lane(base::ReactorId to);
-    void leave_lane();
+    void send_by_channel(base::ReactorId to);
+    void leave_channel();
     void time_out();
     void take_local(NodeId leader);
     Task<void> call(world::Address to, Duration timeout);
     Result<Answered> read_answer(const Result<Bytes>& bytes);
 
-    Errands& errands_;
+    RetryingCalls& calls_;
     Coordinator& owner_;
     World& world_;
     const SlotId slot_;
@@ -82,16 +82,16 @@ private:
     model::Context* context_ = nullptr;  // Null for a question without a level.
     model::Level level_ = {};            // As it was asked.
     bool writes_ = false;
-    bool owns_id_ = false;    // It has made the request's id, so no other errand has sent that.
+    bool owns_id_ = false;    // It has made the request's id, so no other call has sent that.
     bool is_single_ = false;  // Its caller has chosen the node, and wants no second attempt.
     bool came_with_branch_ = false;
     bool needs_homes_ = false;  // One command reads a snapshot of several partitions.
 
-    // What the context points to. It stays here while the trip is in a lane.
+    // What the context points to. It stays here while the trip is in a reactor channel.
     model::SessionToken* session_ = nullptr;
     model::Certificate* certificate_ = nullptr;
     model::Explanation* explanation_ = nullptr;
-    // Other errands of the caller run meanwhile, so a request collects its steps apart from theirs.
+    // Other calls of the caller run meanwhile, so a request collects its steps apart from theirs.
     model::Explanation* whole_ = nullptr;
     model::Explanation steps_;
     std::size_t steps_explained_ = 0;  // Those of earlier attempts.
@@ -120,16 +120,16 @@ private:
     world::Scope task_{world_.scheduler()};
 };
 
-// The errands of one caller, such as the requests of a pipeline. They share a timer and a reading
+// The calls of one caller, such as the requests of a pipeline. They share a timer and a reading
 // of the clocks, so submit them all before waiting. Destroying this cancels them.
-class Errands {
+class RetryingCalls {
 public:
-    // It is called once for each errand, perhaps within submit(). It must not wait.
+    // It is called once for each call, perhaps within submit(). It must not wait.
     using ReplyTo = std::function<void(std::size_t number, Result<Answered>&&)>;
 
-    // The memory for `expected` errands is allocated at once.
-    Errands(Coordinator& owner, std::size_t expected, ReplyTo reply_to)
-        : owner_(owner), reply_to_(std::move(reply_to)), memory_(expected * kListedErrandBytes) {}
+    // The memory for `expected` calls is allocated at once.
+    RetryingCalls(Coordinator& owner, std::size_t expected, ReplyTo reply_to)
+        : owner_(owner), reply_to_(std::move(reply_to)), memory_(expected * kListedCallBytes) {}
 
     // Tries the trip's question at the slot's partition, until it is answered or the budget is
     // spent. `number` is for ReplyTo.
@@ -138,13 +138,13 @@ public:
     // Makes one attempt at that node. The caller has routed the question.
     void submit_to(NodeId node, GroupId group, std::shared_ptr<Trip> trip, time::Budget budget);
 
-    // Returns when all errands have ended. This function holds the timer of their attempts on this
+    // Returns when all calls have ended. This function holds the timer of their attempts on this
     // node, so the caller must await it, or those attempts never time out.
     Task<void> join();
 
 private:
-    friend class Errand;
-    static constexpr std::size_t kListedErrandBytes = sizeof(Errand) + (2 * sizeof(void*));
+    friend class RetryingCall;
+    static constexpr std::size_t kListedCallBytes = sizeof(RetryingCall) + (2 * sizeof(void*));
 
     Result<Hlc> stamp();
     Task<Result<void>> await_change();
@@ -155,10 +155,10 @@ private:
     MonoTime began_ = world_.mono_now();
     bool has_read_clock_ = false;
     std::optional<Outstanding> first_;  // The first write's number keeps all later answers, too.
-    std::size_t open_ = 0;              // The errands that have not ended.
+    std::size_t open_ = 0;              // The calls that have not ended.
     world::Signal changed_{world_.scheduler()};
     std::pmr::monotonic_buffer_resource memory_;
-    std::pmr::list<Errand> all_{&memory_};
+    std::pmr::list<RetryingCall> all_{&memory_};
 };
 
 }  // namespace distkv::coordinator

@@ -1,5 +1,5 @@
 // Where a question goes from one attempt to the next, and what its answer adds to the session.
-#include "coordinator/errand.h"
+#include "coordinator/retrying_call.h"
 
 #include "base/overloaded.h"
 #include "time/duration_text.h"
@@ -97,69 +97,69 @@ bool may_publish(const model::Op& op) {
 
 }  // namespace
 
-void Errands::submit(std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
-                     std::size_t number) {
+void RetryingCalls::submit(std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
+                           std::size_t number) {
     all_.emplace_back(*this, std::move(trip), slot, budget, number).begin();
 }
 
-void Errands::submit_to(NodeId node, GroupId group, std::shared_ptr<Trip> trip,
-                        time::Budget budget) {
-    Errand& errand = all_.emplace_back(*this, std::move(trip), SlotId(), budget, 0);
-    errand.is_single_ = true;
-    errand.where_.group = group;
-    errand.send(node, began_);
+void RetryingCalls::submit_to(NodeId node, GroupId group, std::shared_ptr<Trip> trip,
+                              time::Budget budget) {
+    RetryingCall& one = all_.emplace_back(*this, std::move(trip), SlotId(), budget, 0);
+    one.is_single_ = true;
+    one.where_.group = group;
+    one.send(node, began_);
 }
 
-Result<Hlc> Errands::stamp() {
+Result<Hlc> RetryingCalls::stamp() {
     clock::DurableClock& clock = owner_.parts_.clock;
     Result<Hlc> stamp = has_read_clock_ ? clock.stamp_again() : clock.stamp_now();
     has_read_clock_ = stamp.has_value();
     return stamp;
 }
 
-Task<Result<void>> Errands::await_change() {
+Task<Result<void>> RetryingCalls::await_change() {
     co_await changed_.wait();
     co_return Result<void>();
 }
 
-Task<void> Errands::join() {
+Task<void> RetryingCalls::join() {
     while (open_ > 0) {
-        const MonoTime due = std::ranges::min_element(all_, {}, &Errand::due_)->due_;
+        const MonoTime due = std::ranges::min_element(all_, {}, &RetryingCall::due_)->due_;
         if (due == MonoTime::max()) {
             co_await changed_.wait();
         } else if (!co_await world::with_deadline(world_.scheduler(), due, await_change())) {
-            for (Errand& errand : all_) {
-                if (errand.due_ <= due) {
-                    errand.time_out();
+            for (RetryingCall& one : all_) {
+                if (one.due_ <= due) {
+                    one.time_out();
                 }
             }
         }
     }
 }
 
-Errand::Errand(Errands& errands, std::shared_ptr<Trip> trip, SlotId slot, time::Budget budget,
-               std::size_t number)
-    : errands_(errands),
-      owner_(errands.owner_),
-      world_(errands.world_),
+RetryingCall::RetryingCall(RetryingCalls& calls, std::shared_ptr<Trip> trip, SlotId slot,
+                           time::Budget budget, std::size_t number)
+    : calls_(calls),
+      owner_(calls.owner_),
+      world_(calls.world_),
       slot_(slot),
       budget_(budget),
       number_(number),
-      used_until_(errands.began_) {
+      used_until_(calls.began_) {
     hold(std::move(trip));
     writes_ = request_ != nullptr && request_->writes();
-    ++errands_.open_;
+    ++calls_.open_;
 }
 
 // A write gets an id, so that it takes effect once, however often it is tried.
-void Errand::begin() {
+void RetryingCall::begin() {
     if (request_ != nullptr) {
-        if (Result<void> checked = owner_.prepare(*request_, slot_, writes_, errands_.began_);
+        if (Result<void> checked = owner_.prepare(*request_, slot_, writes_, calls_.began_);
             !checked) {
             return end(std::unexpected(std::move(checked).error()));
         }
         if (request_->id.sequence == 0 && (writes_ || may_be_driven(*request_))) {
-            if (const Result<Hlc> stamp = errands_.stamp()) {
+            if (const Result<Hlc> stamp = calls_.stamp()) {
                 name(*stamp);
             } else if (writes_) {
                 return task_.spawn("stamp", await_stamp());
@@ -167,10 +167,10 @@ void Errand::begin() {
         }
     }
     set_out();
-    attempt(errands_.began_);
+    attempt(calls_.began_);
 }
 
-Task<void> Errand::await_stamp() {
+Task<void> RetryingCall::await_stamp() {
     const Result<Hlc> stamp = co_await world::with_deadline(world_.scheduler(), budget_.deadline(),
                                                             owner_.parts_.clock.stamp());
     if (!stamp) {
@@ -182,16 +182,16 @@ Task<void> Errand::await_stamp() {
     attempt(used_until_ = world_.mono_now());
 }
 
-void Errand::name(Hlc stamp) {
+void RetryingCall::name(Hlc stamp) {
     request_->id = owner_.id_of(stamp);
     owns_id_ = true;
     if (writes_) {
-        std::optional<Outstanding>& first = errands_.first_;
+        std::optional<Outstanding>& first = calls_.first_;
         (first ? *first : first.emplace(owner_.outstanding_, stamp.word)).add(*request_);
     }
 }
 
-void Errand::set_out() {
+void RetryingCall::set_out() {
     CHECK(!writes_ || request_->id.sequence != 0, "only a write with an id may be retried");
     if (context_ == nullptr) {
         return;
@@ -208,7 +208,7 @@ void Errand::set_out() {
 }
 
 // It routes again each time, because the directory may have changed.
-void Errand::attempt(MonoTime now) {
+void RetryingCall::attempt(MonoTime now) {
     if (budget_.spent(now) || is_final(last_.code)) {
         return give_up();
     }
@@ -239,7 +239,7 @@ void Errand::attempt(MonoTime now) {
     send(pick(), now);
 }
 
-Result<Errand::Route> Errand::route_home() {
+Result<RetryingCall::Route> RetryingCall::route_home() {
     if (context_ == nullptr) {
         return route_without_level(std::visit(KeyspaceOf{}, trip_->asked));
     }
@@ -266,7 +266,7 @@ Result<Errand::Route> Errand::route_home() {
 }
 
 // A read with `ap` turns to the nearest replica.
-void Errand::check_home(MonoTime now) {
+void RetryingCall::check_home(MonoTime now) {
     if (is_nearby_ || needs_homes_ || context_ == nullptr ||
         context_->on_partition == model::OnPartition::kConsistent) {
         return;
@@ -279,7 +279,7 @@ void Errand::check_home(MonoTime now) {
 }
 
 // A follower may come first. Its refusal decides nothing.
-NodeId Errand::pick() {
+NodeId RetryingCall::pick() {
     const consistency::Need need = need_of(trip_->asked);
     const bool may_choose = is_nearby_ || need.needs_home();
     const bool is_first = !is_at_follower_ && failures_ == 0 && may_choose;
@@ -293,7 +293,7 @@ NodeId Errand::pick() {
 }
 
 // Every attempt ends here, whichever way it has gone.
-void Errand::take(Result<Answered>&& answer) {
+void RetryingCall::take(Result<Answered>&& answer) {
     due_ = MonoTime::max();
     if (whole_ != nullptr) {
         explain(model::Span::of(sent_, world_.mono_now()), answer);
@@ -313,7 +313,7 @@ void Errand::take(Result<Answered>&& answer) {
     task_.spawn("again", try_again(now - sent_));
 }
 
-void Errand::record(const Answered& answer) const {
+void RetryingCall::record(const Answered& answer) const {
     owner_.retries_.succeeded();
     if (context_ == nullptr) {
         return;
@@ -321,7 +321,7 @@ void Errand::record(const Answered& answer) const {
     if (request_ != nullptr) {
         const auto& reply = std::get<model::Reply>(answer);
         if (writes_ && owns_id_) {
-            errands_.first_->note(reply);
+            calls_.first_->note(reply);
         }
         owner_.certify(*request_, where_.group, node_, reply);
         owner_.add_region(*context_, where_, reply.at, reply.vector);
@@ -340,7 +340,7 @@ void Errand::record(const Answered& answer) const {
 }
 
 // Makes the attempt the parent of the steps that the replica has added.
-void Errand::explain(model::Span span, const Result<Answered>& answer) {
+void RetryingCall::explain(model::Span span, const Result<Answered>& answer) {
     model::Step asked{.node = world_.node(),
                       .group = where_.group,
                       .span = span,
@@ -362,7 +362,7 @@ void Errand::explain(model::Span span, const Result<Answered>& answer) {
 }
 
 // Decides from the last error where to go next, and how soon. `took` is the time of that attempt.
-Task<void> Errand::try_again(Duration took) {
+Task<void> RetryingCall::try_again(Duration took) {
     if (is_at_follower_ || avoids_copying()) {
         co_return attempt(world_.mono_now());
     }
@@ -416,7 +416,7 @@ Task<void> Errand::try_again(Duration took) {
 
 // An active branch that has no copy yet says kNotFound. The nearest other one then serves, unless
 // an attempt may have taken effect. Returns whether there is one to ask.
-bool Errand::avoids_copying() {
+bool RetryingCall::avoids_copying() {
     if (last_.code != Errc::kNotFound || !where_.rules().has_peers || where_.is_closed ||
         came_with_branch_ || context_->only_region != model::RegionId{} ||
         (request_ != nullptr && request_->is_repeated)) {
@@ -432,7 +432,7 @@ bool Errand::avoids_copying() {
     return other.has_value();
 }
 
-void Errand::give_up() {
+void RetryingCall::give_up() {
     if (budget_.spent(world_.mono_now()) && !used_.empty()) {
         const auto most =
             std::ranges::max_element(used_, {}, [](const auto& one) { return one.second; });
@@ -446,17 +446,17 @@ void Errand::give_up() {
     end(giving_up(last_, may_have_happened && !is_orphaned_repair(request_, last_)));
 }
 
-void Errand::end(Result<Answered>&& answer) {
-    CHECK(trip_ != nullptr, "an errand ends once");
+void RetryingCall::end(Result<Answered>&& answer) {
+    CHECK(trip_ != nullptr, "a call ends once");
     CHECK(trip_->sender == nullptr, "another reactor may still hold its trip");
     if (whole_ != nullptr) {
         whole_->add_part(std::move(steps_));
     }
-    errands_.reply_to_(number_, std::move(answer));
+    calls_.reply_to_(number_, std::move(answer));
     trip_->answer = {};
-    owner_.lanes_.recycle(std::move(trip_));
-    if (--errands_.open_ == 0) {
-        errands_.changed_.wake_all();
+    owner_.channels_.recycle(std::move(trip_));
+    if (--calls_.open_ == 0) {
+        calls_.changed_.wake_all();
     }
 }
 
