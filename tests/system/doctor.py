@@ -104,7 +104,7 @@ def main(stack, folder):
     operator.ask("ACL DELUSER guest".split())
     clinic.ask("keyspace", "create", "scratch", "replication=1", "--wait")
     clinic.finds(0, copies="'scratch' has replication=1", backups="never")
-    clinic.ask("keyspace", "drop", "scratch", "--yes", "--wait")
+    clinic.ask("keyspace", "drop", "scratch", "--yes")
 
     clinic.back_up("--every", "1s")
     clinic.finds(3, status="'default' is overdue", backups="ago")
