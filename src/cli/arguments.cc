@@ -7,8 +7,8 @@
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "os/endpoint.h"
-#include "time/duration_text.h"
-#include "time/saturate.h"
+#include "time/instant.h"
+#include "time/text.h"
 
 namespace distkv::cli {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "admin/http_call.h"
 #include "cli/text/table.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::cli {
 

@@ -13,7 +13,7 @@
 #include "cli/text/progress.h"
 #include "cli/text/table.h"
 #include "directory/words.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 
 namespace distkv::cli {
 

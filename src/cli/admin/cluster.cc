@@ -12,7 +12,7 @@
 #include "cli/text/stopwatch.h"
 #include "cli/text/table.h"
 #include "node/settings/settings.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::cli {
 

@@ -6,7 +6,7 @@
 #include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
-#include "model/region_stamps.h"
+#include "model/version_vector.h"
 
 namespace distkv::cli {
 

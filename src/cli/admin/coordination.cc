@@ -10,8 +10,8 @@
 #include "time/hlc.h"
 #include "wire/base64.h"
 #include "wire/http/http_target.h"
-#include "wire/json_string.h"
-#include "wire/resp/inline_words.h"
+#include "wire/json.h"
+#include "wire/resp/resp_request.h"
 
 namespace distkv::cli {
 

@@ -7,7 +7,7 @@
 #include "cli/admin/outlook.h"
 #include "cli/arguments.h"
 #include "cli/text/table.h"
-#include "time/saturate.h"
+#include "time/instant.h"
 
 namespace distkv::cli::advise {
 

@@ -10,7 +10,7 @@
 
 #include "cli/servers_test.h"
 #include "cli/verb_test.h"
-#include "os/run_program.h"
+#include "os/child.h"
 
 namespace distkv::cli {
 namespace {

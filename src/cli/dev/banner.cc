@@ -8,7 +8,7 @@
 #include "cli/text/table.h"
 #include "geo/geography.h"
 #include "wire/json.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::cli {
 

@@ -3,8 +3,8 @@
 #include <ostream>
 
 #include "cli/text/table.h"
-#include "time/duration_text.h"
 #include "time/hlc.h"
+#include "time/text.h"
 #include "wire/json.h"
 
 namespace distkv::cli {

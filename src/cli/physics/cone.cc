@@ -6,9 +6,8 @@
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "geo/light.h"
-#include "time/duration_text.h"
 #include "time/hlc.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 #include "wire/json.h"
 
 namespace distkv::cli {

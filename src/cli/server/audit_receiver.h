@@ -3,7 +3,7 @@
 
 #include "node/assembly.h"
 #include "node/settings/settings.h"
-#include "os/datagrams.h"
+#include "os/endpoint.h"
 
 namespace distkv::cli {
 

@@ -9,7 +9,7 @@
 #include "node/joining/token.h"
 #include "node/recovery/file.h"
 #include "node/settings/memory.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::cli {
 

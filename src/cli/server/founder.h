@@ -8,7 +8,7 @@
 
 #include "node/assembly.h"
 #include "node/settings/settings.h"
-#include "wire/hello.h"
+#include "wire/frame.h"
 
 namespace distkv::cli {
 

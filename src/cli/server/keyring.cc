@@ -6,7 +6,7 @@
 #include "cli/read_file.h"
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::cli {
 

@@ -5,7 +5,7 @@
 #include "node/settings/settings.h"
 #include "os/tls/certificates.h"
 #include "wire/json.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::cli {
 namespace {

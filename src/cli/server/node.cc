@@ -19,8 +19,8 @@
 #include "os/tls/certificates.h"
 #include "rocks_engine/rocks_engine.h"
 #include "world/deadline.h"
-#include "world/endpoint.h"
 #include "world/off_reactor.h"
+#include "world/stream.h"
 #include "write_buffer/buffered_engine.h"
 
 namespace distkv::cli {

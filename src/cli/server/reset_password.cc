@@ -11,7 +11,7 @@
 #include "node/joining/identity.h"
 #include "os/endpoint.h"
 #include "os/tls/certificates.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 #include "world/deadline.h"
 
 namespace distkv::cli {

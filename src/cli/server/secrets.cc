@@ -7,7 +7,7 @@
 #include "cli/read_file.h"
 #include "cli/server/founder.h"
 #include "cli/server/private_file.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::cli {
 

@@ -4,7 +4,7 @@
 #include "commands/words.h"
 #include "resp/command_table.h"
 #include "service/consistency.h"
-#include "wire/resp/inline_words.h"
+#include "wire/resp/resp_request.h"
 
 namespace distkv::cli {
 

@@ -5,7 +5,7 @@
 
 #include "cli/text/table.h"
 #include "wire/base64.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::cli {
 

@@ -6,7 +6,7 @@
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "sim/trace.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "wire/json.h"
 
 namespace distkv::cli {

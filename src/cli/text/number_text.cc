@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::cli {
 

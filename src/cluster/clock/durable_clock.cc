@@ -1,6 +1,6 @@
 #include "clock/durable_clock.h"
 
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "world/deadline.h"
 
 namespace distkv::clock {

@@ -13,7 +13,6 @@
 #include "time/clock_watch.h"
 #include "time/hlc_clock.h"
 #include "time/offset.h"
-#include "time/wall_doubt.h"
 #include "world/world.h"
 
 namespace distkv::clock {

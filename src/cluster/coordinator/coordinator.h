@@ -14,7 +14,7 @@
 #include "coordinator/question.h"
 #include "coordinator/reactor_channels.h"
 #include "directory/state.h"
-#include "model/losses.h"
+#include "model/session_token.h"
 #include "partition/partitions.h"
 #include "peer/calls.h"
 #include "time/budget.h"

@@ -6,7 +6,7 @@
 #include "directory/places/freed_prefixes.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::coordinator {
 

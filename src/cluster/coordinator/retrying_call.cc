@@ -2,7 +2,7 @@
 #include "coordinator/retrying_call.h"
 
 #include "base/overloaded.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "world/deadline.h"
 
 namespace distkv::coordinator {

@@ -1,4 +1,4 @@
-// Keeps a session from going on, untold, after a failover has lost what it saw (model/losses.h).
+// Keeps a session from going on, untold, after a failover has lost what it saw (model/session_token.h).
 
 #include "coordinator/coordinator.h"
 

@@ -27,7 +27,7 @@ bool only_votes(const Contents& contents, RegionId region) {
     return has_nodes;
 }
 
-// Sessions that have seen more of that region are told (model/losses.h). A region whose branches
+// Sessions that have seen more of that region are told (model/session_token.h). A region whose branches
 // still wait to become active has no writes of its own, but release 1.0 notes a drop for it too.
 void note_drop(const State& state, KeyspaceId id, Keyspace& keyspace, Drop drop) {
     const Cluster& cluster = state.cluster();

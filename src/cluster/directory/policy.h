@@ -5,7 +5,6 @@
 #include "base/fields.h"
 #include "directory/places/rules.h"
 #include "directory/protection.h"
-#include "model/access.h"
 #include "model/feature_level.h"
 #include "model/level.h"
 #include "model/memory_limit.h"

@@ -1,7 +1,7 @@
 #include "orphans/orphan.h"
 
 #include "base/fields.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::orphans {
 

@@ -13,7 +13,7 @@
 #include "model/hidden.h"
 #include "orphans/together.h"
 #include "storage/version_walk.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 
 namespace distkv::orphans {
 

@@ -11,7 +11,7 @@
 #include "partition/machine/machine.h"
 #include "partition/state/entry.h"
 #include "partition/try_result.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 
 namespace distkv::partition {
 

@@ -4,7 +4,7 @@
 #include "model/slot.h"
 #include "partition/write/gone_keys.h"
 #include "partition/write/ticks.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 #include "txn/attempt.h"
 
 namespace distkv::txn {

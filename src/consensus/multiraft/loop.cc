@@ -1,7 +1,7 @@
 #include "multiraft/loop.h"
 
 #include "multiraft/group.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 #include "world/deadline.h"
 
 namespace distkv::multiraft {

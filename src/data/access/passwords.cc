@@ -3,7 +3,7 @@
 #include <sodium.h>
 
 #include "base/digits.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::access {
 

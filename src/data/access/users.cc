@@ -3,7 +3,7 @@
 #include "access/passwords.h"
 #include "base/digits.h"
 #include "model/memory_limit.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::access {
 

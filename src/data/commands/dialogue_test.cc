@@ -4,7 +4,7 @@
 
 #include "commands/workspace.h"
 #include "storage/version_key.h"
-#include "wire/resp/inline_words.h"
+#include "wire/resp/resp_request.h"
 
 namespace distkv::commands {
 

@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include "wire/resp/resp_line.h"
+#include "wire/resp.h"
 
 namespace distkv::commands {
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::lua {
 namespace {

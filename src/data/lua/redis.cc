@@ -2,7 +2,7 @@
 #include <charconv>
 
 #include "lua/state.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::lua {
 

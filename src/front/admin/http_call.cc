@@ -1,7 +1,7 @@
 #include "admin/http_call.h"
 
 #include "service/copies.h"
-#include "wire/http/http_response.h"
+#include "wire/http/http_message.h"
 #include "wire/http/http_writer.h"
 #include "wire/json.h"
 #include "world/deadline.h"

@@ -2,7 +2,7 @@
 
 #include "base/fields.h"
 #include "wire/base64.h"
-#include "wire/signature.h"
+#include "wire/crypto.h"
 
 namespace distkv::audit {
 

@@ -8,7 +8,7 @@
 
 #include "admin/api/fields.h"
 #include "model/journal.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::audit {
 

@@ -5,7 +5,7 @@
 #include "audit/signing_key.h"
 #include "base/digits.h"
 #include "wire/base64.h"
-#include "wire/signature.h"
+#include "wire/crypto.h"
 
 namespace distkv::audit {
 namespace {

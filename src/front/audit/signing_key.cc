@@ -1,7 +1,7 @@
 #include "audit/signing_key.h"
 
 #include "wire/base64.h"
-#include "wire/signature.h"
+#include "wire/crypto.h"
 
 namespace distkv::audit {
 namespace {

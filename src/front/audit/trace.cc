@@ -10,9 +10,8 @@
 #include "model/slot.h"
 #include "service/conflict_search.h"
 #include "time/causality.h"
-#include "time/duration_text.h"
-#include "time/moment_text.h"
-#include "wire/json_string.h"
+#include "time/text.h"
+#include "wire/json.h"
 
 namespace distkv::audit {
 

@@ -2,9 +2,9 @@
 #include "backup/place.h"
 #include "backup/s3_signature.h"
 #include "os/node.h"
-#include "time/duration_text.h"
-#include "world/endpoint.h"
+#include "time/text.h"
 #include "world/scope.h"
+#include "world/stream.h"
 
 namespace distkv::backup {
 

@@ -4,7 +4,7 @@
 #include <zstd.h>
 
 #include "backup/place.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::backup {
 

@@ -28,7 +28,7 @@ struct HttpContext : model::Context {
 OrProblem<HttpContext> http_context(service::Service& service, const HttpTurn& turn,
                                     ByteView keyspace, std::initializer_list<ByteView> command);
 
-// Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
+// Returns the answer if the session must hear of a loss, and counts it as told (model/session_token.h).
 // A query for versions carries no session, so its caller asks again afterwards.
 std::optional<HttpReply> http_loss(service::Service& service, HttpContext& context);
 

@@ -4,7 +4,7 @@
 #include "http/server.h"
 #include "memory_cluster/memory_cluster.h"
 #include "memory_cluster/memory_regions.h"
-#include "wire/http/http_response.h"
+#include "wire/http/http_message.h"
 
 namespace distkv::http {
 

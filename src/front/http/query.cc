@@ -5,7 +5,7 @@
 
 #include "base/digits.h"
 #include "model/past.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 
 namespace distkv::http {
 

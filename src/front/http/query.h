@@ -10,7 +10,7 @@ namespace distkv::http {
 // For a PUT: ?ttl=1.5 (seconds) or ?ttl_ms=1500. Without either, the key does not expire.
 Result<model::Lifetime> http_ttl(const wire::HttpTarget& target);
 
-// For a GET: how recent the answer must be (consistency.h); ?as_of=MOMENT (time/moment_text.h).
+// For a GET: how recent the answer must be (consistency.h); ?as_of=MOMENT (time/text.h).
 // ?history=true asks for the versions of the key, up to `as_of`, at most `limit`.
 struct HttpView {
     service::Consistency consistency;

@@ -15,8 +15,8 @@
 #include "memory_cluster/memory_cluster.h"
 #include "memory_cluster/memory_regions.h"
 #include "node/clients/commands_route.h"
+#include "os/child.h"
 #include "os/node.h"
-#include "os/run_program.h"
 #include "world/off_reactor.h"
 
 namespace distkv::http {

@@ -19,7 +19,7 @@
 #include "model/explanation.h"
 #include "service/counters.h"
 #include "time/budget.h"
-#include "wire/http/http_request.h"
+#include "wire/http/http_message.h"
 #include "wire/http/http_target.h"
 #include "wire/json.h"
 #include "world/task.h"

@@ -6,7 +6,7 @@
 #include "http/problem.h"
 #include "http/routes/console.h"
 #include "wire/http.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::http {
 

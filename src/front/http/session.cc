@@ -5,7 +5,7 @@
 #include "http/problem.h"
 #include "http/server.h"
 #include "service/copies.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "wire/http/http_writer.h"
 
 namespace distkv::http {

@@ -14,7 +14,7 @@
 #include "service/service.h"
 #include "service/session.h"
 #include "service/unchecked_bytes.h"
-#include "wire/http/http_request.h"
+#include "wire/http/http_message.h"
 
 namespace distkv::http {
 

@@ -7,7 +7,7 @@
 #include "http/routes/node.h"
 #include "http/routes/routes.h"
 #include "memory_cluster/any_cluster_test.h"
-#include "wire/http/http_response.h"
+#include "wire/http/http_message.h"
 
 namespace distkv::http {
 namespace {

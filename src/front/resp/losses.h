@@ -1,4 +1,4 @@
-// Tells a connection that a failover may have lost what it has written or read (model/losses.h).
+// Tells a connection that a failover may have lost what it has written or read (model/session_token.h).
 #pragma once
 
 #include "resp/command.h"

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "memory_cluster/memory_cluster.h"
+#include "os/child.h"
 #include "os/node.h"
-#include "os/run_program.h"
 #include "resp/server.h"
 #include "world/off_reactor.h"
 

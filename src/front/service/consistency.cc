@@ -4,7 +4,7 @@
 
 #include "commands/words.h"
 #include "model/session_token.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 #include "wire/http.h"
 
 namespace distkv::service {

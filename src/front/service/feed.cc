@@ -4,7 +4,7 @@
 
 #include "commands/words.h"
 #include "model/slot.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 #include "world/scope.h"
 
 namespace distkv::service {

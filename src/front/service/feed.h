@@ -125,7 +125,7 @@ public:
     Feed(World& world, Cluster& cluster, Options options)
         : world_(world), cluster_(cluster), options_(std::move(options)) {}
 
-    // `from` is "now", "snapshot", a moment (time/moment_text.h) or a cursor. Call it first.
+    // `from` is "now", "snapshot", a moment (time/text.h) or a cursor. Call it first.
     Task<Result<void>> open(ByteView from);
 
     // Returns at most `count` changes, and waits up to `patience` for the first. It may return none

@@ -2,7 +2,7 @@
 // because strangers must not use up what `limits.in_flight` grants to users.
 #pragma once
 
-#include "world/tally.h"
+#include "world/reactors.h"
 
 namespace distkv::service {
 

@@ -26,7 +26,6 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "base/format.h"
 #include "base/id.h"
 #include "base/limits.h"
 #include "base/mutant.h"

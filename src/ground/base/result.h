@@ -2,15 +2,26 @@
 // (Our own mistakes stop the process, see check.h.)
 #pragma once
 
+#include <algorithm>
+#include <concepts>
 #include <cstdint>
 #include <expected>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
-#include "base/format.h"
+#include <fmt/core.h>
 
 namespace distkv::base {
+
+// Messages are written with fmt::format. This header lets it print each of our types that has a
+// to_string: fmt::format("node {} does not lead partition {}", node, group).
+
+template <class T>
+concept HasText = (std::is_class_v<T> || std::is_enum_v<T>) && requires(const T& value) {
+    { to_string(value) } -> std::same_as<std::string>;
+};
 
 // A code exists only when some caller does something different because of it.
 // Everything else is detail text, which no caller searches. The numbers are on disk and wire.
@@ -56,6 +67,15 @@ std::unexpected<Error> fail(Errc code, fmt::format_string<First, Rest...> text, 
 }
 
 }  // namespace distkv::base
+
+template <distkv::base::HasText T>
+struct fmt::formatter<T> {
+    constexpr auto parse(format_parse_context& context) { return context.begin(); }
+    auto format(const T& value, format_context& context) const {
+        const std::string text = to_string(value);
+        return std::copy(text.begin(), text.end(), context.out());
+    }
+};
 
 #define DISTKV_JOIN_INNER(a, b) a##b
 #define DISTKV_JOIN(a, b) DISTKV_JOIN_INNER(a, b)

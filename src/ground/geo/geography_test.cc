@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
-#include "time/error_of.h"
+#include "time/error_of_test.h"
 
 namespace distkv::geo {
 namespace {

@@ -1,6 +1,6 @@
 #include "geo/route.h"
 
-#include "time/saturate.h"
+#include "time/instant.h"
 
 namespace distkv::geo {
 namespace {

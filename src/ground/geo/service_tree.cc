@@ -1,6 +1,6 @@
 #include "geo/service_tree.h"
 
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::geo {
 namespace {

@@ -6,8 +6,8 @@
 #include "model/explanation.h"
 #include "model/level.h"
 #include "model/origin.h"
-#include "model/region_stamps.h"
 #include "model/session_token.h"
+#include "model/version_vector.h"
 #include "time/budget.h"
 #include "time/hlc.h"
 
@@ -61,7 +61,7 @@ struct Context {
     Certificate* certificate = nullptr;
 
     // If not null, the client's session. The coordinator refuses the request if a loss after
-    // `cleared` concerns the session (losses.h), and adds each answer to it. Not encoded. It must
+    // `cleared` concerns the session (Losses), and adds each answer to it. Not encoded. It must
     // live until the request is answered.
     SessionToken* session = nullptr;
     std::uint64_t cleared = 0;

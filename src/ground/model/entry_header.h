@@ -18,7 +18,6 @@
 
 #include "base/codec.h"
 #include "model/origin.h"
-#include "model/region_stamps.h"
 #include "model/version_vector.h"
 
 namespace distkv::model {

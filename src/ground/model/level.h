@@ -2,7 +2,7 @@
 // is only the vocabulary: the module `consistency` gives it meaning.
 #pragma once
 
-#include "model/region_stamps.h"
+#include "model/version_vector.h"
 #include "time/hlc.h"
 
 namespace distkv::model {

@@ -1,6 +1,6 @@
-#include "model/losses.h"
-
 #include <gtest/gtest.h>
+
+#include "model/session_token.h"
 
 namespace distkv::model {
 namespace {

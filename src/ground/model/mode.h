@@ -55,4 +55,13 @@ constexpr std::optional<Mode> mode_named(std::string_view name) {
     return std::nullopt;
 }
 
+// What clients may do in a keyspace. A restore or an import fills one that they cannot write
+// (docs/decisions/0044-copies.md). No key expires for good meanwhile.
+
+enum class Access : std::uint8_t {
+    kReadWrite = 0,
+    kReadOnly = 1,
+    kClosed = 2,  // Coordinators refuse all requests but those with Context::passes_closed.
+};
+
 }  // namespace distkv::model

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "os/testbed_test.h"
-#include "world/call.h"
+#include "world/counterparts.h"
 #include "world/deadline.h"
 
 namespace distkv::os::test {

@@ -8,9 +8,7 @@
 #include <cstring>
 
 #include "os/child.h"
-#include "os/errno_text.h"
 #include "os/fd.h"
-#include "os/run_program.h"
 
 namespace distkv::os {
 namespace {

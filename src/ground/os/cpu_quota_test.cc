@@ -1,10 +1,10 @@
-#include "os/cpu_quota.h"
-
 #include <unistd.h>
 
 #include <fstream>
 
 #include <gtest/gtest.h>
+
+#include "os/node.h"
 
 namespace distkv::os {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "os/fd.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::os {
 
@@ -47,5 +47,11 @@ struct SocketOptions {
 Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options);
 Result<void> finish_connect(const Fd& socket);
 void prepare_socket(const Fd& socket, const SocketOptions& options);
+
+// Sends datagrams to a Unix socket, such as that of the journal or of syslog, and never waits.
+
+// Fails if no socket is bound to `path`, or if its queue is full. Each call finds the socket
+// anew, so the receiver may restart.
+Result<void> send_datagram(const std::string& path, std::string_view datagram);
 
 }  // namespace distkv::os

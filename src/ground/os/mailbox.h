@@ -4,9 +4,12 @@
 
 #include <atomic>
 #include <mutex>
+#include <type_traits>
 
 #include "os/fd.h"
 #include "os/poller.h"
+#include "os/worker.h"
+#include "world/off_reactor.h"
 #include "world/reactors.h"
 #include "world/world.h"  // Work takes a World&, and wants it complete.
 
@@ -47,5 +50,22 @@ private:
     std::atomic<bool> has_work_ = false;  // Lets a busy reactor check for work without the lock.
     bool asleep_ = false;
 };
+
+// Runs a blocking call on a worker thread, and posts its result back to the reactor.
+
+// `home` is the mailbox of a reactor and outlives the worker.
+inline void run_blocking(Mailbox& home, Worker& worker, World::BlockingWork work) {
+    worker.push([&home, work = std::move(work)]() mutable { home.post(work()); });
+}
+
+template <class Work, class T = std::invoke_result_t<Work>>
+Task<T> off_reactor(World& here, Mailbox& home, Worker& worker, Work work) {
+    co_return co_await world::off_reactor_through(
+        here,
+        [&home, &worker](World::BlockingWork blocking) {
+            run_blocking(home, worker, std::move(blocking));
+        },
+        std::move(work));
+}
 
 }  // namespace distkv::os

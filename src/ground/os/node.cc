@@ -3,14 +3,133 @@
 #include <sched.h>
 #include <sys/random.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 
+#include <cerrno>
 #include <csignal>
+#include <fstream>
 
 #include "base/rng.h"
-#include "os/cpu_quota.h"
-#include "os/log_sink.h"
+#include "time/hlc.h"
 
 namespace distkv::os {
+
+base::Log::Sink stamped_sink(const world::Address& who, base::Log::Sink lines) {
+    if (!lines) {
+        return {};
+    }
+    return [name = to_string(who), lines = std::move(lines)](std::string_view line) {
+        const auto now = std::chrono::system_clock::now().time_since_epoch();
+        std::string text = time::to_string(WallTime(std::chrono::nanoseconds(now)));
+        text.append(" ").append(name).append(" ").append(line);
+        lines(text);
+    };
+}
+
+std::size_t cores_within_quota(std::size_t cores, const std::filesystem::path& root) {
+    std::string line;
+    // A line is "0::/path" in version 2 of control groups, and "4:cpu,cpuacct:/path" in version 1.
+    for (std::ifstream groups(root / "proc/self/cgroup"); std::getline(groups, line);) {
+        std::string names = line.substr(0, line.find('/'));
+        std::ranges::replace(names, ':', ',');
+        const bool is_old = names.contains(",cpu,");
+        if (!is_old && !line.starts_with("0::/")) {
+            continue;
+        }
+        // Each group above ours limits it too. A container may see its own group as the topmost.
+        std::filesystem::path group = root / "sys/fs/cgroup" / (is_old ? "cpu" : "");
+        for (const auto& name : "." / std::filesystem::path(line.substr(line.find('/') + 1))) {
+            group /= name;
+            std::int64_t quota = 0;  // Without a limit the file says "max" or -1.
+            std::int64_t period = 0;
+            if (is_old) {
+                std::ifstream(group / "cpu.cfs_quota_us") >> quota;
+                std::ifstream(group / "cpu.cfs_period_us") >> period;
+            } else {
+                std::ifstream(group / "cpu.max") >> quota >> period;
+            }
+            if (quota > 0 && period > 0) {
+                cores = std::min(cores, static_cast<std::size_t>(quota / period));
+            }
+        }
+    }
+    return std::max<std::size_t>(cores, 1);
+}
+
+namespace {
+
+sigset_t stop_signals() {
+    sigset_t set;
+    ::sigemptyset(&set);
+    ::sigaddset(&set, SIGTERM);
+    ::sigaddset(&set, SIGINT);
+    ::sigaddset(&set, SIGHUP);
+    return set;
+}
+
+}  // namespace
+
+void block_stop_signals() {
+    const sigset_t set = stop_signals();
+    CHECK(::pthread_sigmask(SIG_BLOCK, &set, nullptr) == 0);
+}
+
+void ignore_broken_pipes() {
+    CHECK(std::signal(SIGPIPE, SIG_IGN) != SIG_ERR);
+}
+
+Result<std::unique_ptr<StopSignals>> StopSignals::watch(Poller& poller,
+                                                        std::function<void(int)> action) {
+    const sigset_t set = stop_signals();
+    Fd signals(::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC));
+    if (!signals) {
+        return fail(Errc::kRetry, errno_text("signalfd", errno));
+    }
+    const int fd = signals.get();
+    auto watching = std::make_unique<StopSignals>(poller, std::move(signals), std::move(action));
+    if (auto added = poller.add(fd, *watching); !added) {
+        CHECK(false, added.error().detail);
+    }
+    return watching;
+}
+
+StopSignals::~StopSignals() {
+    poller_.remove(signals_.get(), *this);
+}
+
+void StopSignals::on_ready(Ready ready) {
+    signalfd_siginfo about{};
+    while (ready.readable && ::read(signals_.get(), &about, sizeof about) == sizeof about) {
+        action_(static_cast<int>(about.ssi_signo));
+    }
+}
+
+void Together::stop() {
+    const std::scoped_lock lock(mutex_);
+    stopped_ = true;
+    for (Node* node : nodes_) {
+        node->stop();
+    }
+}
+
+bool Together::is_stopped() const {
+    const std::scoped_lock lock(mutex_);
+    return stopped_;
+}
+
+void Together::enter(Node& node) {
+    const std::scoped_lock lock(mutex_);
+    nodes_.insert(&node);
+    if (stopped_) {
+        node.stop();
+    }
+}
+
+void Together::leave(Node& node) {
+    const std::scoped_lock lock(mutex_);
+    nodes_.erase(&node);
+}
+
 namespace {
 
 // The usual soft limit of 1,024 is too low for the stores and connections of many reactors.

@@ -8,17 +8,84 @@
 //     kill()  cancels them where they wait, without asking (any thread)
 #pragma once
 
+#include <filesystem>
+#include <mutex>
 #include <thread>
 
 #include "base/log.h"
 #include "os/endpoint.h"
+#include "os/fd.h"
 #include "os/peers/peering.h"
+#include "os/poller.h"
 #include "os/reactor.h"
-#include "os/signals.h"
 #include "os/tls/tls.h"
-#include "os/together.h"
+#include "world/network.h"
 
 namespace distkv::os {
+
+// Log lines go to the standard error stream, each prefixed with the time and the reactor.
+//
+//     2026-11-20T10:15:00.123456Z 7.0 info became_leader group=7 term=42
+
+// Puts the machine's wall clock and `who` before each line and passes it on to `lines`.
+base::Log::Sink stamped_sink(const world::Address& who, base::Log::Sink lines);
+
+// The limit on CPU time that a container or a systemd unit sets through control groups.
+
+// Returns how many of `cores` this process may keep busy: whole ones, and at least one.
+std::size_t cores_within_quota(std::size_t cores, const std::filesystem::path& root = "/");
+
+// SIGTERM, SIGINT and SIGHUP as events of a reactor. They must be blocked in every thread of the
+// process, so block_stop_signals() comes before the first thread starts.
+
+void block_stop_signals();
+
+// A peer that hangs up in the middle of a write is an ordinary event.
+void ignore_broken_pipes();
+
+class StopSignals final : public PollHandler {
+public:
+    static Result<std::unique_ptr<StopSignals>> watch(Poller& poller,
+                                                      std::function<void(int)> action);
+    StopSignals(Poller& poller, Fd signals, std::function<void(int)> action)
+        : poller_(poller), signals_(std::move(signals)), action_(std::move(action)) {}
+    ~StopSignals();
+    StopSignals(const StopSignals&) = delete;
+    StopSignals& operator=(const StopSignals&) = delete;
+
+    void on_ready(Ready ready) override;
+
+private:
+    Poller& poller_;
+    Fd signals_;
+    std::function<void(int)> action_;
+};
+
+// Nodes of one process that stop together: only one of them can receive the process's stop signals,
+// and when one fails, the others are of no use. A node that joins after stop() is asked to stop at
+// once.
+
+class Node;
+
+class Together {
+public:
+    Together() = default;
+    Together(const Together&) = delete;
+    Together& operator=(const Together&) = delete;
+
+    // Any thread.
+    void stop();
+    [[nodiscard]] bool is_stopped() const;
+
+private:
+    friend class Node;
+    void enter(Node& node);
+    void leave(Node& node);
+
+    mutable std::mutex mutex_;
+    std::set<Node*> nodes_;
+    bool stopped_ = false;
+};
 
 struct NodeOptions {
     NodeId node;

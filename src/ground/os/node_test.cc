@@ -7,7 +7,6 @@
 
 #include <gtest/gtest.h>
 
-#include "os/log_sink.h"
 #include "os/testbed_test.h"
 
 namespace distkv::os::test {

@@ -1,6 +1,6 @@
-#include "os/pacer.h"
-
 #include <gtest/gtest.h>
+
+#include "os/reactor.h"
 
 namespace distkv::os {
 namespace {

@@ -4,7 +4,7 @@
 #include <climits>
 #include <ctime>
 
-#include "os/errno_text.h"
+#include "os/fd.h"
 
 namespace distkv::os {
 namespace {

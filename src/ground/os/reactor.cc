@@ -2,7 +2,7 @@
 
 #include <ctime>
 
-#include "os/off_reactor.h"
+#include "os/mailbox.h"
 
 namespace distkv::os {
 namespace {

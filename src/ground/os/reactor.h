@@ -5,16 +5,45 @@
 
 #include <atomic>
 
-#include "os/alarm.h"
 #include "os/disk.h"
 #include "os/mailbox.h"
-#include "os/pacer.h"
 #include "os/peers/network.h"
 #include "os/poller.h"
 #include "os/streams.h"
+#include "time/instant.h"
 #include "world/world.h"
 
 namespace distkv::os {
+
+// Says how long work with a tenth of a reactor (World::pace) must rest after a step. Pure.
+
+class Pacer {
+public:
+    // Notes time in which the reactor has slept, or has run a paced step.
+    void note_spare(MonoTime from, MonoTime until) {
+        spare_ += until - from;
+        if (const Duration window = until - window_began_; window >= kWindow) {
+            load_ = 100 * (window - std::min(spare_, window)) / window;
+            window_began_ = until;
+            spare_ = {};
+        }
+    }
+
+    [[nodiscard]] Duration rest_after(Duration step) const {
+        return std::min(kRestMax, 9 * step * std::min(load_, kBusyLoad) / kBusyLoad);
+    }
+
+private:
+    static constexpr Duration kWindow = std::chrono::milliseconds(50);
+    // A reactor under full load still sleeps a lot: it waits for its disk and its peers.
+    static constexpr std::int64_t kBusyLoad = 25;
+    // A step may seem long only because the process was stopped.
+    static constexpr Duration kRestMax = std::chrono::milliseconds(100);
+
+    MonoTime window_began_{};
+    Duration spare_{};       // Since then.
+    std::int64_t load_ = 0;  // Percent of the last window that other work took.
+};
 
 using Main = std::function<Task<void>(World&)>;
 

@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "os/errno_text.h"
+#include "os/fd.h"
 
 namespace distkv::os {
 

@@ -4,18 +4,104 @@
 // answers one send; epoll_wait is shared with all others. docs/decisions/0003-epoll.md has figures.
 #pragma once
 
-#include "os/alarm.h"
 #include "os/endpoint.h"
 #include "os/fd.h"
 #include "os/poller.h"
-#include "os/readiness.h"
-#include "os/seats.h"
 #include "os/tls/tls.h"
 #include "world/line_budget.h"
+#include "world/signal.h"
 #include "world/stream.h"
 #include "world/world.h"
 
 namespace distkv::os {
+
+// Tracks whether a socket is ready for one kind of operation (reading, writing, accepting), and the
+// task that performs it.
+//
+// The socket counts as ready until the kernel says otherwise: a task tries first, and waits only if
+// the kernel had nothing. Epoll then reports once (see poller.h).
+
+struct Readiness {
+    Readiness(world::Scheduler& scheduler, bool at_first) : ready(at_first), changed(scheduler) {}
+
+    bool ready;
+    world::Exclusive only;
+    std::size_t spent = 0;  // Bytes since the task last waited.
+    world::Signal changed;
+
+    // A socket that always has more would let its task starve all others, so the task yields after
+    // this many bytes. A small piece counts as kPieceBytesMin, since each is a system call.
+    static constexpr std::size_t kTurnBytesMax = std::size_t{256} << 10;
+    static constexpr std::size_t kPieceBytesMin = std::size_t{4} << 10;
+
+    void spend(std::size_t bytes) { spent += std::max(bytes, kPieceBytesMin); }
+    [[nodiscard]] bool must_rest() {
+        if (spent < kTurnBytesMax) {
+            return false;
+        }
+        spent = 0;
+        return true;
+    }
+
+    void set_ready() {
+        ready = true;
+        changed.wake_all();
+    }
+    [[nodiscard]] world::Signal::Wait wait() {
+        spent = 0;
+        return changed.wait();
+    }
+};
+
+// Counts the open connections that a listener has accepted. The listener or a connection may be
+// destroyed first: a node that stops listening still finishes what it has begun.
+
+class Seats;
+
+class Seat {
+public:
+    Seat() = default;
+    inline ~Seat();
+    Seat(const Seat&) = delete;
+    Seat& operator=(const Seat&) = delete;
+
+    inline void take(Seats& seats);
+
+private:
+    friend class Seats;
+
+    Seats* seats_ = nullptr;
+};
+
+class Seats {
+public:
+    Seats() = default;
+    ~Seats() {
+        for (Seat* seat : taken_) {
+            seat->seats_ = nullptr;
+        }
+    }
+    Seats(const Seats&) = delete;
+    Seats& operator=(const Seats&) = delete;
+
+    [[nodiscard]] std::size_t taken() const { return taken_.size(); }
+
+private:
+    friend class Seat;
+
+    std::set<Seat*> taken_;
+};
+
+inline Seat::~Seat() {
+    if (seats_ != nullptr) {
+        seats_->taken_.erase(this);
+    }
+}
+
+inline void Seat::take(Seats& seats) {
+    seats_ = &seats;
+    seats.taken_.insert(this);
+}
 
 struct StreamOptions {
     std::size_t accepted_max = base::limits::kStreamsPerListenerMax;  // Of each listener.

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "os/errno_text.h"
+#include "os/fd.h"
 #include "os/testbed_test.h"
 #include "world/deadline.h"
 #include "world/stream_conformance_test.h"

@@ -1,7 +1,7 @@
 #include "time/agreed_time.h"
 
 #include "time/hlc_clock.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 
 namespace distkv::time {
 namespace {

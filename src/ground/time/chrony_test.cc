@@ -1,8 +1,7 @@
-#include "time/chrony.h"
-
 #include <gtest/gtest.h>
 
-#include "time/error_of.h"
+#include "time/clock_sources.h"
+#include "time/error_of_test.h"
 
 namespace distkv::time {
 namespace {

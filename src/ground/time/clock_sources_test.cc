@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "time/error_of.h"
+#include "time/error_of_test.h"
 
 namespace distkv::time {
 namespace {

@@ -27,4 +27,13 @@ std::optional<Duration> ClockWatch::feed(MonoTime mono, WallTime wall) {
     return std::nullopt;
 }
 
+void WallDoubt::jumped(Duration by) {
+    if (MUTANT(leap_is_believed)) {
+        return;
+    }
+    if (by > unquestioned_ || held_back_ > Duration(0)) {
+        held_back_ = std::max(Duration(0), held_back_ + by);
+    }
+}
+
 }  // namespace distkv::time

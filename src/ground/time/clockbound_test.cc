@@ -1,11 +1,10 @@
-#include "time/clockbound.h"
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
 #include "base/codec.h"
 #include "base/rng.h"
-#include "time/error_of.h"
+#include "time/clock_sources.h"
+#include "time/error_of_test.h"
 
 namespace distkv::time {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <compare>
 
-#include "time/saturate.h"
+#include "time/instant.h"
 
 namespace distkv::time {
 

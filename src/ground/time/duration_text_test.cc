@@ -1,6 +1,6 @@
-#include "time/duration_text.h"
-
 #include <gtest/gtest.h>
+
+#include "time/text.h"
 
 namespace distkv::time {
 namespace {

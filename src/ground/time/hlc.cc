@@ -1,7 +1,7 @@
 #include "time/hlc.h"
 
 #include "base/digits.h"
-#include "time/saturate.h"
+#include "time/instant.h"
 
 namespace distkv::time {
 namespace {

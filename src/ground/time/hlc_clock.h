@@ -19,7 +19,7 @@
 // A wall that was ahead once leaves the clock ahead for good: stamps then count up until true time
 // has caught up. So an owner that doubts its own wall (ClockWatch, WallDoubt) must not hand
 // it in, and must not make a ceiling from it durable.
-// receive() believes any stamp; its caller must apply the limits of skew_guard.h first.
+// receive() believes any stamp; its caller must apply SkewLimits (offset.h) first.
 #pragma once
 
 #include "time/hlc.h"

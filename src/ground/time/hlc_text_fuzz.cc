@@ -1,7 +1,7 @@
 // Whatever parses as a stamp is written back as the very same text.
 
-#include "time/duration_text.h"
 #include "time/hlc.h"
+#include "time/text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;

@@ -2,7 +2,7 @@
 // order get a definite answer or "unknown", never a guess (TrueTime; Corbett et al., 2012).
 #pragma once
 
-#include "time/saturate.h"
+#include "time/instant.h"
 
 namespace distkv::time {
 

@@ -1,6 +1,6 @@
 #include "time/timeouts.h"
 
-#include "time/saturate.h"
+#include "time/instant.h"
 
 namespace distkv::time {
 namespace {

@@ -1,6 +1,6 @@
-#include "time/wall_doubt.h"
-
 #include <gtest/gtest.h>
+
+#include "time/clock_watch.h"
 
 namespace distkv::time {
 namespace {

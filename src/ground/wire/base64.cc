@@ -1,42 +1,25 @@
 #include "wire/base64.h"
 
+#include <openssl/evp.h>
+
 namespace distkv::wire {
 
-namespace {
-
-constexpr std::string_view kBase64Letters =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-}  // namespace
-
 std::string to_base64(ByteView bytes) {
-    std::string text;
-    text.reserve((bytes.size() + 2) / 3 * 4);
-    for (std::size_t from = 0; from < bytes.size(); from += 3) {
-        const ByteView three = bytes.substr(from, 3);
-        std::uint32_t bits = 0;
-        for (std::size_t i = 0; i < 3; ++i) {
-            bits = bits << 8U | (i < three.size() ? static_cast<std::uint8_t>(three[i]) : 0U);
-        }
-        for (std::size_t i = 0; i < 4; ++i) {
-            text += i <= three.size() ? kBase64Letters[bits >> (18 - 6 * i) & 63U] : '=';
-        }
-    }
+    std::string text((bytes.size() + 2) / 3 * 4, '\0');  // OpenSSL also writes the final null.
+    ::EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                      reinterpret_cast<const unsigned char*>(bytes.data()),
+                      static_cast<int>(bytes.size()));
     return text;
 }
 
+// OpenSSL forgives blanks and stray bits, and counts the padding as bytes. So its answer is
+// ignored: the text is valid only if the bytes encode to it again.
 std::optional<Bytes> from_base64(ByteView text) {
-    Bytes bytes;
-    std::size_t bits = 0;
-    std::size_t count = 0;
-    for (const char letter : text.substr(0, text.find('='))) {
-        bits = bits << 6U | (kBase64Letters.find(letter) & 63U);
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            bytes += static_cast<char>(bits >> count);
-        }
-    }
+    Bytes bytes(text.size(), '\0');
+    ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
+                      reinterpret_cast<const unsigned char*>(text.data()),
+                      static_cast<int>(text.size()));
+    bytes.resize(text.substr(0, text.find('=')).size() * 3 / 4);
     return to_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 

@@ -1,6 +1,6 @@
-#include "wire/digest.h"
-
 #include <gtest/gtest.h>
+
+#include "wire/crypto.h"
 
 namespace distkv::wire {
 namespace {

@@ -2,8 +2,6 @@
 // and they must encode to the bytes that they came from.
 #include "wire/frame.h"
 
-#include "wire/hello.h"
-
 namespace {
 
 using distkv::base::Bytes;

@@ -1,8 +1,7 @@
-#include "wire/hello.h"
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
+#include "wire/frame.h"
 
 namespace distkv::wire {
 namespace {

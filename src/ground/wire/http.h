@@ -1,11 +1,7 @@
-// HTTP/1.1 (RFC 9110, 9112) for the JSON interface. The parts:
-//   http_message.h    what requests and responses have in common: lines, fields, bodies
-//   http_request.h    decodes requests (a server's side)
-//   http_response.h   decodes responses (a client's side)
-//   http_writer.h     encodes both
-//   http_target.h     what a path and a query say
-//   entity_tag.h      ETag, If-Match, If-None-Match
-// All are pure: the owner of a connection feeds in what it reads, and sends what these write.
+// HTTP/1.1 (RFC 9110, 9112) for the JSON interface. This file has the fields and entity tags. The
+// rest is in the folder http: http_message.h decodes requests and responses, http_writer.h encodes
+// them, and http_target.h reads a path and a query. All are pure: the owner of a connection feeds
+// in what it reads, and sends what these write.
 #pragma once
 
 #include "base/prelude.h"
@@ -57,5 +53,34 @@ ByteView take_item(ByteView& list);
 
 // "Not Found"; empty for a status that has no name here.
 [[nodiscard]] std::string_view reason_of(int status);
+
+// Entity tags: HTTP's names for the versions of a resource (RFC 9110 8.8.3, 13.1).
+//     ETag: "v7"     If-Match: "v7", W/"v8"     If-None-Match: *
+
+struct EntityTag {
+    ByteView opaque;  // Between the quotes: no quotes, blanks or control characters.
+    bool weak = false;
+
+    bool operator==(const EntityTag&) const = default;
+};
+
+Bytes to_text(const EntityTag& tag);
+
+// The list of an If-Match or If-None-Match; views of its field.
+struct EntityTags {
+    bool any = false;  // "*": matches any version, if the resource exists.
+    std::vector<EntityTag> tags;
+
+    // If-Match compares strongly: a weak tag is equal to nothing. If-None-Match compares weakly.
+    [[nodiscard]] bool match_strongly(const EntityTag& current) const;
+    [[nodiscard]] bool match_weakly(const EntityTag& current) const;
+
+    bool operator==(const EntityTags&) const = default;
+};
+
+Result<EntityTags> parse_entity_tags(ByteView list);
+
+// Parses all fields of this name as one list. Returns nullopt if there is no such field.
+Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, ByteView name);
 
 }  // namespace distkv::wire

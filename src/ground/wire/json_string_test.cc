@@ -1,6 +1,6 @@
-#include "wire/json_string.h"
-
 #include <gtest/gtest.h>
+
+#include "wire/json.h"
 
 namespace distkv::wire {
 namespace {

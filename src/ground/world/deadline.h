@@ -3,7 +3,6 @@
 
 #include "world/scheduler.h"
 #include "world/task.h"
-#include "world/timer_queue.h"
 
 namespace distkv::world {
 

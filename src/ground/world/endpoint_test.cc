@@ -1,6 +1,6 @@
-#include "world/endpoint.h"
-
 #include <gtest/gtest.h>
+
+#include "world/stream.h"
 
 namespace distkv::world {
 namespace {

@@ -6,13 +6,147 @@
 //                    └──────────┴───────────┴──► gone             finished, or its Scope ended
 #pragma once
 
+#include <coroutine>
+
 #include "base/rng.h"
 #include "time/instant.h"
 #include "world/task.h"
-#include "world/timer_queue.h"
-#include "world/waiter.h"
 
 namespace distkv::world {
+
+// A suspended coroutine, waiting to be resumed. A Waiter lives inside the frame that it will
+// resume (as part of an awaiter), so destroying the frame unlinks it from whatever it waits in:
+// that is the whole mechanism of cancellation, and why nothing is left behind.
+
+class Root;
+class Scheduler;
+
+class Waiter {
+public:
+    Waiter() = default;
+    ~Waiter() { unlink(); }
+    Waiter(const Waiter&) = delete;
+    Waiter& operator=(const Waiter&) = delete;
+
+    // Remembers which coroutine to resume. Call it from await_suspend.
+    template <class Promise>
+    void capture(std::coroutine_handle<Promise> waiting) {
+        handle_ = waiting;
+        root_ = waiting.promise().root;
+    }
+
+    void unlink() {
+        if (next_ != nullptr) {
+            next_->prev_ = prev_;
+            prev_->next_ = next_;
+            next_ = prev_ = nullptr;
+        }
+    }
+
+    [[nodiscard]] bool linked() const { return next_ != nullptr; }
+
+    // Woken, but not yet resumed.
+    [[nodiscard]] bool ready() const { return ready_ && linked(); }
+
+private:
+    friend class WaitList;
+    friend class Root;
+    friend class Scheduler;
+
+    std::coroutine_handle<> handle_;
+    Root* root_ = nullptr;
+    Waiter* next_ = nullptr;
+    Waiter* prev_ = nullptr;
+    bool ready_ = false;
+};
+
+// A queue of waiters. It should outlive them: its destructor unlinks those still in it, and they
+// then wait for ever, or until their own scope ends.
+class WaitList {
+public:
+    WaitList() { head_.next_ = head_.prev_ = &head_; }
+    ~WaitList() {
+        while (!empty()) {
+            front().unlink();
+        }
+        head_.next_ = head_.prev_ = nullptr;  // So that the head's destructor unlinks nothing.
+    }
+    WaitList(const WaitList&) = delete;
+    WaitList& operator=(const WaitList&) = delete;
+
+    [[nodiscard]] bool empty() const { return head_.next_ == &head_; }
+    [[nodiscard]] Waiter& front() { return *head_.next_; }
+    void push_back(Waiter& waiter) { insert_before(head_, waiter); }
+    void push_front(Waiter& waiter) { insert_before(*head_.next_, waiter); }
+
+private:
+    static void insert_before(Waiter& place, Waiter& waiter) {
+        waiter.unlink();
+        waiter.prev_ = place.prev_;
+        waiter.next_ = &place;
+        place.prev_->next_ = &waiter;
+        place.prev_ = &waiter;
+    }
+
+    Waiter head_;
+};
+
+// Timers in order of their due time, those due together in the order they were set. A binary heap
+// in which every timer knows its place, so that cancelling one is O(log n) and leaves nothing.
+
+class TimerQueue;
+
+// A Waiter with a due time. Disarms itself when it is destroyed.
+class Timer : public Waiter {
+public:
+    Timer() = default;
+    ~Timer() { disarm(); }
+
+    void disarm();
+    [[nodiscard]] bool armed() const { return queue_ != nullptr; }
+
+private:
+    friend class TimerQueue;
+
+    TimerQueue* queue_ = nullptr;
+    std::size_t place_ = 0;
+};
+
+class TimerQueue {
+public:
+    TimerQueue() = default;
+    ~TimerQueue();
+    TimerQueue(const TimerQueue&) = delete;
+    TimerQueue& operator=(const TimerQueue&) = delete;
+
+    void arm(Timer& timer, MonoTime due);
+    void disarm(Timer& timer);
+
+    [[nodiscard]] std::optional<MonoTime> next_due() const;
+    [[nodiscard]] std::size_t size() const { return heap_.size(); }
+
+    // Removes and returns the first timer that is due at `now`, or null if there is none.
+    Timer* take_due(MonoTime now);
+
+private:
+    struct Entry {
+        MonoTime due;
+        std::uint64_t sequence;
+        Timer* timer;
+
+        [[nodiscard]] bool before(const Entry& other) const {
+            return due != other.due ? due < other.due : sequence < other.sequence;
+        }
+    };
+
+    void put(std::size_t place, Entry entry);
+    void sift_up(std::size_t place);
+    void sift_down(std::size_t place);
+    void remove(std::size_t place);
+
+    std::vector<Entry> heap_;
+    std::uint64_t sequence_ = 0;
+};
 
 class Scope;
 

@@ -3,7 +3,6 @@
 
 #include "world/scheduler.h"
 #include "world/task.h"
-#include "world/waiter.h"
 
 namespace distkv::world {
 

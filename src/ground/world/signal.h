@@ -5,7 +5,6 @@
 #pragma once
 
 #include "world/scheduler.h"
-#include "world/waiter.h"
 
 namespace distkv::world {
 

@@ -9,6 +9,19 @@
 
 namespace distkv::world {
 
+// A network address to listen on or connect to, in the form that people write.
+
+struct Endpoint {
+    std::string host;  // A name, or an IPv4 or IPv6 number.
+    std::uint16_t port = 0;
+
+    bool operator==(const Endpoint&) const = default;
+};
+
+// "host:port", "1.2.3.4:7000", "[::1]:7000".
+Result<Endpoint> parse_endpoint(std::string_view text);
+std::string to_string(const Endpoint& endpoint);
+
 // One side of a connection. At most one read and one write may be under way. Closing (the
 // destructor) drops what has not been sent; finish() first where that matters.
 class Stream {
@@ -66,6 +79,30 @@ public:
 
     // Fails with kRetry if nothing listens there (yet). The caller must supply the timeout.
     virtual Task<Result<std::unique_ptr<Stream>>> connect(std::string endpoint) = 0;
+};
+
+// Checks that only one task at a time uses something. A second one stops the process.
+
+class Exclusive {
+public:
+    class Use {
+    public:
+        explicit Use(Exclusive& what) : what_(what) {
+            CHECK(!what.in_use_, "two tasks at once where there can be one");
+            what.in_use_ = true;
+        }
+        ~Use() { what_.in_use_ = false; }
+        Use(const Use&) = delete;
+        Use& operator=(const Use&) = delete;
+
+    private:
+        Exclusive& what_;
+    };
+
+    [[nodiscard]] bool in_use() const { return in_use_; }
+
+private:
+    bool in_use_ = false;
 };
 
 }  // namespace distkv::world

@@ -1,8 +1,7 @@
-#include "world/timer_queue.h"
-
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "world/scheduler.h"
 
 namespace distkv::world {
 namespace {

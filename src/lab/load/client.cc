@@ -10,7 +10,7 @@ constexpr int kRedirectsMax = 5;
 }  // namespace
 
 Client::Client(Stage& stage, Options options)
-    : stage_(stage), options_(options), places_(options.depth), freed_(stage.world.scheduler()) {
+    : stage_(stage), options_(options), pending_(options.depth), freed_(stage.world.scheduler()) {
     for (std::size_t i = options.depth; i-- > 0;) {
         free_.push_back(static_cast<Ticket>(i));
     }
@@ -59,11 +59,11 @@ bool Client::is_due(MonoTime now) const {
 }
 
 bool Client::finished() const {
-    return free_.size() == places_.size() && !is_due(stage_.end);
+    return free_.size() == pending_.size() && !is_due(stage_.end);
 }
 
 void Client::go_on(MonoTime now) {
-    const bool waits = options_.in_batches && !pace_ && free_.size() < places_.size();
+    const bool waits = options_.in_batches && !pace_ && free_.size() < pending_.size();
     while (!waits && !free_.empty() && is_due(now)) {
         const auto operation = stage_.workload.next();
         if (!operation) {
@@ -73,7 +73,7 @@ void Client::go_on(MonoTime now) {
         const Ticket ticket = free_.back();
         free_.pop_back();
         const bool has_a_moment = pace_ && !MUTANT(load_counts_from_the_sending);
-        places_[ticket] = {
+        pending_[ticket] = {
             .operation = *operation, .due = has_a_moment ? pace_->due() : now, .taken = true};
         if (pace_) {
             pace_->next();
@@ -86,39 +86,39 @@ void Client::go_on(MonoTime now) {
 }
 
 void Client::ask(Ticket ticket) {
-    Place& place = places_[ticket];
-    const KeyName key(place.operation.key);
+    Pending& pending = pending_[ticket];
+    const KeyName key(pending.operation.key);
     Link& link = link_to(stage_.routes.find(key.view(), options_.number));
     if (!link.is_connected()) {
-        place.link = nullptr;
+        pending.link = nullptr;
         return;
     }
-    place.link = &link;
-    const Action action = place.operation.action;
+    pending.link = &link;
+    const Action action = pending.operation.action;
     const bool reads =
-        action == Action::kRead || (action == Action::kReadModifyWrite && !place.has_read);
+        action == Action::kRead || (action == Action::kReadModifyWrite && !pending.has_read);
     link.ask({.verb = reads ? Request::Verb::kGet : Request::Verb::kSet,
               .key = key.view(),
-              .value = reads ? ByteView() : stage_.values.next(place.operation.value_bytes)},
+              .value = reads ? ByteView() : stage_.values.next(pending.operation.value_bytes)},
              ticket);
 }
 
 void Client::ask_again() {
-    for (Ticket ticket = 0; ticket < places_.size(); ++ticket) {
-        if (places_[ticket].taken && places_[ticket].link == nullptr) {
+    for (Ticket ticket = 0; ticket < pending_.size(); ++ticket) {
+        if (pending_[ticket].taken && pending_[ticket].link == nullptr) {
             ask(ticket);
         }
     }
 }
 
 void Client::answered(const Answer& answer, MonoTime now) {
-    Place& place = places_[answer.ticket];
-    CHECK(place.taken);
-    const Action action = place.operation.action;
+    Pending& pending = pending_[answer.ticket];
+    CHECK(pending.taken);
+    const Action action = pending.operation.action;
     if (answer.kind == Answer::Kind::kError) {
-        if (place.redirects < kRedirectsMax &&
-            stage_.routes.learn_moved(answer.error, place.link->endpoint())) {
-            ++place.redirects;
+        if (pending.redirects < kRedirectsMax &&
+            stage_.routes.learn_moved(answer.error, pending.link->endpoint())) {
+            ++pending.redirects;
             ask(answer.ticket);
             return;
         }
@@ -130,20 +130,20 @@ void Client::answered(const Answer& answer, MonoTime now) {
     if (answer.kind == Answer::Kind::kNothing) {
         stage_.tally.found_nothing();
     }
-    if (action == Action::kReadModifyWrite && !std::exchange(place.has_read, true)) {
+    if (action == Action::kReadModifyWrite && !std::exchange(pending.has_read, true)) {
         ask(answer.ticket);
         return;
     }
-    stage_.tally.done(action, now - place.due);
+    stage_.tally.done(action, now - pending.due);
     finish(answer.ticket);
 }
 
 void Client::lost(const Link& link) {
     const MonoTime now = stage_.world.mono_now();
-    for (Ticket ticket = 0; ticket < places_.size(); ++ticket) {
-        const Place& place = places_[ticket];
-        if (place.taken && place.link == &link) {
-            stage_.tally.unknown(place.operation.action, now - place.due);
+    for (Ticket ticket = 0; ticket < pending_.size(); ++ticket) {
+        const Pending& pending = pending_[ticket];
+        if (pending.taken && pending.link == &link) {
+            stage_.tally.unknown(pending.operation.action, now - pending.due);
             finish(ticket);
         }
     }
@@ -152,11 +152,11 @@ void Client::lost(const Link& link) {
 }
 
 void Client::finish(Ticket ticket) {
-    const Operation& operation = places_[ticket].operation;
+    const Operation& operation = pending_[ticket].operation;
     if (operation.action == Action::kInsert) {
         stage_.workload.inserted(operation.key);
     }
-    places_[ticket].taken = false;
+    pending_[ticket].taken = false;
     free_.push_back(ticket);
     if (freed_.has_waiters()) {
         freed_.wake_one();
@@ -164,12 +164,12 @@ void Client::finish(Ticket ticket) {
 }
 
 void Client::give_up(MonoTime now) {
-    for (Ticket ticket = 0; ticket < places_.size(); ++ticket) {
-        const Place& place = places_[ticket];
-        if (place.taken) {
-            const Action action = place.operation.action;
-            place.link != nullptr ? stage_.tally.unknown(action, now - place.due)
-                                  : stage_.tally.unsent(action, now - place.due);
+    for (Ticket ticket = 0; ticket < pending_.size(); ++ticket) {
+        const Pending& pending = pending_[ticket];
+        if (pending.taken) {
+            const Action action = pending.operation.action;
+            pending.link != nullptr ? stage_.tally.unknown(action, now - pending.due)
+                                    : stage_.tally.unsent(action, now - pending.due);
             finish(ticket);
         }
     }

@@ -36,7 +36,7 @@ public:
 
 private:
     // An operation in flight.
-    struct Place {
+    struct Pending {
         Operation operation;
         MonoTime due;
         const Link* link = nullptr;  // Where it was sent. Null while it waits for a connection.
@@ -53,7 +53,7 @@ private:
 
     Stage& stage_;
     Options options_;
-    std::vector<Place> places_;  // By ticket.
+    std::vector<Pending> pending_;  // By ticket.
     std::vector<Ticket> free_;
     std::vector<std::unique_ptr<Link>> links_;  // By endpoint. Null until it is needed.
     bool begun_ = false;

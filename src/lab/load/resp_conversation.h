@@ -2,7 +2,7 @@
 #pragma once
 
 #include "load/conversation.h"
-#include "wire/resp/resp_skim.h"
+#include "load/resp_skim.h"
 
 namespace distkv::load {
 
@@ -17,7 +17,7 @@ public:
     Result<std::optional<Answer>> hear(ByteView& in, Bytes& out) override;
 
 private:
-    wire::RespSkimmer replies_;
+    RespSkimmer replies_;
     std::deque<Ticket> asked_;  // Requests without an answer, oldest first.
     bool any_replica_;
     Bytes login_;

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/reactor.h"
-#include "world/call.h"
+#include "world/counterparts.h"
 #include "world/deadline.h"
 
 namespace distkv::sim {

@@ -1,8 +1,8 @@
 #include "sim/streams.h"
 
 #include "world/dealer.h"
-#include "world/exclusive.h"
 #include "world/signal.h"
+#include "world/stream.h"
 
 namespace distkv::sim {
 

@@ -1,7 +1,7 @@
 #include "node/assembly/readiness.h"
 
 #include "directory/branch.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::node {
 

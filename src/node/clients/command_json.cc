@@ -5,7 +5,7 @@
 #include "http/names.h"
 #include "http/problem.h"
 #include "wire/base64.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::node {
 

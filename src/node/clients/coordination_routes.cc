@@ -8,7 +8,7 @@
 #include "http/names.h"
 #include "node/clients/commands_route.h"
 #include "node/clients/coordination_calls.h"
-#include "wire/http/entity_tag.h"
+#include "wire/http.h"
 
 namespace distkv::node {
 

@@ -5,7 +5,7 @@
 #include "http/server.h"
 #include "service/copies.h"
 #include "service/unchecked_bytes.h"
-#include "wire/http/http_request.h"
+#include "wire/http/http_message.h"
 #include "wire/http/http_writer.h"
 #include "world/deadline.h"
 #include "world/scope.h"

@@ -5,7 +5,7 @@
 
 #include "admin/http_call.h"
 #include "sim/one_node.h"
-#include "wire/http/http_request.h"
+#include "wire/http/http_message.h"
 #include "wire/http/http_writer.h"
 #include "world/scope.h"
 

@@ -7,7 +7,7 @@
 #include "node/clients/served_snapshot.h"
 #include "orphans/list.h"
 #include "service/database.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::node {
 

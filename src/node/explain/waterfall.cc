@@ -2,7 +2,7 @@
 
 #include "directory/places/pins.h"
 #include "directory/region_names.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::node {
 

@@ -4,7 +4,7 @@
 #include "admin/routes/routes.h"
 #include "http/caller.h"
 #include "node/joining/token.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::node {
 

@@ -2,8 +2,8 @@
 
 #include "admin/api/operation.h"
 #include "node/secrets/keeper.h"
-#include "wire/digest.h"
-#include "world/endpoint.h"
+#include "wire/crypto.h"
+#include "world/stream.h"
 
 namespace distkv::node {
 

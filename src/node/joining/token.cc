@@ -5,7 +5,7 @@
 #include "access/passwords.h"
 #include "access/tokens.h"
 #include "base/digits.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::node {
 namespace {

@@ -5,7 +5,7 @@
 #include "base/digits.h"
 #include "base/log.h"
 #include "directory/region_names.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::node {
 

@@ -5,7 +5,7 @@
 #include "base/digits.h"
 #include "base/suggestion.h"
 #include "node/settings/table.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::node {
 namespace {

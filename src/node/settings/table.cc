@@ -8,7 +8,7 @@
 #include "geo/geography.h"
 #include "node/settings/memory.h"
 #include "time/clock_sources.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::node {
 namespace {

@@ -15,7 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "base/seeds_test.h"
-#include "os/run_program.h"
+#include "os/child.h"
 #include "rocks_engine/rocks_stores_test.h"
 #include "storage/versions_model_test.h"
 

@@ -17,7 +17,7 @@
 
 #include "crdt/key_state.h"
 #include "model/key_name.h"
-#include "model/value_view.h"
+#include "model/op.h"
 #include "storage/change_set.h"
 
 namespace distkv::storage {

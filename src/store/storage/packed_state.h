@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "crdt/key_state.h"
-#include "model/value_view.h"
+#include "model/op.h"
 #include "storage/change_set.h"
 
 namespace distkv::storage {

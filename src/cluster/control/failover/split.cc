@@ -13,7 +13,7 @@
 
 #include "control/reconcile/reconciler.h"
 #include "directory/splits/splits.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 
 namespace distkv::control {
 

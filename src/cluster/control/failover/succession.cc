@@ -7,7 +7,7 @@
 #include "control/failover/standbys.h"
 #include "directory/branch.h"
 #include "model/feature_level.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 
 namespace distkv::control {
 

@@ -1,8 +1,8 @@
 #include "control/probes/peer_clocks.h"
 
 #include "directory/contents.h"
-#include "time/duration_text.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
+#include "time/text.h"
 
 namespace distkv::control {
 

@@ -3,7 +3,7 @@
 
 #include "commands/workspace.h"
 #include "model/context.h"
-#include "model/region_stamps.h"
+#include "model/version_vector.h"
 #include "partition/state/group_state.h"
 
 namespace distkv::partition {

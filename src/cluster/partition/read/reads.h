@@ -5,9 +5,9 @@
 #pragma once
 
 #include "model/journal.h"
+#include "model/op.h"
 #include "model/past.h"
 #include "model/scan.h"
-#include "model/value_view.h"
 #include "partition/read/recency.h"
 #include "partition/regions/follower.h"
 

@@ -21,7 +21,6 @@
 #pragma once
 
 #include "base/codec.h"
-#include "model/access.h"
 #include "model/key_name.h"
 #include "model/memory_limit.h"
 #include "model/mode.h"

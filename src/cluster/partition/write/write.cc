@@ -8,7 +8,7 @@
 #include "partition/write/evaluation.h"
 #include "partition/write/ticks.h"
 #include "partition/write/writes.h"
-#include "time/skew_guard.h"
+#include "time/offset.h"
 namespace distkv::partition {
 
 using model::Reply;

@@ -14,8 +14,8 @@
 #include "crdt/elements.h"
 #include "crdt/liveness.h"
 #include "model/hidden.h"
-#include "model/region_stamps.h"
 #include "model/scan.h"
+#include "model/version_vector.h"
 
 namespace distkv::commands {
 

@@ -17,7 +17,7 @@
 #include "commands/workspace.h"
 #include "consistency/need.h"
 #include "model/hidden.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::commands {
 

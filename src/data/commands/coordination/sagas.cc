@@ -16,7 +16,7 @@
 #include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 #include "wire/resp/resp_reply.h"
 
 namespace distkv::commands {

@@ -4,7 +4,7 @@
 #include "commands/families.h"
 #include "commands/say_values.h"
 #include "commands/streams/event_stream.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::commands {
 

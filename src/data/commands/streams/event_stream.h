@@ -5,7 +5,7 @@
 #include "commands/streams/fields.h"
 #include "commands/words.h"
 #include "lua/reducer.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::commands {
 

@@ -3,7 +3,7 @@
 
 #include "admin/routes/handlers.h"
 #include "base/log.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::admin {
 

@@ -10,9 +10,9 @@
 #include "directory/region_names.h"
 #include "http/caller.h"
 #include "service/conflict_search.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 #include "wire/base64.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::admin {
 

@@ -2,7 +2,7 @@
 
 #include "admin/status/availability.h"
 #include "commands/words.h"
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 namespace distkv::admin {
 

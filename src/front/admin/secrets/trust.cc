@@ -5,7 +5,7 @@
 #include "access/tokens.h"
 #include "access/users.h"
 #include "base/digits.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::admin {
 

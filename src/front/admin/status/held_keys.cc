@@ -3,7 +3,7 @@
 #include <ranges>
 
 #include "wire/base64.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::admin {
 

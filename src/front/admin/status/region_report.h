@@ -16,7 +16,7 @@
 //             varint group, bytes held, crowded keys; byte 1 drained, else 0; region stamps
 #pragma once
 
-#include "model/region_stamps.h"
+#include "model/version_vector.h"
 
 namespace distkv::admin {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "model/op.h"
-#include "wire/http/entity_tag.h"
+#include "wire/http.h"
 
 namespace distkv::http {
 

@@ -9,7 +9,7 @@
 #include "http/routes/routes.h"
 #include "service/feed.h"
 #include "wire/base64.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::http {
 

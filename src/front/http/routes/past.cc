@@ -3,7 +3,6 @@
 #include "commands/plan.h"
 #include "wire/base64.h"
 #include "wire/json.h"
-#include "wire/json_string.h"
 
 namespace distkv::http {
 

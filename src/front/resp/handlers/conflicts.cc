@@ -3,7 +3,7 @@
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
 #include "service/conflict_search.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 
 namespace distkv::resp::answer {
 

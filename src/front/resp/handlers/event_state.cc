@@ -6,7 +6,7 @@
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 
 namespace distkv::resp::answer {
 

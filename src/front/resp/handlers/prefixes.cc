@@ -8,7 +8,7 @@
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"
 #include "resp/words.h"
-#include "time/moment_text.h"
+#include "time/text.h"
 
 namespace distkv::resp::answer {
 

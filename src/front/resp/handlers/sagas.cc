@@ -7,7 +7,7 @@
 #include "resp/losses.h"
 #include "resp/rights.h"
 #include "resp/words.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::resp::answer {
 

@@ -2,7 +2,7 @@
 
 #include "resp/scripting/script_cache.h"
 #include "resp/words.h"
-#include "wire/digest.h"
+#include "wire/crypto.h"
 
 namespace distkv::resp {
 

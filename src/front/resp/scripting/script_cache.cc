@@ -1,8 +1,8 @@
 #include "resp/scripting/script_cache.h"
 
 #include "resp/words.h"
-#include "wire/digest.h"
-#include "wire/resp/inline_words.h"
+#include "wire/crypto.h"
+#include "wire/resp/resp_request.h"
 
 namespace distkv::resp {
 

@@ -3,13 +3,12 @@
 #pragma once
 
 #include "base/rng.h"
-#include "os/alarm.h"
 #include "os/endpoint.h"
 #include "os/peers/transport.h"
 #include "os/poller.h"
 #include "os/tls/tls.h"
 #include "time/instant.h"
-#include "wire/hello.h"
+#include "wire/frame.h"
 #include "world/line_budget.h"
 #include "world/network.h"
 #include "world/world.h"

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "os/errno_text.h"
+#include "os/fd.h"
 
 namespace distkv::os {
 namespace {

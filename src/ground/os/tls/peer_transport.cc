@@ -1,7 +1,7 @@
 // TLS between peers, directly on their sockets.
 #include <cerrno>
 
-#include "os/errno_text.h"
+#include "os/fd.h"
 #include "os/tls/context.h"
 
 namespace distkv::os {

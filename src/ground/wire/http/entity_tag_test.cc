@@ -1,6 +1,6 @@
-#include "wire/http/entity_tag.h"
-
 #include <gtest/gtest.h>
+
+#include "wire/http.h"
 
 namespace distkv::wire {
 namespace {

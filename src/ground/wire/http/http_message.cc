@@ -77,7 +77,7 @@ bool HttpMessageReader::read_phase() {
 }
 
 // Takes the line at at_, without its line ending.
-bool HttpMessageReader::take_line(const LineBound& bound, Place& line) {
+bool HttpMessageReader::take_line(const LineBound& bound, Extent& line) {
     const ByteView rest = buffer_.view().substr(at_);
     const std::size_t end = std::min(rest.size(), bound.bytes_left);
     const void* found =
@@ -120,7 +120,7 @@ bool HttpMessageReader::read_start_line() {
 bool HttpMessageReader::read_field() {
     const std::size_t bytes_max = limits_.field_bytes_max;
     const std::size_t begin = at_;
-    Place line;
+    Extent line;
     if (!take_line({bytes_max - field_bytes_, bytes_max, 431, "The header fields are"}, line)) {
         return false;
     }
@@ -131,23 +131,23 @@ bool HttpMessageReader::read_field() {
         body_.begin = trails ? body_.begin : at_;
         return true;
     }
-    FieldPlace field;
+    FieldExtent field;
     if (!parse_field(line, field)) {
         return false;
     }
-    if (places_.size() + trailers_ == limits_.fields_max) {
+    if (extents_.size() + trailers_ == limits_.fields_max) {
         return refuse(
             431, "There are more than " + std::to_string(limits_.fields_max) + " header fields.");
     }
     if (trails) {
         ++trailers_;  // Trailers are validated, and dropped.
     } else {
-        places_.push_back(field);
+        extents_.push_back(field);
     }
     return true;
 }
 
-bool HttpMessageReader::parse_field(Place line, FieldPlace& field) {
+bool HttpMessageReader::parse_field(Extent line, FieldExtent& field) {
     const ByteView text = view(line);
     if (text.starts_with(' ') || text.starts_with('\t')) {
         return refuse(400, "A header field is folded over two lines.");
@@ -161,9 +161,9 @@ bool HttpMessageReader::parse_field(Place line, FieldPlace& field) {
         return refuse(400, "A header field holds a control character.");
     }
     field.name = {line.begin, colon};
-    field.value = value.empty() ? Place{}
-                                : Place{static_cast<std::size_t>(value.data() - buffer_.data()),
-                                        value.size()};
+    field.value = value.empty() ? Extent{}
+                                : Extent{static_cast<std::size_t>(value.data() - buffer_.data()),
+                                         value.size()};
     return true;
 }
 
@@ -242,13 +242,13 @@ bool HttpMessageReader::read_length() {
 }
 
 bool HttpMessageReader::read_chunk_line() {
-    Place place;
+    Extent extent;
     constexpr std::size_t kBytesMax = base::limits::kHttpChunkLineBytesMax;
-    if (!take_line({kBytesMax, kBytesMax, 400, "The line before a chunk is"}, place)) {
+    if (!take_line({kBytesMax, kBytesMax, 400, "The line before a chunk is"}, extent)) {
         return false;
     }
     // We ignore extensions, but still check their bytes.
-    const ByteView line = view(place);
+    const ByteView line = view(extent);
     const auto bytes = base::to_number<std::uint64_t>(line.substr(0, line.find(';')), 16);
     if (!bytes || !std::ranges::all_of(line, is_field_byte)) {
         return refuse(400, "A chunk does not begin with its size in hexadecimal digits.");
@@ -321,7 +321,7 @@ void HttpMessageReader::drop() {
     buffer_.take(std::exchange(at_, 0));
     phase_ = Phase::kStartLine;
     start_line_ = {};
-    places_.clear();
+    extents_.clear();
     field_bytes_ = 0;
     trailers_ = 0;
     body_ = {};
@@ -330,14 +330,213 @@ void HttpMessageReader::drop() {
 
 HttpFields HttpMessageReader::fields() {
     fields_.clear();
-    for (const FieldPlace& place : places_) {
-        fields_.push_back({view(place.name), view(place.value)});
+    for (const FieldExtent& extent : extents_) {
+        fields_.push_back({view(extent.name), view(extent.value)});
     }
     return fields_;
 }
 
 ByteView HttpMessageReader::body() const {
     return view(body_);
+}
+
+namespace {
+
+// Visible ASCII, as the standard wants it; and bytes beyond, which curl sends when a person types
+// them, and which mean themselves.
+bool is_target_byte(char byte) {
+    const auto value = static_cast<unsigned char>(byte);
+    return value > ' ' && value != 0x7f;
+}
+
+// "HTTP/1.1"
+bool is_version(ByteView text) {
+    return text.size() == 8 && text.starts_with("HTTP/") && base::is_digit(text[5]) &&
+           text[6] == '.' && base::is_digit(text[7]);
+}
+
+}  // namespace
+
+HttpRequestDecoder::Found HttpRequestDecoder::find(HttpRequest& found) {
+    if (std::exchange(must_be_dropped_, false)) {
+        reader_.drop();
+    }
+    for (;;) {
+        switch (reader_.read()) {
+            case HttpMessageReader::Step::kStartLine:
+                judge_line();
+                break;
+            case HttpMessageReader::Step::kHead:
+                judge_head();
+                if (reader_.error() || !framing_.has_body()) {
+                    break;
+                }
+                found = request();
+                found.waits = waits_;
+                return Found::kHead;
+            case HttpMessageReader::Step::kWhole:
+                found = request();
+                found.body = reader_.body();
+                must_be_dropped_ = true;
+                return Found::kRequest;
+            case HttpMessageReader::Step::kNothingYet:
+                return Found::kNothingYet;
+            case HttpMessageReader::Step::kError:
+                return Found::kError;
+        }
+    }
+}
+
+HttpRequest HttpRequestDecoder::request() {
+    const Line first = line();
+    return {.method = first.method,
+            .target = first.target,
+            .fields = reader_.fields(),
+            .body = {},
+            .manner = manner_,
+            .framing = framing_};
+}
+
+HttpRequestDecoder::Line HttpRequestDecoder::line() const {
+    ByteView rest = reader_.start_line();
+    const ByteView method = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(std::min(method.size() + 1, rest.size()));
+    const ByteView target = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(std::min(target.size() + 1, rest.size()));
+    return {method, target, rest};
+}
+
+void HttpRequestDecoder::judge_line() {
+    const Line first = line();
+    if (!is_token(first.method) || first.target.empty() ||
+        !std::ranges::all_of(first.target, is_target_byte) || !is_version(first.version)) {
+        reader_.fail(400, "The request line must be a method, a target and a version.");
+    } else if (!first.version.starts_with("HTTP/1.")) {
+        reader_.fail(505, "This server speaks HTTP/1.1.");
+    }
+}
+
+// Validates the complete head, and determines the length of the body.
+void HttpRequestDecoder::judge_head() {
+    const Line first = line();
+    const bool is_1_0 = first.version == "HTTP/1.0";
+    const HttpFields fields = reader_.fields();
+    const auto hosts = std::ranges::count_if(
+        fields, [](const HttpField& field) { return same_name(field.name, "Host"); });
+    if (hosts > 1 || (hosts == 0 && !is_1_0)) {  // RFC 9112 3.2
+        reader_.fail(400, "The request must have exactly one Host header.");
+        return;
+    }
+    const auto framing = reader_.framing(is_1_0);
+    if (!framing) {
+        return;
+    }
+    manner_ = {.keep_alive = !has_item(fields, "Connection", "close") &&
+                             (!is_1_0 || has_item(fields, "Connection", "keep-alive")),
+               .is_1_0 = is_1_0,
+               .head_only = first.method == "HEAD"};
+    framing_ = *framing;
+    check_expectation();
+    if (reader_.error()) {
+        return;
+    }
+    framing->chunked ? reader_.expect_chunks() : reader_.expect_length(framing->length.value_or(0));
+}
+
+void HttpRequestDecoder::check_expectation() {
+    const auto expected = find_field(reader_.fields(), "Expect");
+    waits_ = false;
+    if (!expected || manner_.is_1_0) {  // RFC 9110 10.1.1: ignore it in HTTP/1.0.
+        return;
+    }
+    if (!same_name(*expected, "100-continue")) {
+        reader_.fail(417, "The only supported expectation is 100-continue.");
+        return;
+    }
+    waits_ = true;
+}
+
+namespace {
+
+constexpr std::size_t kVersionBytes = 8;  // "HTTP/1.1"
+constexpr std::size_t kStatusBytes = 3;
+
+bool is_interim(int status) {
+    return status < 200;
+}
+
+}  // namespace
+
+Result<std::optional<HttpResponse>> HttpResponseDecoder::next() {
+    if (std::exchange(must_be_dropped_, false)) {
+        reader_.drop();
+    }
+    for (;;) {
+        switch (reader_.read()) {
+            case HttpMessageReader::Step::kStartLine:
+                judge_line();
+                break;
+            case HttpMessageReader::Step::kHead:
+                judge_head();
+                break;
+            case HttpMessageReader::Step::kWhole:
+                if (is_interim(status_)) {
+                    reader_.drop();
+                    break;
+                }
+                must_be_dropped_ = true;
+                head_only_ = false;
+                return std::optional(HttpResponse{.status = status_,
+                                                  .fields = reader_.fields(),
+                                                  .body = reader_.body(),
+                                                  .keep_alive = keep_alive_});
+            case HttpMessageReader::Step::kNothingYet:
+                return std::optional<HttpResponse>();
+            case HttpMessageReader::Step::kError:
+                return fail(Errc::kCorrupt, "a response: " + reader_.error()->what);
+        }
+    }
+}
+
+// "HTTP/1.1 200 OK". The text after the status is for people, and may be missing.
+void HttpResponseDecoder::judge_line() {
+    const ByteView line = reader_.start_line();
+    const ByteView status = line.substr(std::min(line.size(), kVersionBytes + 1));
+    const bool good = line.starts_with("HTTP/1.") && status.size() >= kStatusBytes &&
+                      base::is_digit(line[kVersionBytes - 1]) && line[kVersionBytes] == ' ' &&
+                      std::ranges::all_of(status.substr(0, kStatusBytes), base::is_digit) &&
+                      status[0] != '0' &&
+                      (status.size() == kStatusBytes || status[kStatusBytes] == ' ');
+    if (!good) {
+        reader_.fail(400, "The status line must be an HTTP/1 version and a status.");
+        return;
+    }
+    is_1_0_ = line[kVersionBytes - 1] == '0';
+    status_ = 100 * (status[0] - '0') + 10 * (status[1] - '0') + (status[2] - '0');
+}
+
+// How long the body is, by the rules of RFC 9112 6.3.
+void HttpResponseDecoder::judge_head() {
+    if (status_ == 101) {
+        reader_.fail(400, "The server switched protocols without being asked.");
+        return;
+    }
+    const auto framing = reader_.framing(is_1_0_);
+    if (!framing) {
+        return;
+    }
+    const HttpFields fields = reader_.fields();
+    const bool bodiless = head_only_ || is_interim(status_) || status_ == 204 || status_ == 304;
+    const bool ends_with_connection = !bodiless && !framing->chunked && !framing->length;
+    keep_alive_ = !ends_with_connection && !has_item(fields, "Connection", "close") &&
+                  (!is_1_0_ || has_item(fields, "Connection", "keep-alive"));
+    if (bodiless) {
+        reader_.expect_length(0);
+    } else if (ends_with_connection) {
+        reader_.expect_until_close();
+    } else {
+        framing->chunked ? reader_.expect_chunks() : reader_.expect_length(*framing->length);
+    }
 }
 
 }  // namespace distkv::wire

@@ -1,5 +1,5 @@
 // What HTTP requests and responses have in common: a line, fields, a body, in a stream that arrives
-// in pieces of any size. The decoders of either (http_request.h, http_response.h) are built on it;
+// in pieces of any size. The decoders of either, further below, are built on it;
 // they say what the first line means and how long the body is.
 //
 //     kStartLine -> kFields -> kHeadRead -> kLength ------------------------------> kWhole
@@ -82,13 +82,13 @@ private:
         kUntilClose,
         kWhole
     };
-    struct Place {
+    struct Extent {
         std::size_t begin = 0;
         std::size_t length = 0;
     };
-    struct FieldPlace {
-        Place name;
-        Place value;
+    struct FieldExtent {
+        Extent name;
+        Extent value;
     };
     struct LineBound {
         std::size_t bytes_left;  // Including the line ending.
@@ -106,15 +106,15 @@ private:
     bool read_chunk();
     bool read_chunk_end();
     bool read_until_close();
-    bool take_line(const LineBound& bound, Place& line);
-    bool parse_field(Place line, FieldPlace& field);
+    bool take_line(const LineBound& bound, Extent& line);
+    bool parse_field(Extent line, FieldExtent& field);
     bool refuse(int status, std::string what);
     bool fits_body(std::uint64_t more);
     [[nodiscard]] bool midway() const;  // A message has begun, and is not whole.
     void compact();
 
-    [[nodiscard]] ByteView view(Place place) const {
-        return buffer_.view().substr(place.begin, place.length);
+    [[nodiscard]] ByteView view(Extent extent) const {
+        return buffer_.view().substr(extent.begin, extent.length);
     }
 
     HttpLimits limits_;
@@ -122,18 +122,125 @@ private:
     Phase phase_ = Phase::kStartLine;
     bool closed_ = false;
 
-    // Places count from the first byte of the message; the buffer may move.
+    // Extents count from the first byte of the message; the buffer may move.
     std::size_t at_ = 0;        // The first byte not read yet.
     std::size_t searched_ = 0;  // Bytes after at_ that are known to hold no LF.
-    Place start_line_;
-    std::vector<FieldPlace> places_;
+    Extent start_line_;
+    std::vector<FieldExtent> extents_;
     std::size_t field_bytes_ = 0;  // Of fields and trailers so far.
     std::size_t trailers_ = 0;
-    Place body_;                 // If chunked: the chunks so far, moved together.
+    Extent body_;                // If chunked: the chunks so far, moved together.
     std::uint64_t missing_ = 0;  // Bytes still to come of the body, or of the chunk.
 
-    std::vector<HttpField> fields_;  // Views of places_.
+    std::vector<HttpField> fields_;  // Views of extents_.
     std::optional<HttpError> error_;
+};
+
+// Decodes HTTP/1.0 and 1.1 requests from a stream that arrives in pieces of any size.
+// A request is handed out when all of its body is there; nothing of it is copied.
+//
+//     decoder.feed(bytes);                   // or space(), filled()
+//     HttpRequest request;
+//     for (;;) switch (decoder.find(request)) { ... }
+
+struct HttpRequest {
+    ByteView method;  // As sent: methods are case-sensitive.
+    ByteView target;  // As sent; parse_http_target() says what it means.
+    HttpFields fields;
+    ByteView body;  // Without chunk framing.
+    HttpManner manner;
+    HttpFraming framing;
+    bool waits = false;  // With kHead: the client sends no body before kHttpContinue.
+};
+
+class HttpRequestDecoder {
+public:
+    explicit HttpRequestDecoder(HttpLimits limits = {}) : reader_(limits) {}
+
+    // Bodies that begin later may be this long.
+    void set_body_bytes_max(std::size_t bytes) { reader_.set_body_bytes_max(bytes); }
+
+    std::span<char> space(std::size_t bytes_min) { return reader_.buffer().space(bytes_min); }
+    void filled(std::size_t bytes) { reader_.buffer().filled(bytes); }
+    void feed(ByteView bytes) { reader_.buffer().feed(bytes); }
+    void shrink() { reader_.buffer().shrink(); }
+
+    enum class Found : std::uint8_t {
+        // `request` is complete, and valid until the next call of any member.
+        kRequest,
+        // The head of a request that has a body; `request` lacks the body so far. Either refuse it
+        // (401, 412, 413) and close, before the body is buffered, or go on, after sending
+        // kHttpContinue if the client waits for that.
+        kHead,
+        kNothingYet,
+        // Permanent: answer with error(), and close.
+        kError
+    };
+    Found find(HttpRequest& request);
+    [[nodiscard]] const HttpError& error() const { return *reader_.error(); }
+
+    // Bytes held; those of a request that was handed out count until the next find().
+    [[nodiscard]] std::size_t pending() const { return reader_.buffer().size(); }
+    [[nodiscard]] std::size_t capacity() const { return reader_.buffer().capacity(); }
+
+private:
+    struct Line {
+        ByteView method;
+        ByteView target;
+        ByteView version;
+    };
+    // Splits the first line anew, since views of it do not survive further input.
+    [[nodiscard]] Line line() const;
+    void judge_line();
+    void judge_head();
+    void check_expectation();
+    HttpRequest request();
+
+    HttpMessageReader reader_;
+    HttpManner manner_;    // Of the request whose head was read last.
+    HttpFraming framing_;  // Of the same request.
+    bool waits_ = false;
+    bool must_be_dropped_ = false;  // The current request has been handed out.
+};
+
+// Decodes HTTP/1.1 responses from a stream that arrives in pieces of any size. For a client's side:
+// joining a cluster, benchmarks, tests. Interim responses (100 Continue) are skipped.
+
+struct HttpResponse {
+    int status = 0;
+    HttpFields fields;
+    ByteView body;
+    bool keep_alive = true;  // If false, this connection takes no more requests.
+};
+
+class HttpResponseDecoder {
+public:
+    explicit HttpResponseDecoder(HttpLimits limits = {}) : reader_(limits) {}
+
+    std::span<char> space(std::size_t bytes_min) { return reader_.buffer().space(bytes_min); }
+    void filled(std::size_t bytes) { reader_.buffer().filled(bytes); }
+    void feed(ByteView bytes) { reader_.buffer().feed(bytes); }
+
+    // The next response answers a HEAD: it describes a body that does not come.
+    void expect_head_only() { head_only_ = true; }
+
+    // Call at the end of the stream, which ends a body without a length.
+    void close() { reader_.close(); }
+
+    // Returns the next whole response, valid until the next call of any member, or nullopt if more
+    // bytes are needed. Fails with kCorrupt, for good, if this is no HTTP or exceeds the limits.
+    Result<std::optional<HttpResponse>> next();
+
+private:
+    void judge_line();
+    void judge_head();
+
+    HttpMessageReader reader_;
+    int status_ = 0;
+    bool keep_alive_ = true;
+    bool is_1_0_ = false;
+    bool head_only_ = false;
+    bool must_be_dropped_ = false;  // The current response has been handed out.
 };
 
 }  // namespace distkv::wire

@@ -1,11 +1,10 @@
 // The first byte says how the rest is split. Any split must give the same requests. Their targets
 // and tags are parsed too. Each body is framed again on its own, and must decode to the same bytes.
-#include "wire/http/http_request.h"
-
-#include "wire/http/entity_tag.h"
+#include "wire/http.h"
+#include "wire/http/http_message.h"
 #include "wire/http/http_target.h"
 #include "wire/http/http_writer.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace {
 

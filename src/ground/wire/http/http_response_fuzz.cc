@@ -1,6 +1,6 @@
 // The first byte says how the rest is split, whether the connection then closes, and whether the
 // request was a HEAD. Any split must give the same responses.
-#include "wire/http/http_response.h"
+#include "wire/http/http_message.h"
 
 namespace {
 

@@ -1,9 +1,8 @@
-#include "wire/http/http_response.h"
-
 #include <gtest/gtest.h>
 
 #include "base/bytes_test.h"
 #include "base/rng.h"
+#include "wire/http/http_message.h"
 #include "wire/http/http_writer.h"
 
 namespace distkv::wire {

@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "base/digits.h"
-#include "wire/resp/resp_line.h"
+#include "wire/resp.h"
 
 namespace distkv::wire {
 namespace {

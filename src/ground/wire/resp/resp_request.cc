@@ -4,10 +4,108 @@
 
 #include "base/digits.h"
 #include "wire/resp.h"
-#include "wire/resp/inline_words.h"
-#include "wire/resp/resp_line.h"
 
 namespace distkv::wire {
+namespace {
+
+bool is_blank(char byte) {
+    return byte == ' ' || (byte >= '\t' && byte <= '\r');
+}
+
+std::optional<int> hex_digit(char byte) {
+    if (byte >= '0' && byte <= '9') {
+        return byte - '0';
+    }
+    const char lower = static_cast<char>(byte | 0x20);
+    return lower >= 'a' && lower <= 'f' ? std::optional(lower - 'a' + 10) : std::nullopt;
+}
+
+char unescaped(char letter) {
+    switch (letter) {
+        case 'n':
+            return '\n';
+        case 'r':
+            return '\r';
+        case 't':
+            return '\t';
+        case 'b':
+            return '\b';
+        case 'a':
+            return '\a';
+        default:
+            return letter;
+    }
+}
+
+}  // namespace
+
+bool InlineWords::at_blank() const {
+    return read_ == line_.size() || is_blank(line_[read_]);
+}
+
+// Consumes the byte or the escape at read_, inside double quotes.
+void InlineWords::take_escaped() {
+    char byte = line_[read_++];
+    if (byte == '\\' && read_ + 2 < line_.size() && line_[read_] == 'x') {
+        const auto high = hex_digit(line_[read_ + 1]);
+        const auto low = hex_digit(line_[read_ + 2]);
+        if (high && low) {
+            line_[written_++] = static_cast<char>(*high << 4 | *low);
+            read_ += 3;
+            return;
+        }
+    }
+    if (byte == '\\' && read_ < line_.size()) {
+        byte = unescaped(line_[read_++]);
+    }
+    line_[written_++] = byte;
+}
+
+// Consumes from after the opening quote through the closing one. Returns false if there is no
+// closing quote, or if something other than a blank follows it.
+bool InlineWords::take_quoted(char quote) {
+    while (read_ < line_.size()) {
+        if (line_[read_] == quote) {
+            ++read_;
+            return at_blank();
+        }
+        if (quote == '"') {
+            take_escaped();
+        } else {
+            const bool escaped_quote =
+                line_[read_] == '\\' && read_ + 1 < line_.size() && line_[read_ + 1] == '\'';
+            read_ += escaped_quote ? 1 : 0;
+            line_[written_++] = line_[read_++];
+        }
+    }
+    return false;
+}
+
+InlineWords::Found InlineWords::next(ByteView& word) {
+    while (read_ < line_.size() && is_blank(line_[read_])) {
+        ++read_;
+    }
+    if (read_ == line_.size()) {
+        return Found::kEnd;
+    }
+    written_ = read_;
+    const std::size_t begin = read_;
+    while (!at_blank()) {
+        const char byte = line_[read_];
+        if (byte == '"' || byte == '\'') {
+            ++read_;
+            if (!take_quoted(byte)) {
+                return Found::kUnbalancedQuotes;
+            }
+            break;
+        }
+        line_[written_++] = byte;
+        ++read_;
+    }
+    word = {line_.data() + begin, written_ - begin};
+    return Found::kWord;
+}
+
 namespace {
 
 // Places and views for this many arguments stay with an idle connection.
@@ -73,7 +171,8 @@ RespLimits RespLimits::for_strangers() {
 }
 
 void RespRequestDecoder::set_limits(const RespLimits& limits) {
-    CHECK(limits.request_bytes_max <= base::limits::kRespRequestBytesMax);  // A Place has 32 bits.
+    CHECK(limits.request_bytes_max <=
+          base::limits::kRespRequestBytesMax);  // An Extent has 32 bits.
     CHECK(limits.inline_bytes_max <= limits.request_bytes_max);
     limits_ = limits;
 }
@@ -132,7 +231,7 @@ RespRequestDecoder::Step RespRequestDecoder::read_array_header() {
     }
     // The count is untrusted: make room for what arrives, not for what is announced.
     bulks_missing_ = static_cast<std::size_t>(count);
-    places_.clear();
+    extents_.clear();
     return Step::kWhole;
 }
 
@@ -154,7 +253,7 @@ RespRequestDecoder::Step RespRequestDecoder::read_bulks() {
         if (bulk[length] != '\r' || bulk[length + 1] != '\n') {
             return fail("expected CRLF after a bulk of " + std::to_string(length) + " bytes");
         }
-        places_.push_back({static_cast<std::uint32_t>(at_), static_cast<std::uint32_t>(length)});
+        extents_.push_back({static_cast<std::uint32_t>(at_), static_cast<std::uint32_t>(length)});
         at_ += length + kEndBytes;
         bulk_bytes_ = -1;
         --bulks_missing_;
@@ -234,7 +333,7 @@ RespRequestDecoder::Step RespRequestDecoder::read_inline() {
     }
     const std::size_t length = static_cast<const char*>(found) - buffer_.data();
     at_ = length + 1;
-    places_.clear();
+    extents_.clear();
     InlineWords words({buffer_.data(), length});  // A CR before the LF is a blank.
     for (;;) {
         ByteView word;
@@ -242,23 +341,23 @@ RespRequestDecoder::Step RespRequestDecoder::read_inline() {
             case InlineWords::Found::kUnbalancedQuotes:
                 return fail("unbalanced quotes in request");
             case InlineWords::Found::kEnd:
-                return places_.empty() ? Step::kAskedNothing : Step::kWhole;
+                return extents_.empty() ? Step::kAskedNothing : Step::kWhole;
             case InlineWords::Found::kWord:
                 break;
         }
-        if (places_.size() == limits_.arguments_max) {
+        if (extents_.size() == limits_.arguments_max) {
             return fail("too many arguments in an inline request" + at_most(limits_.arguments_max));
         }
-        places_.push_back({static_cast<std::uint32_t>(word.data() - buffer_.data()),
-                           static_cast<std::uint32_t>(word.size())});
+        extents_.push_back({static_cast<std::uint32_t>(word.data() - buffer_.data()),
+                            static_cast<std::uint32_t>(word.size())});
     }
 }
 
 RespArguments RespRequestDecoder::hand_out() {
     const char* start = buffer_.data();
     views_.clear();
-    for (const Place& place : places_) {
-        views_.emplace_back(start + place.begin, place.length);
+    for (const Extent& extent : extents_) {
+        views_.emplace_back(start + extent.begin, extent.length);
     }
     buffer_.take(std::exchange(at_, 0));
     return views_;
@@ -269,7 +368,7 @@ RespArguments RespRequestDecoder::hand_out() {
 void RespRequestDecoder::give_back_room() {
     views_ = std::vector<ByteView>();  // Assigning {} would keep the capacity.
     if (bulks_missing_ == 0) {
-        places_ = std::vector<Place>();
+        extents_ = std::vector<Extent>();
     }
 }
 

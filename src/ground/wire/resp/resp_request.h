@@ -19,6 +19,28 @@
 
 namespace distkv::wire {
 
+// Splits a typed command into words, by the rules of redis-cli. Blanks separate words. "..."
+// quotes, with the escapes \xHH \n \r \t \b \a and \ before anything else. '...' quotes, with the
+// escape \'. A blank must follow a closing quote.
+
+class InlineWords {
+public:
+    // Words are unquoted in place: `line` is overwritten, and the words are views of it.
+    explicit InlineWords(std::span<char> line) : line_(line) {}
+
+    enum class Found : std::uint8_t { kWord, kEnd, kUnbalancedQuotes };
+    Found next(ByteView& word);
+
+private:
+    bool take_quoted(char quote);
+    void take_escaped();
+    [[nodiscard]] bool at_blank() const;
+
+    std::span<char> line_;
+    std::size_t read_ = 0;
+    std::size_t written_ = 0;
+};
+
 // The name of a command, then its arguments; never empty.
 using RespArguments = std::span<const ByteView>;
 
@@ -59,7 +81,7 @@ public:
 
 private:
     // Where an argument stands, counted from the request's first byte: the buffer may move.
-    struct Place {
+    struct Extent {
         std::uint32_t begin;
         std::uint32_t length;
     };
@@ -84,7 +106,7 @@ private:
     std::size_t at_ = 0;  // The first byte not read yet (inline: not searched for LF).
     std::size_t bulks_missing_ = 0;
     std::int64_t bulk_bytes_ = -1;  // Of the bulk whose header has been read.
-    std::vector<Place> places_;
+    std::vector<Extent> extents_;
 
     std::vector<ByteView> views_;  // Of the request handed out.
     std::optional<Error> error_;

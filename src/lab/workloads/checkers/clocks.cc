@@ -13,7 +13,7 @@
 // If wrong clocks have taken an active partition ahead, or any in a mixed run, the wait for its
 // stamps is skipped by setting all clocks forward (decision 64).
 
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {

@@ -4,7 +4,7 @@
 
 #include "directory/branch.h"
 #include "directory/global.h"
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {

@@ -2,7 +2,7 @@
 // committed at that moment. A home's entry counts as committed once a replica has applied it.
 #include <iterator>
 
-#include "time/duration_text.h"
+#include "time/text.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {

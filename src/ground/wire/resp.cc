@@ -1,4 +1,4 @@
-#include "wire/resp/resp_line.h"
+#include "wire/resp.h"
 
 #include <charconv>
 

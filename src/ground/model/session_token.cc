@@ -1,7 +1,6 @@
-#include "model/losses.h"
+#include "model/session_token.h"
 
 namespace distkv::model {
-
 namespace {
 
 constexpr std::string_view kLostCode = "LOST ";

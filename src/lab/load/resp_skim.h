@@ -1,13 +1,13 @@
 // Skims RESP 2 replies: it reports only how each one begins, and finds its end. For clients that
-// ask a million times a second and only need to know whether it went well. resp_reply.h builds
-// values from replies, which costs ten times as much.
+// ask a million times a second and only need to know whether it went well. A RespReplyDecoder
+// builds values from replies, which costs ten times as much.
 //
 // Nothing is copied but a line that arrives in pieces, however large a reply is.
 #pragma once
 
 #include "base/prelude.h"
 
-namespace distkv::wire {
+namespace distkv::load {
 
 class RespSkimmer {
 public:
@@ -35,4 +35,4 @@ private:
     bool broken_ = false;
 };
 
-}  // namespace distkv::wire
+}  // namespace distkv::load

@@ -1,8 +1,8 @@
-#include "wire/resp/resp_skim.h"
+#include "load/resp_skim.h"
 
-#include "wire/resp/resp_line.h"
+#include "wire/resp.h"
 
-namespace distkv::wire {
+namespace distkv::load {
 
 namespace {
 
@@ -51,16 +51,16 @@ Result<bool> RespSkimmer::take_line(ByteView& in, ByteView& line) {
             in.remove_prefix(end > 0 ? end : in.size());
         }
         std::size_t next = 0;
-        switch (take_resp_line(held ? held_ : in, kLineBytesMax, line, next)) {
-            case RespLine::kWhole:
+        switch (wire::take_resp_line(held ? held_ : in, kLineBytesMax, line, next)) {
+            case wire::RespLine::kWhole:
                 held_is_over_ = held;
                 in.remove_prefix(held ? 0 : next);
                 return true;
-            case RespLine::kTooLong:
+            case wire::RespLine::kTooLong:
                 return fail(Errc::kCorrupt, "a reply with a line that is too long");
-            case RespLine::kBareReturn:
+            case wire::RespLine::kBareReturn:
                 return fail(Errc::kCorrupt, "a reply with a CR without an LF");
-            case RespLine::kNothingYet:
+            case wire::RespLine::kNothingYet:
                 break;
         }
         if (!held) {
@@ -84,7 +84,7 @@ Result<void> RespSkimmer::begin_value(ByteView line) {
     if (!is_whole) {
         const std::int64_t max = type == '$' ? base::limits::kRespReplyBytesMax
                                              : base::limits::kRespReplyItemsMax - items_;
-        announced = parse_resp_integer(rest).value_or(-2);
+        announced = wire::parse_resp_integer(rest).value_or(-2);
         if (announced < -1 || announced > max) {
             return fail(Errc::kCorrupt, "a reply with an invalid length");
         }
@@ -97,7 +97,7 @@ Result<void> RespSkimmer::begin_value(ByteView line) {
         }
     }
     if (type == '$' && announced >= 0) {
-        skipping_ = static_cast<std::size_t>(announced) + kEndBytes;
+        skipping_ = static_cast<std::size_t>(announced) + wire::kEndBytes;
     } else if (type == '*' && announced > 0) {
         missing_ += static_cast<std::size_t>(announced);
         items_ += static_cast<std::size_t>(announced);
@@ -107,17 +107,17 @@ Result<void> RespSkimmer::begin_value(ByteView line) {
 
 // Skips the rest of a bulk, if there is one. Returns false if more bytes are needed.
 Result<bool> RespSkimmer::take_bulk(ByteView& in) {
-    if (skipping_ > kEndBytes) {
-        const std::size_t bytes = std::min(skipping_ - kEndBytes, in.size());
+    if (skipping_ > wire::kEndBytes) {
+        const std::size_t bytes = std::min(skipping_ - wire::kEndBytes, in.size());
         skipping_ -= bytes;
         in.remove_prefix(bytes);
     }
     for (; skipping_ > 0 && !in.empty(); --skipping_, in.remove_prefix(1)) {
-        if (in[0] != (skipping_ == kEndBytes ? '\r' : '\n')) {
+        if (in[0] != (skipping_ == wire::kEndBytes ? '\r' : '\n')) {
             return fail(Errc::kCorrupt, "a reply with a bulk that does not end where it should");
         }
     }
     return skipping_ == 0;
 }
 
-}  // namespace distkv::wire
+}  // namespace distkv::load

@@ -1,4 +1,4 @@
-#include "world/endpoint.h"
+#include "world/stream.h"
 
 #include "base/digits.h"
 

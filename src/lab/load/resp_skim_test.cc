@@ -1,8 +1,8 @@
-#include "wire/resp/resp_skim.h"
+#include "load/resp_skim.h"
 
 #include <gtest/gtest.h>
 
-namespace distkv::wire {
+namespace distkv::load {
 namespace {
 
 // A line for each reply, and the error that ended it.
@@ -82,4 +82,4 @@ TEST(RespSkimmer, ArraysInArraysHaveALimitTogether) {
 }
 
 }  // namespace
-}  // namespace distkv::wire
+}  // namespace distkv::load

@@ -1,14 +1,14 @@
 // The first byte says how the rest is split. Any split must give the same result. The full decoder
 // is stricter, and must agree with the skimmer until it stops.
-#include "wire/resp/resp_skim.h"
+#include "load/resp_skim.h"
 
 #include "wire/resp/resp_reply.h"
 
 namespace {
 
 using distkv::base::ByteView;
+using distkv::load::RespSkimmer;
 using distkv::wire::RespReplyDecoder;
-using distkv::wire::RespSkimmer;
 using distkv::wire::RespValue;
 
 // Returns a character for each reply, and '!' for an error that ends the stream.

@@ -1,4 +1,4 @@
-#include "base/field_io.h"
+#include "base/fields.h"
 
 namespace distkv::base {
 
