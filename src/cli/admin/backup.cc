@@ -51,13 +51,13 @@ Result<Archive> archive_at(const BackupOptions& options, std::ostream& err) {
         archive.key = TRY(backup::parse_key(TRY(read_config_file(*options.key_file))));
     }
     if (options.place.starts_with(backup::kS3Scheme)) {
-        archive.place = TRY(backup::s3_place(
+        archive.place = TRY(backup::s3_store(
             options.place, [](const char* name) { return or_variable("", name); },
             [&err](const std::string& sentence) { err << sentence << std::endl; }));
     } else if (options.place.empty() || options.place.contains("://")) {
         return fail(Errc::kInvalid, "a place is a directory, or s3://BUCKET/PREFIX");
     } else {
-        archive.place = backup::directory_place(options.place);
+        archive.place = backup::directory_store(options.place);
     }
     return archive;
 }
@@ -93,9 +93,9 @@ Result<void> check_backup_options(const BackupOptions& options) {
 }
 
 // Shows notes and progress on the error stream.
-class BackupTeller : public backup::Teller {
+class BackupReporter : public backup::Reporter {
 public:
-    BackupTeller(World& world, const Output& output) {
+    BackupReporter(World& world, const Output& output) {
         note = [this, &output](const std::string& sentence) {
             bar_.reset();
             output.err << printable(sentence) << std::endl;
@@ -111,8 +111,8 @@ public:
             bar_->show(done, world.mono_now() - began_);
         };
     }
-    BackupTeller(const BackupTeller&) = delete;
-    BackupTeller& operator=(const BackupTeller&) = delete;
+    BackupReporter(const BackupTeller&) = delete;
+    BackupReporter& operator=(const BackupTeller&) = delete;
 
     // Prints the result: the text, or with --json the answer. If the work `lacks` something, it
     // fails, and the error is the only JSON.
@@ -143,7 +143,7 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
     const Archive archive = CO_TRY(archive_at(options, output.err));
     const WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
     const std::string keyspace = options.keyspace.value_or("");
-    BackupTeller teller(client.world(), output);
+    BackupReporter reporter(client.world(), output);
     admin::Calls calls = calls_by(client);
     std::optional<Archive> events;
     if (options.events_from) {
@@ -158,7 +158,7 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
                                     .takes_over = options.takes_over,
                                     .events_from = events ? &*events : nullptr,
                                     .every_s = options.every_s};
-    const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, teller));
+    const backup::Outcome all = CO_TRY(co_await backup::run(calls, archive, wanted, reporter));
     Json::Array items;
     std::string text;
     for (const backup::Saved& saved : all.saved) {
@@ -176,14 +176,14 @@ Task<Result<void>> backup_run(const AdminClient& client, const BackupOptions& op
                               "the place has the hashes of the passwords.\n";
     }
     Result<std::uint64_t> pruned =
-        options.keep ? backup::prune(archive, keyspace, oldest, teller) : 0U;
+        options.keep ? backup::prune(archive, keyspace, oldest, reporter) : 0U;
     if (!pruned) {
         pruned.error().detail.insert(0, "the backup is made, but old ones are not pruned: ");
     }
     const auto gone = CO_TRY(pruned);
     const Json answer = Json::Object{{"keyspaces", items}, {"pruned", gone}};
-    co_return teller.end(answer, text + (options.keep ? pruned_text(*pruned) : ""), output,
-                         all.lacks);
+    co_return reporter.end(answer, text + (options.keep ? pruned_text(*pruned) : ""), output,
+                           all.lacks);
 }
 
 Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOptions& options,
@@ -223,27 +223,28 @@ Task<Result<void>> backup_list(const AdminClient& /*client*/, const BackupOption
 Task<Result<void>> backup_verify(const AdminClient& client, const BackupOptions& options,
                                  const Output& output) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
-    BackupTeller teller(client.world(), output);
+    BackupReporter reporter(client.world(), output);
     const auto [backups, files, changes, events] =
-        CO_TRY(backup::verify(archive, options.keyspace.value_or(""), teller, options.is_deep));
+        CO_TRY(backup::verify(archive, options.keyspace.value_or(""), reporter, options.is_deep));
     const Json answer = Json::Object{
         {"backups", backups}, {"files", files}, {"changes", changes}, {"events", events}};
-    co_return teller.end(answer,
-                         fmt::format("All is sound: {}, {}, {}{}{}.\n", counted(backups, "backup"),
-                                     counted(files, "file"), counted(changes, "record"),
-                                     options.is_deep ? " that a restore can write" : "",
-                                     events > 0 ? ", " + counted(events, "archived event") : ""),
-                         output);
+    co_return reporter.end(
+        answer,
+        fmt::format("All is sound: {}, {}, {}{}{}.\n", counted(backups, "backup"),
+                    counted(files, "file"), counted(changes, "record"),
+                    options.is_deep ? " that a restore can write" : "",
+                    events > 0 ? ", " + counted(events, "archived event") : ""),
+        output);
 }
 
 Task<Result<void>> backup_prune(const AdminClient& client, const BackupOptions& options,
                                 const Output& output) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
     const WallTime oldest = CO_TRY(oldest_kept(options, client.world().wall_now()));
-    BackupTeller teller(client.world(), output);
+    BackupReporter reporter(client.world(), output);
     const std::uint64_t pruned =
-        CO_TRY(backup::prune(archive, options.keyspace.value_or(""), oldest, teller));
-    co_return teller.end(Json::Object{{"pruned", pruned}}, pruned_text(pruned), output);
+        CO_TRY(backup::prune(archive, options.keyspace.value_or(""), oldest, reporter));
+    co_return reporter.end(Json::Object{{"pruned", pruned}}, pruned_text(pruned), output);
 }
 
 Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions& options,
@@ -254,29 +255,29 @@ Task<Result<void>> restore_backup(const AdminClient& client, const BackupOptions
     if (options.moment) {
         wanted.moment = CO_TRY(time::parse_past(*options.moment, client.world().wall_now()));
     }
-    BackupTeller teller(client.world(), output);
+    BackupReporter reporter(client.world(), output);
     admin::Calls calls = calls_by(client);
     const backup::RestoreOutcome all =
-        CO_TRY(co_await backup::restore(calls, archive, std::move(wanted), teller));
+        CO_TRY(co_await backup::restore(calls, archive, std::move(wanted), reporter));
     Json::Array items;
     std::string text;
     for (const auto& [keyspace, moment] : all.restored) {
         items.emplace_back(Json::Object{{"keyspace", keyspace}, {"moment", to_string(moment)}});
         text += fmt::format("Keyspace {} is restored to {}.\n", keyspace, moment);
     }
-    co_return teller.end(Json::Object{{"keyspaces", items}}, text, output, all.lacks);
+    co_return reporter.end(Json::Object{{"keyspaces", items}}, text, output, all.lacks);
 }
 
 Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& options,
                                const Output& output, bool recalls) {
     const Archive archive = CO_TRY(archive_at(options, output.err));
-    BackupTeller teller(client.world(), output);
+    BackupReporter reporter(client.world(), output);
     admin::Calls calls = calls_by(client);
     const std::string keyspace = CO_TRY(co_await keyspace_or_own(client, options.keyspace));
     const backup::EventOptions wanted{keyspace, options.stream,
                                       recalls ? options.from : options.until, options.is_forced};
     const auto move = recalls ? backup::recall_events : backup::archive_events;
-    const backup::MovedEvents moved = CO_TRY(co_await move(calls, archive, wanted, teller));
+    const backup::MovedEvents moved = CO_TRY(co_await move(calls, archive, wanted, reporter));
     const std::string why = printable(moved.reason);
     if (!recalls && moved.archived == 0) {
         co_return fail(Errc::kInvalid, why.empty() ? "the stream has no such events"
@@ -289,7 +290,7 @@ Task<Result<void>> move_events(const AdminClient& client, const BackupOptions& o
         moved.archived == 0 ? "The stream lacks none."
                             : fmt::format("The stream lacks those up to {}.", moved.archived),
         why.empty() ? "" : " The next one stays: " + why + ".");
-    co_return teller.end(answer, text, output);
+    co_return reporter.end(answer, text, output);
 }
 
 Verb with_place(Verb verb, BackupOptions& options, const char* name = "place",

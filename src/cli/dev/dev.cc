@@ -46,7 +46,7 @@ private:
 
 // Signals are heard apart from the cluster's nodes, because any of those may be killed. This stays
 // after the first signal: a second one ends the nodes without waiting.
-Result<std::unique_ptr<os::Node>> hear_signals(os::Together& together) {
+Result<std::unique_ptr<os::Node>> hear_signals(os::StopGroup& together) {
     auto hearer = TRY(os::Node::make({.node = {1},
                                       .stop_on_signals = true,
                                       .together = &together,
@@ -67,7 +67,7 @@ Result<void> run(const Dev& options, const Output& output) {
     std::error_code missing;
     const bool is_new = std::filesystem::is_empty(data.path(), missing) || missing;
     base::LogDial dial(options.verbose ? base::LogLevel::kInfo : base::LogLevel::kError);
-    os::Together together;
+    os::StopGroup together;
     const auto hearer = TRY(hear_signals(together));
     ScenarioHost scenarios(plan);
     DevNodes nodes(plan, dial, together,

@@ -37,7 +37,7 @@ Task<Result<FaultList>> list_faults(const DevFaults* faults, admin::NoFields /*r
         co_return call.fail(http::Problem::kNoSuchPath,
                             "faults exist only on a planet of distkv dev");
     }
-    co_return faults->active();
+    co_return faults->current();
 }
 
 }  // namespace
@@ -151,7 +151,7 @@ Result<void> DevFaults::take(const Fault& wanted, std::string_view asked_in) {
     return {};
 }
 
-FaultList DevFaults::active() const {
+FaultList DevFaults::current() const {
     std::vector<Fault> faults;
     const auto add_if = [&faults](bool is_on, const Fault& fault) {
         faults.insert(faults.end(), is_on ? 1 : 0, fault);

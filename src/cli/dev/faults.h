@@ -52,7 +52,7 @@ public:
     // would kill the region that answers; nothing changes then. One thread calls this at a time.
     Result<void> take(const Fault& wanted, std::string_view asked_in);
 
-    [[nodiscard]] FaultList active() const;
+    [[nodiscard]] FaultList current() const;
 
     // For os::NetworkOptions and os::NodeOptions of that node. The faults must outlive them.
     [[nodiscard]] std::function<std::optional<Duration>(const os::Endpoint&)> ways_from(

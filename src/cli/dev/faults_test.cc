@@ -15,11 +15,11 @@ protected:
         EXPECT_TRUE(taken.has_value()) << fault << ": " << taken.error().detail;
     }
     void refused(std::string_view fault, std::string_view why) {
-        const std::string before = admin::to_json(faults_.active()).line();
+        const std::string before = admin::to_json(faults_.current()).line();
         const auto taken = inject(fault);
         ASSERT_FALSE(taken.has_value()) << fault;
         EXPECT_TRUE(taken.error().detail.contains(why)) << taken.error().detail;
-        EXPECT_EQ(admin::to_json(faults_.active()).line(), before);
+        EXPECT_EQ(admin::to_json(faults_.current()).line(), before);
     }
     // Returns the delay from one node of the plan to another.
     [[nodiscard]] std::optional<Duration> way(std::size_t from, std::size_t to) const {
@@ -44,7 +44,7 @@ TEST_F(Faults, WithoutThemRegionsAreAsFarAsTheyAre) {
     EXPECT_EQ(way(0, 3), 0ms) << "a neighbour in us-east";
     EXPECT_EQ(way(0, 1), 20ms);
     EXPECT_EQ(way(0, 5), 36'250us);
-    EXPECT_EQ(admin::to_json(faults_.active()).line(), R"({"faults":[]})");
+    EXPECT_EQ(admin::to_json(faults_.current()).line(), R"({"faults":[]})");
     const DevPlan one_region = plan_of(*settle({.nodes = 3}), "/data");
     EXPECT_EQ(faults_.ways_from(one_region, one_region.nodes[0]), nullptr);
     EXPECT_EQ(faults_.clock_of(one_region.nodes[0]), nullptr);
@@ -56,7 +56,7 @@ TEST_F(Faults, LinksAreCutAndHealed) {
     EXPECT_EQ(way(4, 0), std::nullopt);
     EXPECT_EQ(way(0, 3), 0ms);
     EXPECT_EQ(way(0, 2), 36'250us);
-    EXPECT_EQ(admin::to_json(faults_.active()).line(),
+    EXPECT_EQ(admin::to_json(faults_.current()).line(),
               R"({"faults":[{"fault":"cut","regions":["us-east","eu-west"]}]})");
     take(R"({"fault":"cut","regions":["asia-pac"]})");
     EXPECT_EQ(way(1, 2), std::nullopt);
@@ -65,7 +65,7 @@ TEST_F(Faults, LinksAreCutAndHealed) {
     EXPECT_EQ(way(1, 2), 53ms);
     EXPECT_EQ(way(2, 0), std::nullopt);
     take(R"({"fault":"heal"})");
-    EXPECT_EQ(admin::to_json(faults_.active()).line(), R"({"faults":[]})");
+    EXPECT_EQ(admin::to_json(faults_.current()).line(), R"({"faults":[]})");
 }
 
 TEST_F(Faults, WaysGrowAndClocksRunAhead) {
@@ -74,7 +74,7 @@ TEST_F(Faults, WaysGrowAndClocksRunAhead) {
     take(R"({"fault":"skew","regions":["eu-west"],"by":"1m30s"})");
     EXPECT_EQ(way(0, 1), 170ms);
     EXPECT_EQ(clock(), 90s);
-    EXPECT_EQ(admin::to_json(faults_.active()).line(),
+    EXPECT_EQ(admin::to_json(faults_.current()).line(),
               R"({"faults":[{"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"},)"
               R"({"fault":"skew","regions":["eu-west"],"by":"90s"}]})");
     take(R"({"fault":"cut","regions":["eu-west","us-east"]})");
@@ -96,9 +96,9 @@ TEST_F(Faults, DisksAreHealedWithTheirRegion) {
     take(R"({"fault":"disk-full","regions":["eu-west"]})");
     take(R"({"fault":"disk-hang","regions":["tokyo"]})");
     take(R"({"fault":"heal","regions":["eu-west","tokyo"]})");
-    EXPECT_EQ(faults_.active().faults.size(), 2U) << "that names only their link";
+    EXPECT_EQ(faults_.current().faults.size(), 2U) << "that names only their link";
     take(R"({"fault":"heal","regions":["eu-west"]})");
-    EXPECT_EQ(admin::to_json(faults_.active()).line(),
+    EXPECT_EQ(admin::to_json(faults_.current()).line(),
               R"({"faults":[{"fault":"disk-hang","regions":["asia-pac"]}]})");
 }
 
@@ -112,7 +112,7 @@ TEST_F(Faults, RegionsDieOnceAndOneStays) {
     take(R"({"fault":"heal","regions":["us-east","eu-west"]})");
     EXPECT_EQ(switched_, " -us-east -eu-west");
     take(R"({"fault":"revive","regions":["eu-west"]})");
-    EXPECT_EQ(admin::to_json(faults_.active()).line(),
+    EXPECT_EQ(admin::to_json(faults_.current()).line(),
               R"({"faults":[{"fault":"kill","regions":["us-east"]}]})");
     take(R"({"fault":"heal"})");
     EXPECT_EQ(switched_, " -us-east -eu-west +eu-west +us-east");

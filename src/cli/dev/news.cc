@@ -23,7 +23,7 @@ using Facts = std::map<std::string, Fact>;  // By subject, which also orders the
 
 Facts facts_of(const DevFaults& faults) {
     Facts facts;
-    for (const Fault& fault : faults.active().faults) {
+    for (const Fault& fault : faults.current().faults) {
         facts[fault.fault + shown(fault.regions)] = {fault_text(fault), healed_text(fault)};
     }
     return facts;
@@ -127,7 +127,7 @@ private:
 
 }  // namespace
 
-Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::Together& together,
+Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::StopGroup& together,
                        const Output& output) {
     const auto teller = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));

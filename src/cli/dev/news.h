@@ -10,7 +10,7 @@
 namespace distkv::cli {
 
 // Prints a line for each change, until the process is asked to stop.
-Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::Together& together,
+Result<void> tell_news(const DevPlan& plan, const DevFaults& faults, os::StopGroup& together,
                        const Output& output);
 
 }  // namespace distkv::cli

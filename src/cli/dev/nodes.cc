@@ -5,7 +5,7 @@
 
 namespace distkv::cli {
 
-DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes)
+DevNodes::DevNodes(const DevPlan& plan, base::LogDial& dial, os::StopGroup& together, Routes routes)
     : plan_(plan),
       dial_(dial),
       together_(together),

@@ -19,7 +19,7 @@ public:
     using Routes = std::function<std::vector<http::HttpRoute>(World&)>;
 
     // The arguments must outlive it. Signals must be blocked already: see os::NodeOptions.
-    DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together, Routes routes);
+    DevNodes(const DevPlan& plan, base::LogDial& dial, os::StopGroup& together, Routes routes);
 
     Result<void> start();
     // Waits until the nodes have left. They must have been asked to stop.
@@ -44,7 +44,7 @@ private:
 
     const DevPlan& plan_;
     base::LogDial& dial_;
-    os::Together& together_;
+    os::StopGroup& together_;
     Routes routes_;
     DevFaults faults_;
     std::vector<std::unique_ptr<ServerNode>> nodes_;  // As in the plan. Null: it does not run.

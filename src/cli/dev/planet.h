@@ -9,7 +9,7 @@ namespace distkv::cli {
 void add_planet_verbs(AdminVerbs& verbs);
 void add_demo_verbs(AdminVerbs& verbs);  // `distkv demo ...` plays on such a planet.
 
-// Describe an active fault, "us-east is dead", and its end, "us-east starts again".
+// Describe a current fault, "us-east is dead", and its end, "us-east starts again".
 std::string fault_text(const Fault& fault);
 std::string healed_text(const Fault& fault);
 

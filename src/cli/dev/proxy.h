@@ -12,7 +12,7 @@ namespace distkv::cli {
 class DevProxy {
 public:
     // The plan and `together` must outlive it.
-    DevProxy(const DevPlan& plan, os::Together& together) : plan_(plan), together_(together) {}
+    DevProxy(const DevPlan& plan, os::StopGroup& together) : plan_(plan), together_(together) {}
 
     Result<void> start();
     // Until this is called, /health answers 503.
@@ -24,7 +24,7 @@ private:
     Task<void> run(World& world);
 
     const DevPlan& plan_;
-    os::Together& together_;
+    os::StopGroup& together_;
     std::atomic<bool> is_ready_ = false;
     Result<void> outcome_;
     std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.

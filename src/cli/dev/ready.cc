@@ -144,7 +144,7 @@ Task<Result<void>> set_up_keyspaces(World& world, const DevPlan& plan) {
 
 }  // namespace
 
-Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new) {
+Result<void> wait_until_ready(const DevPlan& plan, os::StopGroup& together, bool is_new) {
     const auto client = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
     Result<void> outcome = fail(Errc::kRetry, "it was stopped");

@@ -8,6 +8,6 @@
 namespace distkv::cli {
 
 // Polls over HTTP, as any client would. If it takes minutes, the error says what is missing.
-Result<void> wait_until_ready(const DevPlan& plan, os::Together& together, bool is_new);
+Result<void> wait_until_ready(const DevPlan& plan, os::StopGroup& together, bool is_new);
 
 }  // namespace distkv::cli

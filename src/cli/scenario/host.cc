@@ -40,7 +40,7 @@ private:
     DevNodes& nodes_;
 };
 
-Result<void> ScenarioHost::start(DevNodes& nodes, os::Together& together) {
+Result<void> ScenarioHost::start(DevNodes& nodes, os::StopGroup& together) {
     node_ = TRY(os::Node::make(
         {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
     node_->start([this, &nodes](World& world) -> Task<void> {

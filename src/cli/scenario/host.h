@@ -20,7 +20,7 @@ public:
     std::vector<http::HttpRoute> routes(World& world);
 
     // A run that was requested earlier begins now. The arguments must live until join() returns.
-    Result<void> start(DevNodes& nodes, os::Together& together);
+    Result<void> start(DevNodes& nodes, os::StopGroup& together);
     // Returns when the process has been asked to stop.
     void join();
 

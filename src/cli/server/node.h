@@ -16,7 +16,7 @@ struct ServerOptions {
     base::Log::Sink log_lines = base::stderr_sink();
     bool stop_on_signals = false;  // See os::NodeOptions.
     // Other nodes that stop together with this one, on a signal or when any of them fails.
-    os::Together* together = nullptr;
+    os::StopGroup* together = nullptr;
     // If set, SIGHUP calls it to read the settings again. Those that can change while the node runs
     // take effect, and the rest is logged. It may block.
     std::function<Result<node::Settings>()> read_again;

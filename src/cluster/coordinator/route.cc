@@ -159,7 +159,7 @@ void Coordinator::certify(const model::Request& request, GroupId group, NodeId n
     if (context.certificate == nullptr) {
         return;
     }
-    consistency::Witness witness{.node = node, .epsilon = parts_.clock.epsilon()};
+    consistency::Responder witness{.node = node, .epsilon = parts_.clock.epsilon()};
     const directory::State& directory = parts_.directory();
     if (const directory::Branch* const branch = directory.find(group)) {
         witness.replicas = directory.replicas_wanted(*branch);

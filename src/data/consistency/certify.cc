@@ -17,28 +17,28 @@ auto weakness_of(const Certificate& certificate) {
 
 }  // namespace
 
-Certificate certify(const model::Request& request, const model::Reply& reply, Witness witness) {
+Certificate certify(const model::Request& request, const model::Reply& reply, Responder responder) {
     const model::Context& context = request.context;
     const Need need = need_of(context);
     // Only the home's leader says that its age is 0. It answers strongly unless asked not to.
     const bool is_strong = request.writes() || context.level == Level::kStrong ||
                            (reply.age_us == 0 && !need.takes_anything() && !need.is_snapshot);
     const bool is_by_majority = !is_strong && need.who == Answerer::kHomeMajority;
-    const std::uint64_t majority = (witness.replicas / 2) + 1;
+    const std::uint64_t majority = (responder.replicas / 2) + 1;
     Certificate certificate{
         .level = is_strong ? Level::kStrong : context.level,
         .age_us = is_strong || is_by_majority ? 0 : reply.age_us,
         .at = reply.at,
-        .node = witness.node,
-        .quorums = {.n = witness.replicas, .r = is_by_majority ? majority : 1, .w = majority}};
+        .node = responder.node,
+        .quorums = {.n = responder.replicas, .r = is_by_majority ? majority : 1, .w = majority}};
     certificate.vector = reply.vector;
-    if (witness.epsilon) {
+    if (responder.epsilon) {
         certificate.epsilon_us =
-            std::chrono::ceil<std::chrono::microseconds>(*witness.epsilon).count();
+            std::chrono::ceil<std::chrono::microseconds>(*responder.epsilon).count();
     }
     if (request.writes()) {
         certificate.write_level = context.write_level;
-        certificate.regions = std::move(witness.regions);
+        certificate.regions = std::move(responder.regions);
     }
     return certificate;
 }

@@ -6,7 +6,7 @@
 namespace distkv::consistency {
 
 // Who has answered, as the client's node knows it.
-struct Witness {
+struct Responder {
     NodeId node;
     std::uint64_t replicas = 1;  // Of that node's branch.
     std::optional<Duration> epsilon = {};
@@ -14,7 +14,7 @@ struct Witness {
 };
 
 model::Certificate certify(const model::Request& request, const model::Reply& reply,
-                           Witness witness);
+                           Responder responder);
 
 // Merges in another part of the same answer. The weaker part counts.
 void add_part(model::Certificate& whole, const model::Certificate& part);

@@ -66,8 +66,8 @@ struct Interpreter::State {
 };
 using State = Interpreter::State;
 
-// Places in Lua's registry.
-enum Place : std::uint8_t { kGlobals = 1, kCompiled, kRegistered };
+// Indexes into Lua's registry.
+enum RegistryIndex : std::uint8_t { kGlobals = 1, kCompiled, kRegistered };
 
 inline State& state_of(lua_State* lua) {
     void* state = nullptr;

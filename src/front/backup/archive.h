@@ -8,7 +8,7 @@
 #pragma once
 
 #include "backup/manifest.h"
-#include "backup/place.h"
+#include "backup/object_store.h"
 #include "backup/seal.h"
 #include "base/codec.h"
 #include "model/journal.h"
@@ -16,7 +16,7 @@
 namespace distkv::backup {
 
 struct Archive {
-    std::unique_ptr<Place> place;
+    std::unique_ptr<ObjectStore> place;
     std::optional<Key> key = {};
     std::string region = {};  // Where the operator says that the place is; empty: not said.
 

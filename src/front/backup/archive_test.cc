@@ -13,8 +13,8 @@ namespace {
 using model::Change;
 using Files = std::map<std::string, Bytes>;
 
-struct MemoryPlace final : Place {
-    explicit MemoryPlace(Files& its) : files(its) {}
+struct MemoryStore final : ObjectStore {
+    explicit MemoryStore(Files& its) : files(its) {}
 
     Result<void> put(const std::string& path, Bytes bytes) override {
         EXPECT_TRUE(files.emplace(path, std::move(bytes)).second) << path << " is written twice";
@@ -102,7 +102,7 @@ protected:
     }
 
     Files files_;
-    Archive archive_{std::make_unique<MemoryPlace>(files_)};
+    Archive archive_{std::make_unique<MemoryStore>(files_)};
     std::uint64_t runs_ = 0;
 };
 
@@ -187,7 +187,7 @@ TEST_F(Backups, TheLatestMomentMayBeOfAnOlderBase) {
 TEST_F(Backups, ARunFailsIfItsBaseIsPrunedWhileItEnds) {
     Writer writer(archive_, run(base_at(10), 20, {scanned("a")}), second(29).physical(), 9);
     writer.manifest().until = second(30);
-    dynamic_cast<MemoryPlace&>(*archive_.place).after_put = [this](const std::string&) {
+    dynamic_cast<MemoryStore&>(*archive_.place).after_put = [this](const std::string&) {
         files_.erase(file_ending("1.done"));
         files_.erase(file_ending("1.manifest"));
         files_.erase(file_ending(".data"));

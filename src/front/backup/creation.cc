@@ -130,23 +130,23 @@ std::unexpected<Error> as_refusal(Error error) {
     return std::unexpected(std::move(error));
 }
 
-Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Teller& teller) {
+Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Reporter& reporter) {
     const auto view = CO_TRY(admin::from_json<admin::ViewDefinition>(definition));
     const Result<admin::Changed> made = co_await calls.ask(admin::kCreateView, view);
-    teller.note(fmt::format("View {} is {}.", view.name,
-                            made ? "being built" : "not created: " + made.error().detail));
+    reporter.note(fmt::format("View {} is {}.", view.name,
+                              made ? "being built" : "not created: " + made.error().detail));
     co_return Result<void>();
 }
 
-Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Teller& teller) {
+Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Reporter& reporter) {
     admin::HttpQuestion question{.method = std::string(admin::kAddSharedSettings.method),
                                  .target = std::string(admin::kAddSharedSettings.path),
                                  .body = std::move(shared)};
     const admin::SharedAdded added =
         CO_TRY(admin::answer_in(admin::kAddSharedSettings, CO_TRY(co_await calls.send(question))));
-    teller.note(fmt::format("Users, libraries and settings added: {}.", added.added));
+    reporter.note(fmt::format("Users, libraries and settings added: {}.", added.added));
     for (const std::string& name : added.kept) {
-        teller.note(name + " stays as this cluster has it, and differs from the backup.");
+        reporter.note(name + " stays as this cluster has it, and differs from the backup.");
     }
     co_return Result<void>();
 }

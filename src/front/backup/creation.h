@@ -41,12 +41,12 @@ Task<Result<void>> check_pin_holds(admin::Calls& calls, std::string name, admin:
                                    admin::Settings saved);
 
 // A view that the cluster refuses is only noted, so it does not cost the keys.
-Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Teller& teller);
+Task<Result<void>> add_view(admin::Calls& calls, std::string definition, const Reporter& reporter);
 
 // A region that does not exist is "not found", which is a refusal like any other.
 std::unexpected<Error> as_refusal(Error error);
 
 // Adds the users, libraries and settings of a backup that this cluster lacks.
-Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Teller& teller);
+Task<Result<void>> add_shared(admin::Calls& calls, Bytes shared, const Reporter& reporter);
 
 }  // namespace distkv::backup

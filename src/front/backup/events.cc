@@ -93,7 +93,7 @@ Result<Bytes> last_pack(const Archive& archive, const commands::Archived& archiv
 }  // namespace
 
 Task<Result<MovedEvents>> archive_events(Calls& calls, const Archive& archive, EventOptions options,
-                                         const Teller& teller) {
+                                         const Reporter& reporter) {
     const admin::Settings settings = CO_TRY(co_await calls.settings_of(options.keyspace));
     CO_TRY(archive.check_pin(admin::value_in(settings, "allow")));
     // A mistyped place or key must not get the only copy.
@@ -117,21 +117,21 @@ Task<Result<MovedEvents>> archive_events(Calls& calls, const Archive& archive, E
         std::vector<Bytes> words{std::to_string(pack.last), written};
         if (CO_TRY(co_await move_pack(calls, options, offer, "EARCHIVE", std::move(words)))) {
             moved.events += pack.events.size();
-            teller.progress("events archived", moved.events, moved.events + until - pack.last);
+            reporter.progress("events archived", moved.events, moved.events + until - pack.last);
         }
     }
 }
 
 Task<Result<MovedEvents>> recall_events(Calls& calls, const Archive& archive, EventOptions options,
-                                        const Teller& teller) {
+                                        const Reporter& reporter) {
     for (MovedEvents moved;;) {
         const Offer offer = CO_TRY(co_await ask_for_pack(calls, options, 0));
         moved.archived = offer.archived.version;
         if (moved.archived == 0 || moved.archived < options.version) {
             co_return moved;
         }
-        teller.progress("events recalled", moved.events,
-                        moved.events + moved.archived + 1 - options.version);
+        reporter.progress("events recalled", moved.events,
+                          moved.events + moved.archived + 1 - options.version);
         const Bytes pack = CO_TRY(last_pack(archive, offer.archived));
         if (CO_TRY(co_await move_pack(calls, options, offer, "ERECALL", std::vector{pack}))) {
             moved.events += CO_TRY(commands::decode_pack(pack)).events.size();

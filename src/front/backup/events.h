@@ -23,9 +23,9 @@ struct MovedEvents {
 };
 
 Task<Result<MovedEvents>> archive_events(admin::Calls& calls, const Archive& archive,
-                                         EventOptions options, const Teller& teller);
+                                         EventOptions options, const Reporter& reporter);
 Task<Result<MovedEvents>> recall_events(admin::Calls& calls, const Archive& archive,
-                                        EventOptions options, const Teller& teller);
+                                        EventOptions options, const Reporter& reporter);
 
 // Sees to it that the place of a backup has the archived events of its streams. The cluster no
 // longer has them, so they can only come from another place.

@@ -2,7 +2,7 @@
 
 #include <cctype>
 
-#include "backup/place.h"
+#include "backup/object_store.h"
 #include "backup/seal.h"
 #include "base/fields.h"
 

@@ -41,7 +41,7 @@ Result<Manifest> what_to_restore(const Archive& archive, const RestoreOptions& o
     return fail(Errc::kInvalid, "the place has several keyspaces; name one by --keyspace");
 }
 
-Result<void> Plan::examine(const Teller& teller) {
+Result<void> Plan::examine(const Reporter& reporter) {
     flushed.assign(model::kSlots, 0);
     counters.clear();
     Hlc busy_from;  // Backlogs follow each other without a gap between these two.
@@ -58,17 +58,17 @@ Result<void> Plan::examine(const Teller& teller) {
             busy_from = change->at > busy_until ? change->at : busy_from;
             busy_until = std::max(busy_until, change->cause);
         }
-        teller.progress(what, reader.files_begun() - 1, manifest.files.size());
+        reporter.progress(what, reader.files_begun() - 1, manifest.files.size());
     }
     if (moment >= busy_until) {
         return {};
     }
     moment = {busy_from.word - 1};
-    teller.note(fmt::format(
+    reporter.note(fmt::format(
         "Keyspace {} was merging a large batch of writes at that moment, and served no client. It "
         "is restored to {}, just before.",
         manifest.keyspace, moment));
-    return examine(teller);
+    return examine(reporter);
 }
 
 void Plan::take_later_pin(const Reference& child, const Plan& parent) {
@@ -184,12 +184,12 @@ Result<std::vector<Reference>> Catalog::keyspaces_of(const Manifest& cluster) co
 }
 
 void Catalog::tell_of_later(const Manifest& cluster, const std::set<std::string>& taken,
-                            const Teller& teller) const {
+                            const Reporter& reporter) const {
     for (const auto& [name, folder] : folders_) {
         const std::vector<std::string> backups = folder.backups();
         if (!backups.empty() && until_in(backups.back()) > time_in_name(cluster.until.physical()) &&
             !taken.contains(Facts::last_in(folder).identity)) {
-            teller.note(fmt::format(
+            reporter.note(fmt::format(
                 "The last backup of {0} is not known to be of a keyspace that the cluster's backup "
                 "has. It is left out; to have it too: distkv restore PLACE --keyspace {0} --as "
                 "NAME",

@@ -22,7 +22,7 @@ struct Plan {
 
     // Reads all files that are needed, which shows that they are sound, and fills the last two. It
     // takes an earlier moment if an active region was in the middle of a backlog at this one.
-    Result<void> examine(const Teller& teller);
+    Result<void> examine(const Reporter& reporter);
     // Whether a restore applies the change. A flush is no step; it hides the changes before it.
     [[nodiscard]] bool applies(const model::Change& change, std::uint64_t number) const {
         const auto counter = counters.find(change.key);
@@ -68,7 +68,7 @@ public:
 
     // Names the backups that are later than the cluster's, and of none of these identities.
     void tell_of_later(const Manifest& cluster, const std::set<std::string>& taken,
-                       const Teller& teller) const;
+                       const Reporter& reporter) const;
 
 private:
     struct Entry {

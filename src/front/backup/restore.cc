@@ -27,13 +27,13 @@ constexpr std::uint64_t kFilled = std::uint64_t{1} << 52;  // The position after
 class KeyspaceRestore {
 public:
     KeyspaceRestore(Calls& calls, Plan plan, std::string name, bool is_of_cluster,
-                    const Teller& teller)
+                    const Reporter& reporter)
         : calls_(calls),
           copies_(calls.copies(name)),
           plan_(std::move(plan)),
           name_(std::move(name)),
           is_of_cluster_(is_of_cluster),
-          teller_(teller) {}
+          teller_(reporter) {}
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const Plan& plan() const { return plan_; }
@@ -304,7 +304,7 @@ private:
     Plan plan_;
     const std::string name_;
     const bool is_of_cluster_;  // Then a keyspace that exists also gets the regions of the backup.
-    const Teller& teller_;
+    const Reporter& teller_;
     std::string access_;  // As inspect() has found it.
     const KeyspaceRestore* parent_ = nullptr;
     bool was_begun_ = false;  // By an earlier restore.
@@ -316,7 +316,7 @@ struct WholeRestore {
     Calls& calls;
     Catalog catalog;
     const RestoreOptions& options;
-    const Teller& teller;
+    const Reporter& reporter;
     bool is_cluster = false;
     // The users of a cluster's backup have their rights by these names.
     std::vector<Reference> of_cluster = {};
@@ -338,7 +338,7 @@ struct WholeRestore {
             plan.manifest.settings = without(std::move(plan.manifest.settings), {"database"});
         }
         if (options.moment && plan.moment != options.moment) {
-            teller.note(fmt::format(
+            reporter.note(fmt::format(
                 "Keyspace {} had no journal, so the copy before that moment is taken.", keyspace));
         }
         return plan;
@@ -349,7 +349,7 @@ struct WholeRestore {
         plan.manifest.keyspace = name;
         replace_setting(plan.manifest.settings, "parent", parent);
         if (has_any([&](const KeyspaceRestore& one) { return one.plan().overlaps(plan); })) {
-            teller.note(fmt::format("Child {} is left out: a later one has its prefix.", name));
+            reporter.note(fmt::format("Child {} is left out: a later one has its prefix.", name));
             return false;
         }
         return true;
@@ -359,7 +359,7 @@ struct WholeRestore {
     Task<Result<void>> add(std::string name, Plan plan) {
         const Facts facts = Facts::of(plan.manifest);
         KeyspaceRestore& parent =
-            each.emplace_back(calls, std::move(plan), name, is_cluster, teller);
+            each.emplace_back(calls, std::move(plan), name, is_cluster, reporter);
         CO_TRY(co_await parent.check());
         if (!is_cluster && options.as.empty()) {
             CO_TRY(co_await check_lone_child(calls, name, parent.plan().manifest.settings));
@@ -428,7 +428,7 @@ struct WholeRestore {
         }
         plan.take_later_pin(child, parent.plan());
         (is_saved ? each : without_keys)
-            .emplace_back(calls, std::move(plan), name, is_cluster, teller);
+            .emplace_back(calls, std::move(plan), name, is_cluster, reporter);
         if (is_saved) {
             co_return co_await each.back().check(&parent);
         }
@@ -445,7 +445,7 @@ struct WholeRestore {
                 lack(fmt::format("this place has no backup of child {} for that moment, so {}",
                                  child.name(), advice));
             } else {
-                teller.note(fmt::format("Child {} is left out, so {}.", child.name(), advice));
+                reporter.note(fmt::format("Child {} is left out, so {}.", child.name(), advice));
             }
         }
         for (KeyspaceRestore& one : each) {
@@ -463,9 +463,10 @@ struct WholeRestore {
 }  // namespace
 
 Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, RestoreOptions options,
-                                     const Teller& teller) {
+                                     const Reporter& reporter) {
     const Manifest whole = CO_TRY(what_to_restore(archive, options));
-    WholeRestore all{calls, CO_TRY(Catalog::open(archive)), options, teller, !whole.shared.empty()};
+    WholeRestore all{calls, CO_TRY(Catalog::open(archive)), options, reporter,
+                     !whole.shared.empty()};
     if (all.is_cluster) {
         all.of_cluster = CO_TRY(all.catalog.keyspaces_of(whole));
         for (const Reference& one : all.of_cluster) {
@@ -473,9 +474,9 @@ Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, Resto
                 co_await all.add_of_cluster(one, std::ranges::contains(whole.keyspaces, one.name)));
         }
         if (!options.moment) {
-            all.catalog.tell_of_later(whole, all.taken, teller);
+            all.catalog.tell_of_later(whole, all.taken, reporter);
         }
-        CO_TRY(co_await add_shared(calls, whole.shared, teller));
+        CO_TRY(co_await add_shared(calls, whole.shared, reporter));
     } else {
         const std::string& name = whole.keyspaces.front();
         Plan plan = CO_TRY(all.plan_for(name, std::nullopt));
@@ -483,7 +484,7 @@ Task<Result<RestoreOutcome>> restore(Calls& calls, const Archive& archive, Resto
     }
     const RestoreOutcome outcome = CO_TRY(co_await all.run());
     for (std::size_t i = 0; all.is_cluster && i < whole.settings.size(); ++i) {
-        CO_TRY(co_await add_view(calls, whole.settings[i], teller));
+        CO_TRY(co_await add_view(calls, whole.settings[i], reporter));
     }
     co_return outcome;
 }

@@ -28,6 +28,6 @@ struct RestoreOutcome {
 };
 
 Task<Result<RestoreOutcome>> restore(admin::Calls& calls, const Archive& archive,
-                                     RestoreOptions options, const Teller& teller);
+                                     RestoreOptions options, const Reporter& reporter);
 
 }  // namespace distkv::backup

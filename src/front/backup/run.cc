@@ -37,8 +37,8 @@ constexpr std::uint64_t kCostOfAFile = std::uint64_t{4} << 10;  // Many tiny one
 // The run of one keyspace.
 class KeyspaceRun {
 public:
-    KeyspaceRun(Calls& calls, const Archive& archive, RunOptions options, const Teller& teller)
-        : calls_(calls), archive_(archive), options_(std::move(options)), teller_(teller) {}
+    KeyspaceRun(Calls& calls, const Archive& archive, RunOptions options, const Reporter& reporter)
+        : calls_(calls), archive_(archive), options_(std::move(options)), teller_(reporter) {}
 
     Task<Result<void>> add_to(Outcome& outcome) {
         const Result<void> whole = co_await run();
@@ -373,7 +373,7 @@ private:
     Calls& calls_;
     const Archive& archive_;
     const RunOptions options_;
-    const Teller& teller_;
+    const Reporter& teller_;
     Settings settings_;
     bool has_old_node_ = false;  // Release 1.0 leaves escrow counters out, and does not say so.
     Facts facts_;                // Of the backup that is being written, or was written last.
@@ -389,8 +389,8 @@ private:
 };
 
 Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions options,
-                           const Teller& teller, Outcome& outcome) {
-    KeyspaceRun one(calls, archive, options, teller);
+                           const Reporter& reporter, Outcome& outcome) {
+    KeyspaceRun one(calls, archive, options, reporter);
     if (const Result<void> whole = co_await one.add_to(outcome); !whole) {
         if (one.is_in_anothers_place()) {
             co_return whole;  // So the other cluster's backups are not pruned either.
@@ -402,13 +402,13 @@ Task<Result<void>> run_for(Calls& calls, const Archive& archive, RunOptions opti
 }
 
 Task<Result<void>> run_for_family(Calls& calls, const Archive& archive, RunOptions options,
-                                  const Teller& teller, Outcome& outcome) {
-    CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+                                  const Reporter& reporter, Outcome& outcome) {
+    CO_TRY(co_await run_for(calls, archive, options, reporter, outcome));
     if (options.takes_children) {
         const auto children = CO_TRY(co_await children_of(calls, options.keyspace));
         for (const admin::ChildWords& child : children) {
             options.keyspace = child.name;
-            CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+            CO_TRY(co_await run_for(calls, archive, options, reporter, outcome));
         }
     }
     co_return Result<void>();
@@ -416,7 +416,7 @@ Task<Result<void>> run_for_family(Calls& calls, const Archive& archive, RunOptio
 
 // Its manifest comes last. The list that release 1.0 reads has only keyspaces with a backup.
 Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOptions options,
-                                   const Teller& teller, Outcome& outcome) {
+                                   const Reporter& reporter, Outcome& outcome) {
     const Folder folder = CO_TRY(Folder::open(archive, {}));
     if (const std::vector<std::string> backups = folder.backups(); !backups.empty()) {
         if (auto last = folder.read(backups.back()); !last && last.error().code != Errc::kCorrupt) {
@@ -453,11 +453,11 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
         // A parent that is saved here is not whole without its child, so the child's run must fail.
         const bool is_needed = is_child && std::ranges::count(manifest.keyspaces, parent) > 0;
         if (is_wanted && !fits && options.skips_pinned && !is_needed) {
-            teller.note(
+            reporter.note(
                 fmt::format("Keyspace {} is left out: {}.", keyspace.name, fits.error().detail));
         } else if (is_wanted) {
             options.keyspace = keyspace.name;
-            CO_TRY(co_await run_for(calls, archive, options, teller, outcome));
+            CO_TRY(co_await run_for(calls, archive, options, reporter, outcome));
             const Folder its = CO_TRY(Folder::open(archive, keyspace.name));
             if (fits && Facts::last_in(its).identity == identity) {
                 manifest.keyspaces.push_back(keyspace.name);
@@ -475,10 +475,10 @@ Task<Result<void>> run_for_cluster(Calls& calls, const Archive& archive, RunOpti
 }  // namespace
 
 Task<Result<Outcome>> run(Calls& calls, const Archive& archive, RunOptions options,
-                          const Teller& teller) {
+                          const Reporter& reporter) {
     Outcome outcome;
     const auto save = options.keyspace.empty() ? run_for_cluster : run_for_family;
-    CO_TRY(co_await save(calls, archive, std::move(options), teller, outcome));
+    CO_TRY(co_await save(calls, archive, std::move(options), reporter, outcome));
     if (outcome.saved.empty()) {
         co_return fail(Errc::kInvalid, outcome.lacks);
     }

@@ -34,6 +34,6 @@ struct Outcome {
 
 // A key or a keyspace that fails does not keep the others from being backed up.
 Task<Result<Outcome>> run(admin::Calls& calls, const Archive& archive, RunOptions options,
-                          const Teller& teller);
+                          const Reporter& reporter);
 
 }  // namespace distkv::backup

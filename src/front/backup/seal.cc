@@ -3,7 +3,7 @@
 #include <sodium.h>
 #include <zstd.h>
 
-#include "backup/place.h"
+#include "backup/object_store.h"
 #include "wire/crypto.h"
 
 namespace distkv::backup {

@@ -5,7 +5,7 @@
 
 namespace distkv::backup {
 
-struct Teller {
+struct Reporter {
     std::function<void(const std::string& sentence)> note = [](const std::string&) {};
     // Called often. `what` is like "shop: slots read".
     std::function<void(const std::string& what, std::uint64_t done, std::uint64_t total)> progress =

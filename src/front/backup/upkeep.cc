@@ -13,7 +13,7 @@ namespace {
 
 struct Verifier {
     const Archive& archive;
-    const Teller& teller;
+    const Reporter& reporter;
     bool is_deep = false;
     std::vector<std::string> packs;
     Verified verified = {};
@@ -24,8 +24,8 @@ struct Verifier {
         constexpr std::size_t kNotedMax = 1000;
         if (archived.version > 0 && !std::ranges::binary_search(packs, archived.pack) &&
             bad_packs.size() < kNotedMax && bad_packs.insert(archived.pack).second) {
-            teller.note(fmt::format("events/{}.pack is missing. It ends with version {} of {}.",
-                                    archived.pack, archived.version, whose));
+            reporter.note(fmt::format("events/{}.pack is missing. It ends with version {} of {}.",
+                                      archived.pack, archived.version, whose));
         }
     }
 
@@ -35,8 +35,8 @@ struct Verifier {
         }
         TRY(folder.check_has_files(manifest));
         for (const std::string& omitted : Facts::of(manifest).omitted) {
-            teller.note(fmt::format("The backup of {} from {} was saved without {}.",
-                                    folder.keyspace(), manifest.from, omitted));
+            reporter.note(fmt::format("The backup of {} from {} was saved without {}.",
+                                      folder.keyspace(), manifest.from, omitted));
         }
         const std::string what = folder.keyspace() + ": files checked";
         const model::Mode mode = model::mode_named(admin::value_in(manifest.settings, "mode"))
@@ -55,7 +55,7 @@ struct Verifier {
                                 ran.error().detail);
                 }
             }
-            teller.progress(what, reader.files_begun() - 1, manifest.files.size());
+            reporter.progress(what, reader.files_begun() - 1, manifest.files.size());
         }
         ++verified.backups;
         verified.files += manifest.files.size();
@@ -78,7 +78,7 @@ struct Verifier {
                 return sound;
             }
             if (!sound) {
-                teller.note(sound.error().detail + ".");
+                reporter.note(sound.error().detail + ".");
                 ++bad_backups;
             }
         }
@@ -198,11 +198,11 @@ Result<std::vector<Folder>> folders_of(const Archive& archive, const std::string
     return folders;
 }
 
-Result<Verified> verify(const Archive& archive, const std::string& keyspace, const Teller& teller,
-                        bool is_deep) {
+Result<Verified> verify(const Archive& archive, const std::string& keyspace,
+                        const Reporter& reporter, bool is_deep) {
     // A pack is older than any backup that names it, so packs are listed last.
     const std::vector<Folder> folders = TRY(folders_of(archive, keyspace));
-    Verifier all{archive, teller, is_deep, TRY(archive.packs())};
+    Verifier all{archive, reporter, is_deep, TRY(archive.packs())};
     for (const Folder& folder : folders) {
         TRY(all.check_folder(folder));
     }
@@ -215,14 +215,14 @@ Result<Verified> verify(const Archive& archive, const std::string& keyspace, con
     }
     for (const std::string& name : names) {
         if (const Result<void> has = TRY(Folder::open(archive, name)).check_has_newest(); !has) {
-            teller.note("A backup is damaged: " + has.error().detail + ".");
+            reporter.note("A backup is damaged: " + has.error().detail + ".");
             ++all.bad_backups;
         }
     }
     for (std::size_t i = 0; i < all.packs.size(); ++i) {
-        teller.progress("packs of events checked", i, all.packs.size());
+        reporter.progress("packs of events checked", i, all.packs.size());
         if (const Result<void> sound = all.check_pack(all.packs[i]); !sound) {
-            teller.note(sound.error().detail + ".");
+            reporter.note(sound.error().detail + ".");
             all.bad_packs.insert(all.packs[i]);
         }
     }
@@ -241,14 +241,14 @@ Result<Verified> verify(const Archive& archive, const std::string& keyspace, con
 }
 
 Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace, WallTime oldest,
-                            const Teller& teller) {
+                            const Reporter& reporter) {
     std::uint64_t removed = 0;
     const std::vector<Folder> folders = TRY(folders_of(archive, keyspace));
     const std::set<std::string> in_use = TRY(bases_in_use(archive));
     for (const Folder& folder : folders) {
         const auto needless = TRY(needless_in(folder, time_in_name(oldest), in_use));
         for (std::size_t i = 0; i < needless.size(); ++i, ++removed) {
-            teller.progress(folder.keyspace() + ": files removed", i, needless.size());
+            reporter.progress(folder.keyspace() + ": files removed", i, needless.size());
             TRY(folder.remove(needless[i]));
         }
     }

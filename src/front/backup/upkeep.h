@@ -19,12 +19,12 @@ struct Verified {
 
 // Reads every manifest, and every file of every backup. It notes each backup that is damaged.
 // It also reads all archived events. If `is_deep`, it rehearses each change as a step of a restore.
-Result<Verified> verify(const Archive& archive, const std::string& keyspace, const Teller& teller,
-                        bool is_deep = false);
+Result<Verified> verify(const Archive& archive, const std::string& keyspace,
+                        const Reporter& reporter, bool is_deep = false);
 
 // Removes what no restore to `oldest` or a later moment needs, and what killed runs have left
 // before then. The newest backup always stays. Returns how many files it has removed.
 Result<std::uint64_t> prune(const Archive& archive, const std::string& keyspace, WallTime oldest,
-                            const Teller& teller);
+                            const Reporter& reporter);
 
 }  // namespace distkv::backup

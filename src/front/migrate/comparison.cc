@@ -63,7 +63,8 @@ Task<Result<void>> Comparison::sweep_on(Shards& source) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Comparison::compare_some(Shards& source, std::span<const Place> applied) {
+Task<Result<void>> Comparison::compare_some(Shards& source,
+                                            std::span<const ReplicaPosition> applied) {
     World& world = keyspace_->world();
     if (world.mono_now() < rests_until_) {
         co_return Result<void>();
@@ -78,7 +79,8 @@ Task<Result<void>> Comparison::compare_some(Shards& source, std::span<const Plac
     co_return Result<void>();
 }
 
-Task<Result<void>> Comparison::compare_rest(Shards& source, std::span<const Place> applied) {
+Task<Result<void>> Comparison::compare_rest(Shards& source,
+                                            std::span<const ReplicaPosition> applied) {
     round_at_.clear();
     do {
         CO_TRY(co_await compare(source, CO_TRY(next_open(source, applied, true))));
@@ -86,7 +88,7 @@ Task<Result<void>> Comparison::compare_rest(Shards& source, std::span<const Plac
     co_return Result<void>();
 }
 
-Result<Words> Comparison::next_open(const Shards& source, std::span<const Place> applied,
+Result<Words> Comparison::next_open(const Shards& source, std::span<const ReplicaPosition> applied,
                                     bool takes_large) {
     Words keys;
     auto each = open_.lower_bound(round_at_);

@@ -22,9 +22,9 @@ public:
     // They fail with kInvalid, naming the key, if one differs for good.
     Task<Result<void>> sweep_on(Shards& source);
     // Takes open keys in rounds, with a rest after each. It keeps up with touch().
-    Task<Result<void>> compare_some(Shards& source, std::span<const Place> applied);
+    Task<Result<void>> compare_some(Shards& source, std::span<const ReplicaPosition> applied);
     // Takes all open keys.
-    Task<Result<void>> compare_rest(Shards& source, std::span<const Place> applied);
+    Task<Result<void>> compare_rest(Shards& source, std::span<const ReplicaPosition> applied);
 
     [[nodiscard]] bool has_swept() const { return !source_cursor_ && !keyspace_cursor_; }
     [[nodiscard]] std::size_t open() const { return open_.size(); }
@@ -32,7 +32,8 @@ public:
     [[nodiscard]] std::uint64_t compared() const { return compared_; }
 
 private:
-    Result<Words> next_open(const Shards& source, std::span<const Place> applied, bool takes_large);
+    Result<Words> next_open(const Shards& source, std::span<const ReplicaPosition> applied,
+                            bool takes_large);
     Task<Result<void>> compare(Shards& source, Words keys);
 
     const Keyspace* keyspace_;

@@ -62,7 +62,7 @@ Task<Result<ImportStatus>> import_status(const Keyspace& into) {
 Task<Result<std::uint64_t>> finish_import(const Keyspace& into, const Report& report) {
     World& world = into.world();
     Note note = CO_TRY(co_await first_note(into));
-    LagTeller lag;
+    LagReporter lag;
     const std::string request = std::to_string(world.rng().next());
     for (auto due = world.mono_now() + kImportIsGoneAfter; world.mono_now() < due;) {
         const std::uint64_t beat = note.beat;

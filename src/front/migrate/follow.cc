@@ -93,7 +93,7 @@ private:
     std::unexpected<Error> start_over(const Master& shard, ByteView why);
     Task<Result<std::size_t>> receive_some(Connections& to, Duration patience);
     Task<Result<std::size_t>> apply_some(Connections& to, Duration patience);
-    Task<Result<void>> apply(wire::RespArguments words, const Master& from, Place& place);
+    Task<Result<void>> apply(wire::RespArguments words, const Master& from, ReplicaPosition& place);
     Task<Result<void>> measure_lag(Connections& to);
     [[nodiscard]] bool has_applied(const std::vector<std::uint64_t>& offsets) const;
     Task<Result<void>> catch_up(Connections& to);
@@ -118,7 +118,7 @@ private:
     MonoTime written_at_;  // When the source's last write has arrived.
     MonoTime probed_at_;
     MonoTime current_at_ = world_.mono_now();  // The keyspace has all writes up to then.
-    LagTeller lag_;
+    LagReporter lag_;
 };
 
 Task<Result<Imported>> Follower::run() {
@@ -231,13 +231,14 @@ Task<Result<void>> Follower::synchronize(Connections& to) {
                        "of such a version, and follow that");
     }
     CO_TRY(check_source(import_, to.source));
-    std::vector<Place> places =
-        note_.places.size() == masters_.size() ? note_.places : std::vector<Place>(masters_.size());
+    std::vector<ReplicaPosition> places = note_.places.size() == masters_.size()
+                                              ? note_.places
+                                              : std::vector<ReplicaPosition>(masters_.size());
     load_.rewind();
     bool copies = false;
     for (std::size_t i = 0; i < places.size(); ++i) {
         Link link = CO_TRY(co_await Link::open(world_, masters_[i].server));
-        const Place place = copies ? Place() : places[i];
+        const ReplicaPosition place = copies ? ReplicaPosition() : places[i];
         Result<SyncAnswer> answer = co_await ask_to_sync(link, place);
         if (!answer) {
             answer.error().detail += may_pass(answer.error()) ? "" : "; only --follow needs PSYNC";
@@ -283,8 +284,8 @@ std::unexpected<Error> Follower::start_over(const Master& shard, ByteView why) {
 // Takes a turn's bytes from each shard, and returns their number. With several shards, the note
 // says where the turn ends before any of its steps is written.
 Task<Result<std::size_t>> Follower::receive_some(Connections& to, Duration patience) {
-    const bool repeats =
-        std::ranges::any_of(note_.places, [](const Place& each) { return each.turn_end > 0; });
+    const bool repeats = std::ranges::any_of(
+        note_.places, [](const ReplicaPosition& each) { return each.turn_end > 0; });
     std::size_t count = 0;
     for (std::size_t i = 0; i < to.replicas.size(); ++i) {
         Replication& replica = to.replicas[i];
@@ -308,7 +309,7 @@ Task<Result<std::size_t>> Follower::receive_some(Connections& to, Duration patie
 // Returns how many bytes have come.
 Task<Result<std::size_t>> Follower::apply_some(Connections& to, Duration patience) {
     const std::size_t bytes = CO_TRY(co_await receive_some(to, patience));
-    std::vector<Place> places = note_.places;
+    std::vector<ReplicaPosition> places = note_.places;
     using Found = wire::RespRequestDecoder::Found;
     for (std::size_t i = 0; i < places.size(); ++i) {
         wire::RespRequestDecoder& commands = to.replicas[i].commands;
@@ -332,7 +333,8 @@ Task<Result<std::size_t>> Follower::apply_some(Connections& to, Duration patienc
     co_return bytes;
 }
 
-Task<Result<void>> Follower::apply(wire::RespArguments words, const Master& from, Place& place) {
+Task<Result<void>> Follower::apply(wire::RespArguments words, const Master& from,
+                                   ReplicaPosition& place) {
     Databases databases{note_.database, place.selected};
     Translation made = CO_TRY(translate(words, databases));
     place.selected = databases.selected;
@@ -376,7 +378,8 @@ Task<Result<void>> Follower::measure_lag(Connections& to) {
 }
 
 bool Follower::has_applied(const std::vector<std::uint64_t>& offsets) const {
-    return std::ranges::equal(note_.places, offsets, std::greater_equal(), &Place::offset);
+    return std::ranges::equal(note_.places, offsets, std::greater_equal(),
+                              &ReplicaPosition::offset);
 }
 
 void Follower::tell_stage(const Connections& to) {

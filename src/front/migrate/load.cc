@@ -212,7 +212,7 @@ Task<Result<void>> Load::flush() {
     co_return Result<void>();
 }
 
-Task<Result<void>> Load::reach(std::vector<Place> places) {
+Task<Result<void>> Load::reach(std::vector<ReplicaPosition> places) {
     CO_TRY(co_await flush());
     note_.cursor.position = batch_.until;
     note_.places = std::move(places);

@@ -32,7 +32,7 @@ public:
     // Adds what the reader has of the chosen database. Each key must belong to `from`, if given.
     Task<Result<void>> add_all(RdbReader& reader, const Master* from = nullptr);
     // Writes all that was added. The note then says that the keyspace has reached `places`.
-    Task<Result<void>> reach(std::vector<Place> places);
+    Task<Result<void>> reach(std::vector<ReplicaPosition> places);
     // Writes the note, unless this import was replaced. Callers take turns, so the newest stays.
     Task<Result<void>> save_note();
     // Fails if the keyspace may have lost some of what was written.

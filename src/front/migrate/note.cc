@@ -4,7 +4,7 @@
 
 namespace distkv::migrate {
 
-void fields(auto& f, base::Like<Place> auto& place) {
+void fields(auto& f, base::Like<ReplicaPosition> auto& place) {
     f.clipped(place.history, base::limits::kErrorTextBytesMax);
     f(place.offset, place.selected, place.turn_end);
 }
@@ -12,7 +12,7 @@ void fields(auto& f, base::Like<Place> auto& place) {
 // Version 1 has a single place, among the other fields.
 void fields(auto& f, base::Like<Note> auto& note) {
     const bool is_old = f.version(2, 2) == 1;
-    Place only;
+    ReplicaPosition only;
     f.choice(note.stage, Note::Stage::kIsDone, "stage");
     f(note.follows, note.database, note.generation, note.cursor.run, note.cursor.position);
     if (is_old) {
@@ -36,7 +36,7 @@ constexpr Duration kLagIsToldEvery = std::chrono::seconds(10);
 
 }  // namespace
 
-void LagTeller::tell(const Note& note, MonoTime now, const Report& report) {
+void LagReporter::tell(const Note& note, MonoTime now, const Report& report) {
     const bool is_behind = note.stage != Note::Stage::kLoads && note.lag_ms >= kLagIsToldFromMs;
     if (is_behind && (!told_at_ || now >= *told_at_ + kLagIsToldEvery)) {
         told_at_ = now;

@@ -11,7 +11,7 @@ namespace distkv::migrate {
 inline constexpr const char* kFinishNote = "finish";
 
 // A place in the commands that a Redis sends to its replicas.
-struct Place {
+struct ReplicaPosition {
     Bytes history = {};  // Its replication id. Empty: nowhere.
     std::uint64_t offset = 0;
     std::uint64_t selected = 0;  // The database of the next command.
@@ -32,7 +32,7 @@ struct Note {
     std::uint64_t generation = 0;  // One more than that of the import before.
     // Invariant: every partition has reached this cursor, and so has all before these places.
     commands::FillCursor cursor = {};
-    std::vector<Place> places = {};  // One for each shard, or none.
+    std::vector<ReplicaPosition> places = {};  // One for each shard, or none.
 
     std::uint64_t beat = 0;  // It changes while the import runs.
     std::uint64_t done = 0;  // The keys of this stage.
@@ -45,7 +45,7 @@ struct Note {
 };
 
 // Says now and then that an import is far behind, and when that has ended.
-class LagTeller {
+class LagReporter {
 public:
     void tell(const Note& note, MonoTime now, const Report& report);
 

@@ -11,7 +11,7 @@ constexpr std::size_t kRdbChunkBytes = std::size_t{256} << 10;
 
 }  // namespace
 
-Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from) {
+Task<Result<SyncAnswer>> ask_to_sync(Link& link, ReplicaPosition from) {
     // Valkey 9 hangs up on an older replica if it has new types. They must be refused by name.
     for (Words words : {Words{"REPLCONF", "capa", "eof", "capa", "psync2"},
                         Words{"REPLCONF", "version", "9.0.0"}}) {

@@ -7,11 +7,11 @@ namespace distkv::migrate {
 
 struct SyncAnswer {
     bool sends_rdb = false;
-    Place place;  // Where its commands begin.
+    ReplicaPosition place;  // Where its commands begin.
 };
 
 // Asks for the commands from that place on. kInvalid: the source refuses.
-Task<Result<SyncAnswer>> ask_to_sync(Link& link, Place from);
+Task<Result<SyncAnswer>> ask_to_sync(Link& link, ReplicaPosition from);
 
 // Loads the RDB, and returns its reader. The link is then at the first command.
 Task<Result<RdbReader>> load_rdb(Link& link, const Master& from, Load& load);

@@ -68,7 +68,7 @@ void blur_stream_facts(RespValue& value) {
 }
 
 // Redis 7.0 does not know when a consumer was active.
-void drop_active_times(RespValue& ours, const RespValue& theirs) {
+void drop_served_times(RespValue& ours, const RespValue& theirs) {
     const auto name = std::ranges::find_if(ours.items, [](const RespValue& each) {
         return each.text == "inactive" || each.text == "active-time";
     });
@@ -76,7 +76,7 @@ void drop_active_times(RespValue& ours, const RespValue& theirs) {
         ours.items.erase(name, name + 2);
     }
     for (std::size_t i = 0; i < std::min(ours.items.size(), theirs.items.size()); ++i) {
-        drop_active_times(ours.items[i], theirs.items[i]);
+        drop_served_times(ours.items[i], theirs.items[i]);
     }
 }
 
@@ -203,7 +203,7 @@ Line Grammar::any_line(base::Rng& rng) const {
 }
 
 bool are_alike(RespValue one, RespValue other, const std::set<std::string>& marks) {
-    drop_active_times(one, other);
+    drop_served_times(one, other);
     mend_negative_lags(one, other);
     if (marks.contains("stream")) {
         blur_stream_facts(one);

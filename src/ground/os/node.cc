@@ -104,7 +104,7 @@ void StopSignals::on_ready(Ready ready) {
     }
 }
 
-void Together::stop() {
+void StopGroup::stop() {
     const std::scoped_lock lock(mutex_);
     stopped_ = true;
     for (Node* node : nodes_) {
@@ -112,12 +112,12 @@ void Together::stop() {
     }
 }
 
-bool Together::is_stopped() const {
+bool StopGroup::is_stopped() const {
     const std::scoped_lock lock(mutex_);
     return stopped_;
 }
 
-void Together::enter(Node& node) {
+void StopGroup::enter(Node& node) {
     const std::scoped_lock lock(mutex_);
     nodes_.insert(&node);
     if (stopped_) {
@@ -125,7 +125,7 @@ void Together::enter(Node& node) {
     }
 }
 
-void Together::leave(Node& node) {
+void StopGroup::leave(Node& node) {
     const std::scoped_lock lock(mutex_);
     nodes_.erase(&node);
 }

@@ -67,11 +67,11 @@ private:
 
 class Node;
 
-class Together {
+class StopGroup {
 public:
-    Together() = default;
-    Together(const Together&) = delete;
-    Together& operator=(const Together&) = delete;
+    StopGroup() = default;
+    StopGroup(const StopGroup&) = delete;
+    StopGroup& operator=(const StopGroup&) = delete;
 
     // Any thread.
     void stop();
@@ -112,7 +112,7 @@ struct NodeOptions {
     // them in the calling thread and its children, so the process must have no other threads yet.
     bool stop_on_signals = false;
     std::function<void()> on_hangup;  // On the first reactor's thread; must not wait.
-    Together* together = nullptr;     // Nodes that one signal stops. Must outlive the node.
+    StopGroup* together = nullptr;    // Nodes that one signal stops. Must outlive the node.
 
     base::LogLevel log_level = base::LogLevel::kInfo;
     const base::LogDial* log_dial = nullptr;          // Overrides log_level; must outlive the node.

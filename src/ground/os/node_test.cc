@@ -55,7 +55,7 @@ TEST(Node, CancelsWhoeverDoesNotStop) {
 }
 
 TEST(Node, ThoseWhoAreTogetherStopTogetherAndWhoComesLateAtOnce) {
-    Together together;
+    StopGroup together;
     NodeOptions options = quiet_options(1);
     options.grace = 1h;
     options.together = &together;

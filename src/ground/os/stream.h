@@ -56,51 +56,51 @@ struct Readiness {
 // Counts the open connections that a listener has accepted. The listener or a connection may be
 // destroyed first: a node that stops listening still finishes what it has begun.
 
-class Seats;
+class ConnectionCount;
 
-class Seat {
+class CountedConnection {
 public:
-    Seat() = default;
-    inline ~Seat();
-    Seat(const Seat&) = delete;
-    Seat& operator=(const Seat&) = delete;
+    CountedConnection() = default;
+    inline ~CountedConnection();
+    CountedConnection(const CountedConnection&) = delete;
+    CountedConnection& operator=(const CountedConnection&) = delete;
 
-    inline void take(Seats& seats);
+    inline void take(ConnectionCount& count);
 
 private:
-    friend class Seats;
+    friend class ConnectionCount;
 
-    Seats* seats_ = nullptr;
+    ConnectionCount* count_ = nullptr;
 };
 
-class Seats {
+class ConnectionCount {
 public:
-    Seats() = default;
-    ~Seats() {
-        for (Seat* seat : taken_) {
-            seat->seats_ = nullptr;
+    ConnectionCount() = default;
+    ~ConnectionCount() {
+        for (CountedConnection* counted : taken_) {
+            counted->count_ = nullptr;
         }
     }
-    Seats(const Seats&) = delete;
-    Seats& operator=(const Seats&) = delete;
+    ConnectionCount(const ConnectionCount&) = delete;
+    ConnectionCount& operator=(const ConnectionCount&) = delete;
 
     [[nodiscard]] std::size_t taken() const { return taken_.size(); }
 
 private:
-    friend class Seat;
+    friend class CountedConnection;
 
-    std::set<Seat*> taken_;
+    std::set<CountedConnection*> taken_;
 };
 
-inline Seat::~Seat() {
-    if (seats_ != nullptr) {
-        seats_->taken_.erase(this);
+inline CountedConnection::~CountedConnection() {
+    if (count_ != nullptr) {
+        count_->taken_.erase(this);
     }
 }
 
-inline void Seat::take(Seats& seats) {
-    seats_ = &seats;
-    seats.taken_.insert(this);
+inline void CountedConnection::take(ConnectionCount& count) {
+    count_ = &count;
+    count.taken_.insert(this);
 }
 
 struct StreamOptions {
@@ -151,7 +151,7 @@ public:
     Task<Result<void>> connected();
 
     // Counts this stream towards its listener's limit.
-    [[nodiscard]] Seat& seat() { return seat_; }
+    [[nodiscard]] CountedConnection& counted() { return counted_; }
 
     Task<Result<Bytes>> read(std::size_t bytes_max) override;
     Task<Result<void>> write(Bytes bytes) override;
@@ -167,7 +167,7 @@ private:
     Streaming& streaming_;
     Fd socket_;
     SocketAddress peer_;
-    Seat seat_;
+    CountedConnection counted_;
     Readiness reading_;
     Readiness writing_;
     std::string broken_;  // Why the connection broke; the kernel reports it only once.

@@ -38,7 +38,7 @@ private:
     Fd socket_;
     std::uint16_t port_;
     Readiness accepting_;
-    Seats seats_;
+    ConnectionCount count_;
     Alarm again_;
     bool watched_ = false;
     world::Dealer<std::pair<Fd, SocketAddress>> dealer_{streaming_.world, port_,
@@ -139,8 +139,8 @@ std::unique_ptr<world::Stream> StreamListener::admit(Fd socket, const SocketAddr
         }
         return nullptr;
     };
-    if (seats_.taken() >= streaming_.options.accepted_max) {
-        return refuse(std::to_string(seats_.taken()) + " connections are open");
+    if (count_.taken() >= streaming_.options.accepted_max) {
+        return refuse(std::to_string(count_.taken()) + " connections are open");
     }
     prepare_socket(socket, streaming_.options.socket);
     auto stream =
@@ -148,7 +148,7 @@ std::unique_ptr<world::Stream> StreamListener::admit(Fd socket, const SocketAddr
     if (auto watched = stream->watch(); !watched) {
         return refuse(watched.error().detail);
     }
-    stream->seat().take(seats_);
+    stream->counted().take(count_);
     return stream;
 }
 

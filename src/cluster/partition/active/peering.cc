@@ -168,7 +168,7 @@ void ActiveLead::note_changed(const commands::OpenKey& key, const model::Version
     if (key.is_active && model::hidden_kind(key.name.key) == model::Hidden::kCounter) {
         escrow.open.try_emplace(key.name.key);
     }
-    if (key.is_active && commands::may_have_litter(key)) {
+    if (key.is_active && commands::may_have_garbage(key)) {
         littered.join(seen);
     }
 }

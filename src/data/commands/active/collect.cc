@@ -37,7 +37,7 @@ bool has_litter(const KeyState& cells) {
 
 }  // namespace
 
-bool may_have_litter(const OpenKey& key) {
+bool may_have_garbage(const OpenKey& key) {
     return key.core.summary.merged != Hlc{} || has_litter(key.core) ||
            std::ranges::any_of(key.parts, [](const auto& each) {
                return each.second.changed && each.first.tag != Tag::kIndex &&

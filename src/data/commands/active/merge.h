@@ -35,7 +35,7 @@ Result<void> note_if_late(Workspace& keys, const OpenKey& key, const crdt::Effec
 
 // Whether the changes to the key may have left something to collect. Most writes only add values,
 // or replace those of their own origin, and leave nothing.
-bool may_have_litter(const OpenKey& key);
+bool may_have_garbage(const OpenKey& key);
 
 // All regions have the writes in `settled`, and each write still to come was made after them.
 //

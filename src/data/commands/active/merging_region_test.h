@@ -46,7 +46,7 @@ struct MergingRegion {
         clock = workspace.writer().dot.hlc;
         renewals += workspace.branch().renewals_added;
         for (const auto& [name, key] : workspace.keys()) {
-            expects_litter |= name == "k" && key.changed && may_have_litter(key);
+            expects_litter |= name == "k" && key.changed && may_have_garbage(key);
         }
         TravellingWrite write{{clock, as}, seen};
         const storage::ChangeSet changes = storage::decode_change_set(written.changes, {}).value();

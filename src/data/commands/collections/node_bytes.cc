@@ -7,7 +7,7 @@ namespace {
 constexpr std::uint8_t kNodeVersion = 1;
 constexpr std::size_t kUsualEntriesMax = 64;
 
-// These two work in place. A ZADD passes over 140 entries, and a Decoder takes far longer for that.
+// These two work in extent. A ZADD passes over 140 entries, and a Decoder takes far longer for that.
 char* put_number(std::uint64_t number, char* at) {
     for (; number >= base::kVarintHasMore; number >>= 7U) {
         *at++ = static_cast<char>(number | base::kVarintHasMore);
@@ -41,7 +41,7 @@ Result<NodeBytes> NodeBytes::of(Bytes encoded) {
     const std::uint8_t height = TRY(in.fixed<std::uint8_t>());
     NodeBytes node(height);
     node.last_number = TRY(in.varint());
-    node.places_.reserve(std::min(encoded.size() / 2, kUsualEntriesMax));
+    node.extents_.reserve(std::min(encoded.size() / 2, kUsualEntriesMax));
     const char* const begin = encoded.c_str();
     const char* const end = begin + encoded.size();
     const char* at = in.rest().data();
@@ -51,16 +51,17 @@ Result<NodeBytes> NodeBytes::of(Bytes encoded) {
         if (at > end || key_bytes > static_cast<std::uint64_t>(end - at)) {
             return malformed_node();
         }
-        Place place{static_cast<std::uint32_t>(at - begin), static_cast<std::uint32_t>(key_bytes)};
+        EntryExtent extent{static_cast<std::uint32_t>(at - begin),
+                           static_cast<std::uint32_t>(key_bytes)};
         at += key_bytes;
         if (height > 0) {
             take_number(at, is_padded);
             if (at >= end) {
                 return malformed_node();
             }
-            place.count = take_number(at, is_padded);
+            extent.count = take_number(at, is_padded);
         }
-        node.places_.push_back(place);
+        node.extents_.push_back(extent);
     }
     if (at != end || is_padded) {
         return malformed_node();
@@ -85,30 +86,30 @@ Bytes NodeBytes::take() && {
 
 std::size_t NodeBytes::begin_of(std::size_t at) const {
     return at == size() ? bytes_.size()
-                        : places_[at].key_at - base::varint_bytes(places_[at].key_bytes);
+                        : extents_[at].key_at - base::varint_bytes(extents_[at].key_bytes);
 }
 
 std::uint64_t NodeBytes::child(std::size_t at) const {
     CHECK(height_ > 0);
-    const char* behind_key = bytes_.c_str() + places_[at].key_at + places_[at].key_bytes;
+    const char* behind_key = bytes_.c_str() + extents_[at].key_at + extents_[at].key_bytes;
     bool is_padded = false;
     return take_number(behind_key, is_padded);
 }
 
 std::uint64_t NodeBytes::count_before(std::size_t at) const {
     std::uint64_t sum = 0;
-    for (const Place& place : std::span(places_).first(at)) {
-        sum += place.count;
+    for (const EntryExtent& extent : std::span(extents_).first(at)) {
+        sum += extent.count;
     }
     return sum;
 }
 
 std::size_t NodeBytes::search(ByteView sought) const {
-    const auto key_of = [this](const Place& place) { return sort_key(place); };
+    const auto key_of = [this](const EntryExtent& extent) { return sort_key(extent); };
     if (height_ == 0 || empty()) {
-        return std::ranges::lower_bound(places_, sought, {}, key_of) - places_.begin();
+        return std::ranges::lower_bound(extents_, sought, {}, key_of) - extents_.begin();
     }
-    const auto later = std::span(places_).subspan(1);
+    const auto later = std::span(extents_).subspan(1);
     return std::ranges::upper_bound(later, sought, {}, key_of) - later.begin();
 }
 
@@ -117,7 +118,7 @@ char* NodeBytes::resize_before(std::size_t at, Resize bytes) {
     const std::size_t begin = begin_of(at) - bytes.from;
     if (bytes.to != bytes.from) {
         bytes_.replace(begin, bytes.from, bytes.to, '\0');
-        for (Place& later : std::span(places_).subspan(at)) {
+        for (EntryExtent& later : std::span(extents_).subspan(at)) {
             later.key_at += static_cast<std::uint32_t>(bytes.to - bytes.from);
         }
     }
@@ -134,19 +135,19 @@ void NodeBytes::insert(std::size_t at, const Entry& entry) {
     if (height_ > 0) {
         put_number(count, put_number(child, key_at + key.size()));
     }
-    places_.insert(places_.begin() + static_cast<std::ptrdiff_t>(at),
-                   {static_cast<std::uint32_t>(key_at - bytes_.data()),
-                    static_cast<std::uint32_t>(key.size()), count});
+    extents_.insert(extents_.begin() + static_cast<std::ptrdiff_t>(at),
+                    {static_cast<std::uint32_t>(key_at - bytes_.data()),
+                     static_cast<std::uint32_t>(key.size()), count});
 }
 
 void NodeBytes::erase(std::size_t at) {
     resize_before(at + 1, {.from = begin_of(at + 1) - begin_of(at)});
-    places_.erase(places_.begin() + static_cast<std::ptrdiff_t>(at));
+    extents_.erase(extents_.begin() + static_cast<std::ptrdiff_t>(at));
 }
 
 void NodeBytes::set_count(std::size_t at, std::uint64_t count) {
     CHECK(height_ > 0);
-    const std::size_t before = base::varint_bytes(std::exchange(places_[at].count, count));
+    const std::size_t before = base::varint_bytes(std::exchange(extents_[at].count, count));
     put_number(count, resize_before(at + 1, {before, base::varint_bytes(count)}));
 }
 
@@ -154,12 +155,12 @@ NodeBytes NodeBytes::split_off(std::size_t from) {
     const std::size_t begin = begin_of(from);
     NodeBytes right(height_);
     right.bytes_ = bytes_.substr(begin);
-    right.places_.assign(places_.begin() + static_cast<std::ptrdiff_t>(from), places_.end());
-    for (Place& place : right.places_) {
-        place.key_at -= static_cast<std::uint32_t>(begin);
+    right.extents_.assign(extents_.begin() + static_cast<std::ptrdiff_t>(from), extents_.end());
+    for (EntryExtent& extent : right.extents_) {
+        extent.key_at -= static_cast<std::uint32_t>(begin);
     }
     bytes_.erase(begin);
-    places_.resize(from);
+    extents_.resize(from);
     return right;
 }
 

@@ -27,13 +27,13 @@ public:
     static Bytes name_of(crdt::Type type, std::uint64_t number);
 
     [[nodiscard]] std::uint8_t height() const { return height_; }
-    [[nodiscard]] std::size_t size() const { return places_.size(); }
-    [[nodiscard]] bool empty() const { return places_.empty(); }
+    [[nodiscard]] std::size_t size() const { return extents_.size(); }
+    [[nodiscard]] bool empty() const { return extents_.empty(); }
 
     // A sort key is valid until the node changes or moves.
-    [[nodiscard]] ByteView sort_key(std::size_t at) const { return sort_key(places_[at]); }
+    [[nodiscard]] ByteView sort_key(std::size_t at) const { return sort_key(extents_[at]); }
     [[nodiscard]] std::uint64_t child(std::size_t at) const;
-    [[nodiscard]] std::uint64_t count(std::size_t at) const { return places_[at].count; }
+    [[nodiscard]] std::uint64_t count(std::size_t at) const { return extents_[at].count; }
     [[nodiscard]] std::uint64_t count_before(std::size_t at) const;
     // Returns the place in a leaf where the sort key is or would be, or the child that covers it.
     [[nodiscard]] std::size_t search(ByteView sought) const;
@@ -51,21 +51,21 @@ private:
         std::size_t from = 0;
         std::size_t to = 0;
     };
-    struct Place {
+    struct EntryExtent {
         std::uint32_t key_at = 0;
         std::uint32_t key_bytes = 0;
         std::uint64_t count = 1;
     };
 
-    [[nodiscard]] ByteView sort_key(const Place& place) const {
-        return {bytes_.data() + place.key_at, place.key_bytes};
+    [[nodiscard]] ByteView sort_key(const EntryExtent& extent) const {
+        return {bytes_.data() + extent.key_at, extent.key_bytes};
     }
     [[nodiscard]] std::size_t begin_of(std::size_t at) const;
     char* resize_before(std::size_t at, Resize bytes);
 
     std::uint8_t height_;
     Bytes bytes_;  // What precedes the first entry is written only by take().
-    std::vector<Place> places_;
+    std::vector<EntryExtent> extents_;
 };
 
 }  // namespace distkv::commands

@@ -24,8 +24,8 @@ std::string with_decimals(double number, int decimals) {
                              .ptr};
 }
 
-Result<Place> place_in(RespArguments words) {
-    const Place place{.longitude = TRY(double_in(words[0])), .latitude = TRY(double_in(words[1]))};
+Result<LonLat> place_in(RespArguments words) {
+    const LonLat place{.longitude = TRY(double_in(words[0])), .latitude = TRY(double_in(words[1]))};
     if (std::abs(place.longitude) > kLongitudeMax || std::abs(place.latitude) > kLatitudeMax) {
         return refuse("ERR invalid longitude,latitude pair " + with_decimals(place.longitude, 6) +
                       "," + with_decimals(place.latitude, 6));
@@ -45,7 +45,7 @@ Result<double> meters_of_unit(ByteView word) {
 }
 
 // Redis prints coordinates with 17 decimals, which is not how it prints scores.
-void say_place(wire::RespWriter& out, Place place) {
+void say_place(wire::RespWriter& out, LonLat place) {
     out.array(2);
     for (const double degrees : {place.longitude, place.latitude}) {
         const Bytes text = print_real(static_cast<long double>(degrees));
@@ -80,14 +80,14 @@ Result<void> geoadd(Invocation& call) {
     return add_members(call, how, members);
 }
 
-using Places = std::vector<std::optional<Place>>;
+using LonLats = std::vector<std::optional<LonLat>>;
 
-Result<Places> places_of(Invocation& call, RespArguments members) {
+Result<LonLats> places_of(Invocation& call, RespArguments members) {
     Collection set = TRY(kSortedSet.open(call, call.words[1]));
     for (const ByteView member : members) {
         set.want(member);
     }
-    Places places;
+    LonLats places;
     for (const ByteView member : members) {
         const std::optional<double> score = TRY(set.score(member));
         places.push_back(score ? std::optional(place_of(*score)) : std::nullopt);
@@ -97,7 +97,7 @@ Result<Places> places_of(Invocation& call, RespArguments members) {
 
 Result<void> geopos(Invocation& call) {
     call.out.array(call.words.size() - 2);
-    for (const std::optional<Place>& place : TRY(places_of(call, call.words.subspan(2)))) {
+    for (const std::optional<LonLat>& place : TRY(places_of(call, call.words.subspan(2)))) {
         place ? say_place(call.out, *place) : call.out.null_array();
     }
     return {};
@@ -105,7 +105,7 @@ Result<void> geopos(Invocation& call) {
 
 Result<void> geohash(Invocation& call) {
     call.out.array(call.words.size() - 2);
-    for (const std::optional<Place>& place : TRY(places_of(call, call.words.subspan(2)))) {
+    for (const std::optional<LonLat>& place : TRY(places_of(call, call.words.subspan(2)))) {
         place ? call.out.bulk(geohash_of(*place)) : call.out.null();
     }
     return {};
@@ -116,7 +116,7 @@ Result<void> geodist(Invocation& call) {
         return refuse(kSyntaxError);
     }
     const double unit = call.words.size() == 5 ? TRY(meters_of_unit(call.words[4])) : 1;
-    const Places places = TRY(places_of(call, call.words.subspan(2, 2)));
+    const LonLats places = TRY(places_of(call, call.words.subspan(2, 2)));
     if (places[0] && places[1]) {
         call.out.bulk(with_decimals(meters_between(*places[0], *places[1]) / unit, 4));
     } else {

@@ -39,7 +39,7 @@ std::uint64_t interleaved(GridCell cell) {
     return bits;
 }
 
-double meters_of_latitude(Place one, Place other) {
+double meters_of_latitude(LonLat one, LonLat other) {
     return kEarthRadiusMeters *
            std::abs((other.latitude * kRadiansOfDegree) - (one.latitude * kRadiansOfDegree));
 }
@@ -69,12 +69,12 @@ GridSpan span_around(double middle, double reach, double most) {
 
 }  // namespace
 
-double score_of(Place place) {
+double score_of(LonLat place) {
     return static_cast<double>(interleaved({.column = cell_at(place.longitude, kLongitudeMax),
                                             .row = cell_at(place.latitude, kLatitudeMax)}));
 }
 
-Place place_of(double score) {
+LonLat place_of(double score) {
     const auto bits = static_cast<std::uint64_t>(std::clamp(score, 0.0, 4 * kCells * kCells));
     GridCell cell;
     for (unsigned i = 0; i <= kBits; ++i) {
@@ -85,7 +85,7 @@ Place place_of(double score) {
             .latitude = middle_of(cell.row, kLatitudeMax)};
 }
 
-std::string geohash_of(Place place) {
+std::string geohash_of(LonLat place) {
     constexpr std::string_view kLetters = "0123456789bcdefghjkmnpqrstuvwxyz";
     const std::uint64_t bits = interleaved(
         {.column = cell_at(place.longitude, kLongitudeMax), .row = cell_at(place.latitude, 90)});
@@ -97,7 +97,7 @@ std::string geohash_of(Place place) {
 }
 
 // The haversine formula.
-double meters_between(Place one, Place other) {
+double meters_between(LonLat one, LonLat other) {
     const auto sine_of_half = [](double from, double to) {
         return std::sin(((to * kRadiansOfDegree) - (from * kRadiansOfDegree)) / 2);
     };
@@ -113,7 +113,7 @@ double meters_between(Place one, Place other) {
 }
 
 // The width of a box is measured at the latitude of the place.
-std::optional<double> Area::meters_to(Place place) const {
+std::optional<double> Area::meters_to(LonLat place) const {
     const double meters = meters_between(center, place);
     const bool is_inside =
         is_box ? meters_of_latitude(center, place) <= half_height_meters &&

@@ -10,29 +10,29 @@ namespace distkv::commands {
 inline constexpr double kLongitudeMax = 180;
 inline constexpr double kLatitudeMax = 85.05112878;  // Where the square map of Mercator ends.
 
-struct Place {
+struct LonLat {
     double longitude = 0;
     double latitude = 0;
 };
 
 // The place must be on the map.
-double score_of(Place place);
+double score_of(LonLat place);
 // Returns the middle of the cell. Any score gives some place.
-Place place_of(double score);
+LonLat place_of(double score);
 // The eleven letters of geohash.org, whose map goes up to the poles.
-std::string geohash_of(Place place);
+std::string geohash_of(LonLat place);
 
-double meters_between(Place one, Place other);
+double meters_between(LonLat one, LonLat other);
 
 // A circle or a box.
 struct Area {
-    Place center;
+    LonLat center;
     bool is_box = false;
     double half_width_meters = 0;  // Both are the radius of a circle.
     double half_height_meters = 0;
 
     // Returns the distance from the center if the place is inside.
-    [[nodiscard]] std::optional<double> meters_to(Place place) const;
+    [[nodiscard]] std::optional<double> meters_to(LonLat place) const;
 };
 
 struct Square {

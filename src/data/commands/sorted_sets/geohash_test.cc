@@ -18,14 +18,14 @@ TEST(Geohash, SquaresCoverEveryPlaceOfAnArea) {
     };
     for (int i = 0; i < 20'000; ++i) {
         const auto side = [&] { return static_cast<double>(rng.between(-1, 1)); };
-        const Place center{near(side() * kLongitudeMax, kLongitudeMax),
-                           near(side() * kLatitudeMax, kLatitudeMax)};
+        const LonLat center{near(side() * kLongitudeMax, kLongitudeMax),
+                            near(side() * kLatitudeMax, kLatitudeMax)};
         const double score =
             score_of({near(rng.below(4) == 0 ? -center.longitude : center.longitude, kLongitudeMax),
                       near(center.latitude, kLatitudeMax)});
-        const Place place = place_of(score);
+        const LonLat place = place_of(score);
         const double radius = meters_between(center, place);
-        const Place corner{center.longitude, place.latitude};
+        const LonLat corner{center.longitude, place.latitude};
         for (const Area& area :
              {Area{center, false, radius, radius},
               Area{center, true, meters_between(place, corner), meters_between(center, corner)}}) {
@@ -39,7 +39,7 @@ TEST(Geohash, SquaresCoverEveryPlaceOfAnArea) {
 }
 
 TEST(Geohash, SquaresAreNotMuchLargerThanTheArea) {
-    const Place berlin{13.4, 52.5};
+    const LonLat berlin{13.4, 52.5};
     for (const Square& square : squares_over({berlin, false, 1000, 1000})) {
         for (const double score : {square.first_score, square.end_score - 1}) {
             EXPECT_LT(meters_between(berlin, place_of(score)), 4000);

@@ -166,12 +166,12 @@ Result<void> xinfo_consumers(Invocation& call) {
     const std::vector<Consumer> consumers = TRY(group.read_consumers());
     call.out.array(consumers.size());
     for (const Consumer& consumer : consumers) {
-        const auto [seen_ms, active_ms] = consumer.times;
+        const auto [seen_ms, served_ms] = consumer.times;
         call.out.map(4);
         say_values(call.out, "name", consumer.name);
         say_values(call.out, "pending", TRY(group.pending_of(consumer.name)).count);
         say_values(call.out, "idle", idle_ms(call.keys, seen_ms));
-        say_values(call.out, "inactive", active_ms == 0 ? -1 : idle_ms(call.keys, active_ms));
+        say_values(call.out, "inactive", served_ms == 0 ? -1 : idle_ms(call.keys, served_ms));
     }
     return {};
 }
@@ -212,12 +212,12 @@ Result<void> say_contents(RespWriter& out, XStream& stream, const StreamHistory&
         out.bulk("consumers");
         out.array(consumers.size());
         for (const Consumer& consumer : consumers) {
-            const auto [seen_ms, active_ms] = consumer.times;
+            const auto [seen_ms, served_ms] = consumer.times;
             out.map(5);
             say_values(out, "name", consumer.name);
             say_values(out, "seen-time", seen_ms);
             say_values(out, "active-time",
-                       active_ms == 0 ? -1 : static_cast<std::int64_t>(active_ms));
+                       served_ms == 0 ? -1 : static_cast<std::int64_t>(served_ms));
             TRY(say_pending(out, group, TRY(group.pending_of(consumer.name)), most, false));
         }
     }

@@ -70,9 +70,9 @@ TEST(Streams, AConsumerIsInactiveSinceItLastTookAnEntry) {
 }
 
 TEST(Streams, TheTimesOfAConsumerKeepTheirBytes) {
-    EXPECT_EQ(to_stream_value(ConsumerTimes{.seen_ms = 7, .active_ms = 5}), "\1\7\5");
-    EXPECT_EQ(to_stream_value(ConsumerTimes{.seen_ms = 7, .active_ms = 7}), "\1\7");
-    EXPECT_EQ(from_stream_value<ConsumerTimes>("\1\7")->active_ms, 7U);
+    EXPECT_EQ(to_stream_value(ConsumerTimes{.seen_ms = 7, .served_ms = 5}), "\1\7\5");
+    EXPECT_EQ(to_stream_value(ConsumerTimes{.seen_ms = 7, .served_ms = 7}), "\1\7");
+    EXPECT_EQ(from_stream_value<ConsumerTimes>("\1\7")->served_ms, 7U);
 }
 
 TEST(Streams, TrimmingCanSpareWhatAGroupNeeds) {

@@ -41,10 +41,10 @@ void fields(auto& f, base::Like<GroupFacts> auto& facts) {
 
 void fields(auto& f, base::Like<ConsumerTimes> auto& times) {
     f(times.seen_ms);
-    if (f.goes_on(times.active_ms != times.seen_ms)) {
-        f(times.active_ms);
+    if (f.goes_on(times.served_ms != times.seen_ms)) {
+        f(times.served_ms);
     } else {
-        f.derive(times.active_ms, times.seen_ms);
+        f.derive(times.served_ms, times.seen_ms);
     }
 }
 

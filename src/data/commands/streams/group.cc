@@ -149,10 +149,10 @@ Result<bool> StreamGroup::has_consumer(ByteView consumer) {
 
 Result<void> StreamGroup::see(Workspace& keys, ByteView key, ByteView consumer, bool has_taken) {
     const Bytes element = prefix(kConsumer).append(consumer);
-    ConsumerTimes times{.seen_ms = delivery_ms(keys), .active_ms = delivery_ms(keys)};
+    ConsumerTimes times{.seen_ms = delivery_ms(keys), .served_ms = delivery_ms(keys)};
     if (!has_taken && keys.feature_level() >= model::kFeatureLevel2) {
         const model::MaybeBytes stored = TRY(stream_.all().get(element));
-        times.active_ms = stored ? TRY(from_stream_value<ConsumerTimes>(*stored)).active_ms : 0;
+        times.served_ms = stored ? TRY(from_stream_value<ConsumerTimes>(*stored)).served_ms : 0;
     }
     if (TRY(stream_.all().put(element, to_stream_value(times)))) {
         keys.notify('t', "xgroup-createconsumer", key);

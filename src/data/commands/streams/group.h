@@ -2,7 +2,7 @@
 //
 //     element                              value, after a version byte (1)
 //     'c' bytes group, consumer            varint when it was seen last, in ms; from feature
-//                                          level 2 on, if it differs: varint when it was active
+//                                          level 2 on, if it differs: varint when it was served
 //     'g' group                            id delivered last; varint entries read + 1, 0: unknown
 //     'o' bytes group, bytes consumer, id  nothing: the consumer owns that pending entry
 //     'p' bytes group, id                  bytes consumer; varint delivered at; varint deliveries
@@ -21,7 +21,7 @@ struct GroupFacts {
 
 struct ConsumerTimes {
     std::uint64_t seen_ms = 0;
-    std::uint64_t active_ms = 0;  // When an entry last became pending for it. 0: never.
+    std::uint64_t served_ms = 0;  // When an entry last became pending for it. 0: never.
 };
 
 struct Consumer {

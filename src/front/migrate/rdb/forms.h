@@ -25,7 +25,7 @@ inline constexpr std::uint64_t kScoresListpack = 17;
 inline constexpr std::uint64_t kListOfListpacks = 18;
 inline constexpr std::uint64_t kStreamWithCounts = 19;
 inline constexpr std::uint64_t kSetListpack = 20;
-inline constexpr std::uint64_t kStreamWithActiveTimes = 21;
+inline constexpr std::uint64_t kStreamWithServedTimes = 21;
 // From here on Redis and Valkey differ. Only Redis's release candidates wrote 22 and 23.
 inline constexpr std::uint64_t kValkeyHashWithLifetimes = 22;
 inline constexpr std::uint64_t kHashWithLifetimes = 24;

@@ -153,7 +153,7 @@ Result<void> RdbReader::read_consumer(RdbInput& in) {
     Bytes name = TRY(in.string());
     parts::Consumer consumer{.group = group_, .name = std::move(name)};
     consumer.seen_ms = TRY(in.little(8));
-    static_cast<void>(TRY(in.take(form_ >= form::kStreamWithActiveTimes ? 8 : 0)));
+    static_cast<void>(TRY(in.take(form_ >= form::kStreamWithServedTimes ? 8 : 0)));
     left_ = TRY(in.length());
     --consumers_left_;
     consumer_ = consumer.name;

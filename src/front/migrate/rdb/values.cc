@@ -41,7 +41,7 @@ constexpr Form kForms[] = {
     {form::kHashListpackWithLifetimes, Type::kMap, Packing::kListpack},
     {form::kStream, Type::kStream},
     {form::kStreamWithCounts, Type::kStream},
-    {form::kStreamWithActiveTimes, Type::kStream},
+    {form::kStreamWithServedTimes, Type::kStream},
     {form::kStreamWithProducers, Type::kStream},
     {form::kStreamWithReleased, Type::kStream},
 };

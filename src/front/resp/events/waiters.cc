@@ -59,7 +59,7 @@ Waiters::Waiter::Waiter(Waiters& all, Options options)
     };
     const base::ReactorId own = all_.world_.reactor();
     all_.reactors_.tell(kKeeperOfLines, [=, wanted = options_.wanted](Waiters& keeper) {
-        keeper.places_.try_emplace(
+        keeper.tickets_.try_emplace(
             client, keeper.lines_, wanted, [=, &keeper](std::uint64_t attempt) {
                 keeper.reactors_.tell(own, std::bind_front(take_call, attempt));
             });
@@ -70,13 +70,13 @@ Waiters::Waiter::~Waiter() {
     all_.waiters_.erase(options_.client);
     set_awaits(false);
     all_.reactors_.tell(kKeeperOfLines, [client = options_.client](Waiters& keeper) {
-        keeper.places_.erase(client);
+        keeper.tickets_.erase(client);
     });
 }
 
-void Waiters::Waiter::tell_place(auto work) {
+void Waiters::Waiter::tell_ticket(auto work) {
     all_.reactors_.tell(kKeeperOfLines, [client = options_.client, work](Waiters& keeper) {
-        if (const auto found = keeper.places_.find(client); found != keeper.places_.end()) {
+        if (const auto found = keeper.tickets_.find(client); found != keeper.tickets_.end()) {
             work(found->second);
         }
     });
@@ -101,9 +101,9 @@ void Waiters::Waiter::set_awaits(bool awaits) {
 Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
     attempt_ = ++all_.last_attempt_;
     const auto begin = [client = options_.client, attempt = attempt_](Waiters& keeper) {
-        const auto found = keeper.places_.find(client);
-        return found == keeper.places_.end() ? std::nullopt
-                                             : std::optional(found->second.begin_attempt(attempt));
+        const auto found = keeper.tickets_.find(client);
+        return found == keeper.tickets_.end() ? std::nullopt
+                                              : std::optional(found->second.begin_attempt(attempt));
     };
     std::optional<Hlc> heard;
     if (all_.world_.reactor() == kKeeperOfLines) {
@@ -123,18 +123,18 @@ Task<Result<void>> Waiters::Waiter::begin_attempt(model::Context& context) {
 
 void Waiters::Waiter::found_nothing() {
     is_blocked_ = true;
-    tell_place([](WaitingLines::Place& place) { place.found_nothing(); });
+    tell_ticket([](WaitingLines::Ticket& ticket) { ticket.found_nothing(); });
 }
 
 void Waiters::Waiter::served(bool took_the_last) {
     set_awaits(false);
-    tell_place([took_the_last](WaitingLines::Place& place) { place.served(took_the_last); });
+    tell_ticket([took_the_last](WaitingLines::Ticket& ticket) { ticket.served(took_the_last); });
 }
 
 // Offers begin here: a client that does not read its earlier replies must not hold writers back.
 Task<Result<void>> Waiters::Waiter::wait() {
     if (options_.takes && !awaits_) {
-        tell_place([](WaitingLines::Place& place) { place.take_offers(); });
+        tell_ticket([](WaitingLines::Ticket& ticket) { ticket.take_offers(); });
         set_awaits(true);
     }
     while (called_after_ != attempt_ && released_ == Release::kNo) {

@@ -1,7 +1,7 @@
 // The clients of this reactor that are blocked on keys (commands/blocking.h).
 //
 // The first reactor keeps the lines of the whole node (waiting_lines.h), so that its clients are
-// woken in one order. A waiter tells its place there what it does, and is called when its turn
+// woken in one order. A waiter tells its ticket there what it does, and is called when its turn
 // comes. Every reactor knows the keys that are awaited, so other writes cost no message.
 #pragma once
 
@@ -15,7 +15,7 @@ public:
     class Waiter;
 
     Waiters(World& world, service::Cluster& cluster) : world_(world), lines_(world, cluster) {}
-    ~Waiters() { places_.clear(); }  // A place that leaves calls the next, through `reactors_`.
+    ~Waiters() { tickets_.clear(); }  // A ticket that leaves calls the next, through `reactors_`.
     Waiters(const Waiters&) = delete;
     Waiters& operator=(const Waiters&) = delete;
 
@@ -41,9 +41,9 @@ private:
     World& world_;
     std::map<std::uint64_t, Waiter*> waiters_;  // By their clients.
     std::uint64_t last_attempt_ = 0;
-    std::multiset<std::pair<KeyspaceId, Bytes>> awaited_;  // On all reactors.
-    WaitingLines lines_;                                   // Empty but on the first reactor.
-    std::map<std::uint64_t, WaitingLines::Place> places_;  // In those lines, by their clients.
+    std::multiset<std::pair<KeyspaceId, Bytes>> awaited_;    // On all reactors.
+    WaitingLines lines_;                                     // Empty but on the first reactor.
+    std::map<std::uint64_t, WaitingLines::Ticket> tickets_;  // In those lines, by their clients.
     world::Counterparts<Waiters> reactors_{world_, *this};
 };
 
@@ -63,7 +63,7 @@ public:
     // Makes the attempt see every change that has been heard. kRetry: the first reactor is stuck.
     Task<Result<void>> begin_attempt(model::Context& context);
     void found_nothing();
-    void served(bool took_the_last);  // As WaitingLines::Place::served().
+    void served(bool took_the_last);  // As WaitingLines::Ticket::served().
 
     // Returns when a key may have changed, or the waiter is released. Never fails.
     Task<Result<void>> wait();
@@ -74,7 +74,7 @@ public:
 
 private:
     friend class Waiters;
-    void tell_place(auto work);
+    void tell_ticket(auto work);
     void set_awaits(bool awaits);
 
     Waiters& all_;

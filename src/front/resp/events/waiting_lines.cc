@@ -52,7 +52,7 @@ std::span<const WaitingLines::Line> WaitingLines::lines_of(KeyspaceId keyspace,
 }
 
 void WaitingLines::wake_next(const Line& line) {
-    for (Place* const waiter : line) {
+    for (Ticket* const waiter : line) {
         if (!waiter->is_woken_) {
             waiter->wake();
             if (!waiter->shares()) {
@@ -70,7 +70,7 @@ void WaitingLines::miss(KeyspaceId keyspace, model::SlotRange slots) {
     for (const auto& [key, lines] : lines_[keyspace]) {
         if (const SlotId slot = model::slot_of(key); slots.from <= slot && slot < slots.until) {
             for (const Line& line : lines) {
-                std::ranges::for_each(line, &Place::wake);
+                std::ranges::for_each(line, &Ticket::wake);
             }
         }
     }
@@ -96,7 +96,7 @@ void WaitingLines::hand_on(const Line& line, std::uint64_t offer) {
     if (open == offers_.end()) {
         return;
     }
-    for (Place* const waiter : line) {
+    for (Ticket* const waiter : line) {
         if (waiter->first_offer_.value_or(UINT64_MAX) <= offer &&
             !waiter->offers_tried_.contains(offer) && waiter->offers_next_.insert(offer).second) {
             open->second->add_holder();
@@ -119,29 +119,29 @@ void WaitingLines::give_back(std::set<std::uint64_t>& offers) {
 
 // ---- One waiter
 
-WaitingLines::Place::Place(WaitingLines& all, const Wanted& wanted, Call call)
+WaitingLines::Ticket::Ticket(WaitingLines& all, const Wanted& wanted, Call call)
     : all_(all), call_(std::move(call)), keyspace_(wanted.keyspace), kind_(wanted.kind) {
     for (const Bytes& key : wanted.keys) {
         slots_.insert(model::slot_of(key));
         const auto lines = all_.lines_[keyspace_].try_emplace(key).first;
         Line& line = lines->second[std::to_underlying(kind_)];
         if (line.empty() || line.back() != this) {
-            places_.emplace_back(lines, line.insert(line.end(), this));
+            positions_.emplace_back(lines, line.insert(line.end(), this));
         }
     }
 }
 
-WaitingLines::Place::~Place() {
+WaitingLines::Ticket::~Ticket() {
     leave();
     all_.give_back(offers_tried_);
     all_.give_back(offers_next_);
 }
 
-void WaitingLines::Place::leave() {
+void WaitingLines::Ticket::leave() {
     offers_tried_.merge(offers_next_);
-    for (const auto& [lines, place] : std::exchange(places_, {})) {
+    for (const auto& [lines, position] : std::exchange(positions_, {})) {
         Line& line = lines->second[std::to_underlying(kind_)];
-        line.erase(place);
+        line.erase(position);
         if (std::ranges::all_of(lines->second, [](const Line& each) { return each.empty(); })) {
             all_.lines_[keyspace_].erase(lines);
         } else if (!shares() && !MUTANT(resp_keeps_the_turn)) {
@@ -155,7 +155,7 @@ void WaitingLines::Place::leave() {
     }
 }
 
-Hlc WaitingLines::Place::begin_attempt(std::uint64_t number) {
+Hlc WaitingLines::Ticket::begin_attempt(std::uint64_t number) {
     attempt_ = number;
     has_turn_ = std::exchange(is_woken_, false);
     offers_tried_.merge(offers_next_);
@@ -166,7 +166,7 @@ Hlc WaitingLines::Place::begin_attempt(std::uint64_t number) {
     return heard;
 }
 
-void WaitingLines::Place::found_nothing() {
+void WaitingLines::Ticket::found_nothing() {
     has_turn_ = false;
     all_.give_back(offers_tried_);
     for (const SlotId slot : slots_) {
@@ -175,15 +175,15 @@ void WaitingLines::Place::found_nothing() {
 }
 
 // With several keys it keeps its turn: it may have taken from a key that did not wake it.
-void WaitingLines::Place::served(bool took_the_last) {
-    has_turn_ = has_turn_ && places_.size() > 1;
+void WaitingLines::Ticket::served(bool took_the_last) {
+    has_turn_ = has_turn_ && positions_.size() > 1;
     if (took_the_last) {
         all_.give_back(offers_tried_);
     }
     leave();
 }
 
-void WaitingLines::Place::wake() {
+void WaitingLines::Ticket::wake() {
     is_woken_ = true;
     call_(attempt_);
 }

@@ -19,7 +19,7 @@ namespace distkv::resp {
 
 class WaitingLines final : service::EventWatch::Listener {
 public:
-    class Place;
+    class Ticket;
     enum class Kind : std::uint8_t { kList, kSortedSet, kStream };
     struct Wanted {
         KeyspaceId keyspace;
@@ -38,7 +38,7 @@ public:
 
 private:
     class Offer;
-    using Line = std::list<Place*>;
+    using Line = std::list<Ticket*>;
     using Lines = std::map<Bytes, std::array<Line, 3>, std::less<>>;  // One for each Kind.
 
     [[nodiscard]] bool wants(KeyspaceId keyspace) const override;
@@ -57,15 +57,15 @@ private:
 };
 
 // A waiter is in line from before its first attempt, so that it misses no change.
-class WaitingLines::Place {
+class WaitingLines::Ticket {
 public:
     // Tells the waiter that it is to try again, after the attempt of that number.
     using Call = std::function<void(std::uint64_t attempt)>;
 
-    Place(WaitingLines& all, const Wanted& wanted, Call call);
-    ~Place();
-    Place(const Place&) = delete;
-    Place& operator=(const Place&) = delete;
+    Ticket(WaitingLines& all, const Wanted& wanted, Call call);
+    ~Ticket();
+    Ticket(const Ticket&) = delete;
+    Ticket& operator=(const Ticket&) = delete;
 
     // Returns the stamp of the last change that has been heard. The attempt must see it.
     Hlc begin_attempt(std::uint64_t number);
@@ -86,7 +86,7 @@ private:
     std::set<SlotId> slots_;
     Kind kind_;
     std::uint64_t attempt_ = 0;
-    std::vector<std::pair<Lines::iterator, Line::iterator>> places_;
+    std::vector<std::pair<Lines::iterator, Line::iterator>> positions_;
     bool is_woken_ = false;
     bool has_turn_ = false;  // It was woken, and its attempt has not succeeded yet.
     std::optional<std::uint64_t> first_offer_;  // It gets those made since it began to wait.

@@ -269,9 +269,9 @@ TEST(Copies, ABackupHasWritesThatAreStampedAhead) {
         ThreeNodes(1, 200s), R"(,"journal":"1h")", "",
         [](Talk& talk, Copier& copier) -> Task<void> {
             std::string folder = testing::TempDir() + "backupXXXXXX";
-            const backup::Archive archive{backup::directory_place(::mkdtemp(folder.data()))};
+            const backup::Archive archive{backup::directory_store(::mkdtemp(folder.data()))};
             admin::Calls calls = copier.calls();
-            const backup::Teller teller;
+            const backup::Reporter teller;
             co_await talk.say(0, "MSET a old b old");
             EXPECT_EQ((co_await backup::run(calls, archive, {"from"}, teller)).value().lacks, "");
             for (std::uint64_t node = 1; node <= kServers; ++node) {

@@ -169,8 +169,8 @@ private:
             folder_ = testing::TempDir() + "backupXXXXXX";
             ::mkdtemp(folder_.data());
         }
-        const backup::Archive archive{backup::directory_place(folder_)};
-        const backup::Teller teller;
+        const backup::Archive archive{backup::directory_store(folder_)};
+        const backup::Reporter teller;
         if (words[0] == "moment") {
             co_await world.sleep_for(1s);
             moment_ = Hlc::at(world.wall_now());

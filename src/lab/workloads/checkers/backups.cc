@@ -41,7 +41,7 @@ constexpr std::pair<std::string_view, std::string_view> kReadsByType[] = {
     {"remove-wins-set", "RWSET MEMBERS K"},
     {"flag", "FLAG GET K"}};
 
-class MemoryPlace final : public backup::Place {
+class MemoryStore final : public backup::ObjectStore {
 public:
     Result<void> put(const std::string& path, Bytes bytes) override {
         files_[path] = std::move(bytes);
@@ -161,14 +161,14 @@ private:
 
     // A crash of the client kills a run, and the files stay.
     Task<void> save_at_times(World& world) {
-        const backup::Teller teller;
+        const backup::Reporter reporter;
         const backup::RunOptions what{.keyspace = kMergedKeyspace};
         for (; bed_.now() < merges_end_at(run_); co_await pause(world, 15s)) {
             const directory::State* const state = bed_.newest_directory();
             const auto id = state == nullptr ? std::nullopt : state->keyspace_named(what.keyspace);
             if (id && state->find(*id)->journal_ms > 0) {
                 admin::Calls calls = calls_to(world, any_server(bed_, world.rng()));
-                const auto saved = co_await backup::run(calls, merged_archive_, what, teller);
+                const auto saved = co_await backup::run(calls, merged_archive_, what, reporter);
                 bed_.counter("backups amid faults") += saved ? 1 : 0;
             }
         }
@@ -227,22 +227,22 @@ private:
     Task<Result<void>> copy_and_compare(World& world, RespClient& client, NodeId node,
                                         std::string keyspace, Answers before) {
         admin::Calls calls = calls_to(world, node);
-        const backup::Archive empty{.place = std::make_unique<MemoryPlace>(),
+        const backup::Archive empty{.place = std::make_unique<MemoryStore>(),
                                     .region = bed_.layout.regions.at(node)};
         const backup::Archive& archive = keyspace == kMergedKeyspace ? merged_archive_ : empty;
-        const backup::Teller teller;
+        const backup::Reporter reporter;
         const std::string copy = keyspace + "-again";
         const backup::RunOptions what{.keyspace = keyspace};
         if (keyspace == kMergedKeyspace) {
             CO_TRY(co_await await_merges(world, client));
         }
-        const backup::Outcome saved = CO_TRY(co_await backup::run(calls, archive, what, teller));
+        const backup::Outcome saved = CO_TRY(co_await backup::run(calls, archive, what, reporter));
         // The clients of event streams archive events without a file that a backup could have.
         if (!saved.lacks.empty() && !saved.lacks.contains("lacks the archived events")) {
             co_return fail(Errc::kInvalid, saved.lacks);
         }
         const backup::RestoreOptions where{.keyspace = keyspace, .as = copy};
-        CO_TRY(co_await backup::restore(calls, archive, where, teller));
+        CO_TRY(co_await backup::restore(calls, archive, where, reporter));
         bed_.counter("incremental backups restored") += saved.saved.at(0).is_full ? 0 : 1;
         Answers restored = CO_TRY(co_await read_everything(client, copy));
         co_await world.sleep_for(kExpiriesDifferBy);
@@ -301,7 +301,7 @@ private:
         co_return answers;
     }
 
-    const backup::Archive merged_archive_{.place = std::make_unique<MemoryPlace>()};
+    const backup::Archive merged_archive_{.place = std::make_unique<MemoryStore>()};
 };
 
 }  // namespace

@@ -9,12 +9,12 @@ namespace distkv::backup {
 // No file is larger, as it is stored or unpacked. The largest change fits after a usual file.
 inline constexpr std::size_t kFileBytesMax = std::size_t{32} << 20;
 
-class Place {
+class ObjectStore {
 public:
-    Place() = default;
-    virtual ~Place() = default;
-    Place(const Place&) = delete;
-    Place& operator=(const Place&) = delete;
+    ObjectStore() = default;
+    virtual ~ObjectStore() = default;
+    ObjectStore(const ObjectStore&) = delete;
+    ObjectStore& operator=(const ObjectStore&) = delete;
 
     // The file appears whole or not at all, and is durable on success.
     virtual Result<void> put(const std::string& path, Bytes bytes) = 0;
@@ -26,13 +26,13 @@ public:
 };
 
 // The first put() makes the directory, but not the one above it.
-std::unique_ptr<Place> directory_place(std::string path);
+std::unique_ptr<ObjectStore> directory_store(std::string path);
 
 inline constexpr std::string_view kS3Scheme = "s3://";
 // `url` is "s3://bucket/prefix". `variable` returns an AWS_* variable, or "" if it is not set.
 // `note` gets a sentence now and then while S3 does not answer, on another thread.
-Result<std::unique_ptr<Place>> s3_place(std::string_view url,
-                                        const std::function<std::string(const char*)>& variable,
-                                        std::function<void(const std::string&)> note);
+Result<std::unique_ptr<ObjectStore>> s3_store(
+    std::string_view url, const std::function<std::string(const char*)>& variable,
+    std::function<void(const std::string&)> note);
 
 }  // namespace distkv::backup

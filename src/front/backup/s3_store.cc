@@ -1,5 +1,5 @@
 
-#include "backup/place.h"
+#include "backup/object_store.h"
 #include "backup/s3_signature.h"
 #include "os/node.h"
 #include "time/text.h"
@@ -77,9 +77,9 @@ Task<Result<HttpCallResult>> ask_s3(World& world, const S3Bucket& bucket, HttpQu
     }
 }
 
-class S3Place final : public Place {
+class S3Store final : public ObjectStore {
 public:
-    explicit S3Place(S3Bucket bucket) : bucket_(std::move(bucket)) {}
+    explicit S3Store(S3Bucket bucket) : bucket_(std::move(bucket)) {}
 
     Result<void> put(const std::string& path, Bytes bytes) override {
         static_cast<void>(
@@ -179,9 +179,9 @@ Result<void> take_endpoint(ByteView url, S3Bucket& bucket) {
 
 }  // namespace
 
-Result<std::unique_ptr<Place>> s3_place(std::string_view url,
-                                        const std::function<std::string(const char*)>& variable,
-                                        std::function<void(const std::string&)> note) {
+Result<std::unique_ptr<ObjectStore>> s3_store(
+    std::string_view url, const std::function<std::string(const char*)>& variable,
+    std::function<void(const std::string&)> note) {
     const auto first_of = [&](std::initializer_list<const char*> names, std::string otherwise) {
         const auto* const set =
             std::ranges::find_if(names, [&](const char* name) { return !variable(name).empty(); });
@@ -214,7 +214,7 @@ Result<std::unique_ptr<Place>> s3_place(std::string_view url,
     TRY(take_endpoint(first_of({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"},
                                fmt::format("https://s3.{}.amazonaws.com", login.region)),
                       bucket));
-    return std::make_unique<S3Place>(std::move(bucket));
+    return std::make_unique<S3Store>(std::move(bucket));
 }
 
 }  // namespace distkv::backup

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "backup/place.h"
+#include "backup/object_store.h"
 #include "os/fd.h"
 
 namespace distkv::backup {
@@ -22,9 +22,9 @@ Result<void> sync_folder(const std::string& path) {
     return folder && ::fsync(folder.get()) == 0 ? Result<void>() : cannot("sync", path);
 }
 
-class DirectoryPlace final : public Place {
+class DirectoryStore final : public ObjectStore {
 public:
-    explicit DirectoryPlace(std::string path) : root_(std::move(path) + "/") {}
+    explicit DirectoryStore(std::string path) : root_(std::move(path) + "/") {}
 
     Result<void> put(const std::string& path, Bytes bytes) override {
         const std::string whole = root_ + path;
@@ -102,8 +102,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Place> directory_place(std::string path) {
-    return std::make_unique<DirectoryPlace>(std::move(path));
+std::unique_ptr<ObjectStore> directory_store(std::string path) {
+    return std::make_unique<DirectoryStore>(std::move(path));
 }
 
 }  // namespace distkv::backup
