@@ -20,7 +20,7 @@ using wire::Json;
 
 namespace {
 
-using CallPlace = CoordinationCall::Argument::Place;
+using CallLocation = CoordinationCall::Argument::Location;
 
 struct CallVerb {
     const char* name;
@@ -147,16 +147,16 @@ Result<admin::HttpQuestion> call_question(const CoordinationCall& call,
             body.emplace_back(each.name, TRY(saga_steps_json(options.words)));
         } else if (each.name == "events") {
             body.emplace_back(each.name, TRY(events_json(options.words)));
-        } else if (each.place == CallPlace::kIfMatch) {
+        } else if (each.location == CallLocation::kIfMatch) {
             if (const std::string& version = *given->second; !commands::says(version, "ANY")) {
                 const auto number = TRY(parse_whole(version, {.max = INT64_MAX}));
                 question.fields.push_back({"If-Match", fmt::format("\"{}\"", number)});
             }
         } else if (given != options.given.end() && given->second) {
             Json value = TRY(argument_json(each.name, *given->second));
-            if (each.place == CallPlace::kQuery) {
+            if (each.location == CallLocation::kQuery) {
                 wire::append_query_parameter(question.target, each.name, *given->second);
-            } else if (each.place == CallPlace::kBody) {
+            } else if (each.location == CallLocation::kBody) {
                 body.emplace_back(each.name, std::move(value));
             }
         }
@@ -320,7 +320,7 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
         } else if (each.name == "events") {
             added.option({"events", "ID TYPE DATA"}, options.words, "Three words for each event")
                 .required();
-        } else if (each.place == CallPlace::kIfMatch) {
+        } else if (each.location == CallLocation::kIfMatch) {
             added
                 .option({"version", "N"}, options.given[each.name],
                         "The version that the stream must have: 0 if it is new, or any")

@@ -141,7 +141,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
         // Act as the home region of `distkv dev`, which answers clients that name no region.
         memory_cluster::MemoryRegions regions;
         regions.region = "us-east";
-        regions.spread = {.primary = "us-east", .on_the_way = {"eu-west", "asia-pac"}};
+        regions.spread = {.home = "us-east", .on_the_way = {"eu-west", "asia-pac"}};
         std::ranges::reverse(regions.planet.regions);  // The home comes first.
         for (service::RegionFacts& region : regions.planet.regions) {
             region.healthy = true;

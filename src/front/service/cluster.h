@@ -67,7 +67,7 @@ struct ScanPage {
 
 // What a feed must know of its keyspace.
 struct Journal {
-    KeyspaceId keyspace;  // It stands in for none (database.h).
+    KeyspaceId keyspace;  // Never a placeholder (database.h).
     std::string name;
     std::uint64_t revision = 0;                // Cluster::losses() has all losses up to this one.
     model::Mode mode = model::Mode::kPrimary;  // The strictest of its partitions.

@@ -72,7 +72,7 @@ private:
 
         auto operator<=>(const Source&) const = default;
     };
-    using Place = std::pair<Source, SlotId>;  // The slot after the partition's last.
+    using LoopKey = std::pair<Source, SlotId>;  // The slot after the partition's last.
 
     [[nodiscard]] std::vector<Source> sources_of(KeyspaceId keyspace) const;
     [[nodiscard]] Hlc heard(Source source, SlotId slot) const;
@@ -91,7 +91,7 @@ private:
     Cluster& cluster_;
     model::Topic topic_;
     Listener& listener_;
-    std::map<Place, Partition> partitions_;
+    std::map<LoopKey, Partition> partitions_;
     world::Signal begun_;
     world::Signal passed_on_{world_.scheduler()};
     world::Scope loops_;

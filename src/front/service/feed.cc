@@ -72,7 +72,7 @@ Result<void> check_wants_no_child(const Journal& journal, const Feed::Options& o
 
 bool FeedCursor::is_lost(const model::Losses& losses, ByteView keyspace_name) const {
     const FeedLoss loss = loss_after(*this, losses, keyspace_name);
-    return loss.spoils_scan || Place::after(loss.kept_until) < next;
+    return loss.spoils_scan || Position::after(loss.kept_until) < next;
 }
 
 void Feed::Batch::add(model::Change change, const FeedCursor& after) {
@@ -122,7 +122,7 @@ Task<Result<void>> Feed::open(ByteView from) {
         CO_TRY(journal.is_kept);
         CO_TRY(co_await begin_now());
     } else if (const Result<Hlc> moment = time::parse_past(from, world_.wall_now())) {
-        cursor_.next = FeedCursor::Place::after(*moment);
+        cursor_.next = FeedCursor::Position::after(*moment);
     } else {
         co_return fail(Errc::kInvalid,
                        "a feed begins now, with a snapshot, at a cursor, or at a moment; " +
@@ -185,7 +185,7 @@ void Feed::choose_region(const Journal& journal) {
 
 // The first pages give the cursor its trail.
 Task<Result<void>> Feed::begin_now() {
-    cursor_.next = FeedCursor::Place::after(CO_TRY(co_await find_now()));
+    cursor_.next = FeedCursor::Position::after(CO_TRY(co_await find_now()));
     rewind();
     if (Batch none{1, 0}; cursor_.region != model::RegionId{}) {
         CO_TRY(co_await fill(none));
@@ -262,7 +262,7 @@ std::optional<FeedCursor::Trail> Feed::trail() {
 }
 
 Result<void> Feed::take(FeedLoss loss) {
-    const FeedCursor::Place kept = FeedCursor::Place::after(loss.kept_until);
+    const FeedCursor::Position kept = FeedCursor::Position::after(loss.kept_until);
     const bool has_passed = kept < cursor_.next && !MUTANT(feed_hides_losses);
     cursor_.checked = loss.revision;
     if (loss.spoils_scan || !loss.ends_journal.empty()) {
@@ -354,7 +354,7 @@ bool Feed::merge_round(Batch& batch, bool is_new_round) {
 
 void Feed::merge(Batch& batch) {
     const Hlc least = std::ranges::min_element(sources_, {}, &Source::until)->until;
-    using Head = std::pair<FeedCursor::Place, std::size_t>;
+    using Head = std::pair<FeedCursor::Position, std::size_t>;
     std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
     const auto offer = [&](std::size_t i) {
         if (!sources_[i].waiting.empty() && sources_[i].waiting.front().first.at <= least) {
@@ -366,7 +366,7 @@ void Feed::merge(Batch& batch) {
     }
     for (; !batch.is_full(); ++batch.work) {
         if (heads.empty()) {
-            cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(least));
+            cursor_.next = std::max(cursor_.next, FeedCursor::Position::after(least));
             cursor_.trail = trail().or_else([this] { return cursor_.trail; });
             return;
         }
@@ -435,7 +435,7 @@ void Feed::take(Source& source, JournalPage page) {
         source.entries.pop_back();
     }
     source.entries.append_range(page.entries);
-    FeedCursor::Place place;
+    FeedCursor::Position place;
     for (model::Change& change : page.changes) {
         const bool is_beside = place.at == change.at && place.slot == change.slot;
         place = {change.at, change.slot, is_beside ? place.number + 1 : 0};

@@ -35,25 +35,25 @@ std::optional<Bytes> from_hex(ByteView text);
 
 struct FeedCursor {
     // It names no partition, so it holds however the slots are divided.
-    struct Place {
+    struct Position {
         Hlc at;
         SlotId slot = {};
         std::uint64_t number = 0;  // Among the changes of that stamp and slot, by key.
 
-        // Returns the place that follows all changes up to that stamp.
-        static Place after(Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
-        auto operator<=>(const Place&) const = default;
+        // Returns the position that follows all changes up to that stamp.
+        static Position after(Hlc mark) { return {{std::max(mark.word, mark.word + 1)}}; }
+        auto operator<=>(const Position&) const = default;
     };
     // An active region may go back to an old disk, or be dropped and added again. No failover
     // records that, so the cursor itself must show whether the journal is still the one that it has
-    // read. It has the sum of the stamps of each partition's last entry before its place.
+    // read. It has the sum of the stamps of each partition's last entry before its position.
     struct Trail {
         model::SlotRange slots;  // Of the feed. Another one asks other partitions.
         std::uint64_t sum = 0;
 
         bool operator==(const Trail&) const = default;
     };
-    // A snapshot shows writes that lie after the cursor's place, so the trail would not notice
+    // A snapshot shows writes that lie after the cursor's position, so the trail would not notice
     // their loss. This is the same sum for the last of them, over all partitions of the keyspace.
     struct Ahead {
         Hlc until;
@@ -65,13 +65,13 @@ struct FeedCursor {
     KeyspaceId keyspace;
     std::uint64_t checked = 0;  // The revision of the last loss that it was checked against.
     // The consumer has all changes before this. 0: a snapshot has not begun, or has no journal.
-    Place next = {};
+    Position next = {};
     std::optional<FeedScan> scan = {};  // Set until a snapshot has read all keys.
     Hlc scanned_until = {};             // The snapshot, or a backlog, has shown no later write.
     bool has_journal = true;            // Only a copy can do without.
     model::RegionId region = {};        // Not 0 if it follows that region of an active keyspace.
     std::optional<Trail> trail = {};  // Only with a region, and once all partitions have answered.
-    std::optional<Ahead> ahead = {};  // Only with a region, and until the place has passed it.
+    std::optional<Ahead> ahead = {};  // Only with a region, and until the position has passed it.
 
     [[nodiscard]] Hlc passed() const { return {std::max<std::uint64_t>(next.at.word, 1) - 1}; }
     // The stamp that the trail is for. The consumer may have only some of its changes.
@@ -81,7 +81,7 @@ struct FeedCursor {
         return scan || !has_journal || passed() < scanned_until ? std::nullopt
                                                                 : std::optional(passed());
     }
-    // The first trail takes over once the place has passed the second.
+    // The first trail takes over once the position has passed the second.
     void keep_ahead(std::optional<Ahead> second) {
         ahead = second && trail && second->until <= passed() ? std::nullopt : second;
     }
@@ -139,7 +139,7 @@ private:
     struct Source {
         model::SlotRange slots;
         Hlc until = {};  // Its changes up to this are shown, or wait.
-        std::deque<std::pair<FeedCursor::Place, model::Change>> waiting = {};
+        std::deque<std::pair<FeedCursor::Position, model::Change>> waiting = {};
         std::uint64_t bytes_max = 0;   // For its next page.
         bool is_at_end = false;        // Its last page has reached the safe time.
         std::deque<Hlc> entries = {};  // As in its pages, from the last before the cursor on.

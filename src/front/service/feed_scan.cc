@@ -88,7 +88,7 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     }
     co_await world_.yield();
     if (!cursor_.scan && MUTANT(snapshot_plays_from_its_end)) {
-        cursor_.next = std::max(cursor_.next, FeedCursor::Place::after(cursor_.scanned_until));
+        cursor_.next = std::max(cursor_.next, FeedCursor::Position::after(cursor_.scanned_until));
         rewind();
     }
     co_return Result<void>();

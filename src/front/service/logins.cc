@@ -89,13 +89,13 @@ std::string hash_that_fits(const std::string& password, const std::vector<std::s
 
 }  // namespace
 
-class Logins::Place {
+class Logins::Ticket {
 public:
-    Place(Logins& logins, const std::string& name)
+    Ticket(Logins& logins, const std::string& name)
         : logins_(logins), line_(logins.lines_.try_emplace(name, logins.world_.scheduler()).first) {
         ++line().length;
     }
-    ~Place() {
+    ~Ticket() {
         CHECK(line().length > 0);
         if (has_turn_) {
             CHECK(line().is_busy, "one place at a time has the turn");
@@ -106,8 +106,8 @@ public:
             logins_.lines_.erase(line_);
         }
     }
-    Place(const Place&) = delete;
-    Place& operator=(const Place&) = delete;
+    Ticket(const Ticket&) = delete;
+    Ticket& operator=(const Ticket&) = delete;
 
     Task<void> wait_for_turn() {
         while (line().is_busy) {
@@ -185,7 +185,7 @@ Result<Login> Logins::by_connection(ByteView certified_name, ByteView peer,
 // Returns an empty proof if the password is wrong.
 Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::string host) {
     // A known password waits here too. Otherwise a guess that is not answered at once is wrong.
-    Place guess(*this, host + ' ' + given.user.substr(0, 128));
+    Ticket guess(*this, host + ' ' + given.user.substr(0, 128));
     co_await guess.wait_for_turn();
     Account* account = users_.find(given.user);
     const Bytes digest = users_.signer().digest(Purpose::kInternal, "password " + given.password);
@@ -205,9 +205,9 @@ Task<Result<std::string>> Logins::find_proof(const Credentials& given, std::stri
                                                          : std::vector<std::string>()] {
         return hash_that_fits(password, hashes);
     };
-    Place of_host(*this, host);
+    Ticket of_host(*this, host);
     co_await of_host.wait_for_turn();
-    Place at_thread(*this, "");  // Only counts: the thread has its own queue.
+    Ticket at_thread(*this, "");  // Only counts: the thread has its own queue.
     if (at_thread.line().length > kHashingMax) {
         users_.overloads.add(1);
         co_return fail(Errc::kRetry, "overloaded: too many clients are logging in");
@@ -264,7 +264,7 @@ Task<Result<void>> Logins::log_out(std::string text, time::Budget budget) {
     const LoginToken token = token_in(users_.signer(), text);
     const std::string name = logouts_setting(token.user);
     while (!budget.spent(world_.mono_now())) {
-        Place place(*this, name);
+        Ticket place(*this, name);
         co_await place.wait_for_turn();
         place.line().opens_at = world_.mono_now() + kBetweenLogouts;
         CO_TRY(co_await cluster_.change_settings({}, budget));

@@ -51,7 +51,7 @@ private:
         MonoTime opens_at = MonoTime::min();
         world::Signal moved;
     };
-    class Place;
+    class Ticket;
 
     Task<Result<std::string>> find_proof(const Credentials& given, std::string host);
     Result<Login> seat(Account& account, std::string proof, ByteView how, ByteView peer,

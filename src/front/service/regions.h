@@ -22,7 +22,7 @@ struct PlanetFacts {
 
 // Where a key's last write is, at the moment when it has been acknowledged.
 struct Spread {
-    std::string primary;  // The region that decides on writes of the key; empty: not known.
+    std::string home;  // The region that decides on writes of the key; empty: not known.
     std::vector<std::string> acknowledged;  // Others that have it for certain.
     std::vector<std::string> on_the_way;    // Others that will have it, or do.
 };

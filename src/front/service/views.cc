@@ -38,7 +38,7 @@ Bytes ViewCursor::encode() const {
 // A large change takes several requests, so `newest` may be ahead of the feed.
 bool ViewCursor::is_lost(const model::Losses& losses, const View& view) const {
     FeedCursor furthest = feed;
-    furthest.next = std::max(feed.next, FeedCursor::Place::after(newest));
+    furthest.next = std::max(feed.next, FeedCursor::Position::after(newest));
     return furthest.is_lost(losses, view.source);
 }
 

@@ -8,7 +8,7 @@ namespace distkv::memory_cluster {
 class MemoryRegions : public service::Regions {
 public:
     service::Spread spread{
-        .primary = "us-east", .acknowledged = {"eu-west"}, .on_the_way = {"asia-pac"}};
+        .home = "us-east", .acknowledged = {"eu-west"}, .on_the_way = {"asia-pac"}};
     service::PlanetFacts planet{
         .regions = {{.name = "asia-pac", .healthy = false, .records = std::nullopt},
                     {.name = "eu-west", .healthy = true, .records = 2},

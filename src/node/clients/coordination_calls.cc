@@ -304,10 +304,10 @@ std::vector<CoordinationCall::Argument> CoordinationCall::arguments() const {
         word = word.substr(1, word.size() - 2);
         one.name = word.substr(0, word.find('='));
         one.otherwise = word.substr(std::min(one.name.size() + 1, word.size()));
-        one.place = path.contains(fmt::format("{{{}}}", one.name)) ? Argument::Place::kPath
-                    : one.name == "If-Match"                       ? Argument::Place::kIfMatch
-                    : method == "GET"                              ? Argument::Place::kQuery
-                                                                   : Argument::Place::kBody;
+        one.location = path.contains(fmt::format("{{{}}}", one.name)) ? Argument::Location::kPath
+                       : one.name == "If-Match"                       ? Argument::Location::kIfMatch
+                       : method == "GET"                              ? Argument::Location::kQuery
+                                                                      : Argument::Location::kBody;
     }
     return all;
 }

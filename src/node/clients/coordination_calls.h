@@ -11,13 +11,13 @@ namespace distkv::node {
 struct CoordinationCall {
     // A word of the command, or a keyword with its value.
     struct Argument {
-        enum class Place : std::uint8_t { kPath, kQuery, kBody, kIfMatch };
+        enum class Location : std::uint8_t { kPath, kQuery, kBody, kIfMatch };
 
         ByteView keyword;
         ByteView name;       // Empty: the keyword stands alone.
         ByteView otherwise;  // The default value, if it has one.
         bool is_optional = false;
-        Place place = Place::kPath;
+        Location location = Location::kPath;
     };
 
     ByteView name;

@@ -21,10 +21,10 @@ namespace {
 
 using CallArgument = CoordinationCall::Argument;
 
-std::vector<Bytes> names_at(const CoordinationCall& call, CallArgument::Place place) {
+std::vector<Bytes> names_at(const CoordinationCall& call, CallArgument::Location location) {
     std::vector<Bytes> names;
     for (const CallArgument& each : call.arguments()) {
-        if (!each.name.empty() && each.place == place) {
+        if (!each.name.empty() && each.location == location) {
             names.emplace_back(each.name);
         }
     }
@@ -96,12 +96,12 @@ Result<void> add_value(const std::string& name, const Json& value, std::vector<B
 // Returns all values that the request gives, by name.
 Result<Json> values_in(const CoordinationCall& call, const HttpTurn& turn) {
     Json::Object values;
-    if (const auto members = names_at(call, CallArgument::Place::kBody); !members.empty()) {
+    if (const auto members = names_at(call, CallArgument::Location::kBody); !members.empty()) {
         const Json body = TRY(wire::parse_json(turn.request.body));
         TRY(http::check_members(body, members));
         values = *body.members();
     }
-    if (!names_at(call, CallArgument::Place::kIfMatch).empty()) {
+    if (!names_at(call, CallArgument::Location::kIfMatch).empty()) {
         const auto match = wire::find_entity_tags(turn.request.fields, "If-Match");
         if (!match || (*match && ((*match)->tags.size() != 1 || (*match)->tags[0].weak))) {
             return fail(Errc::kInvalid, R"(If-Match must be one version in quotes: "7")");
@@ -192,7 +192,7 @@ Json schemas_of(const CoordinationCall& call) {
     Json::Object members;
     Json::Array required;
     for (const CallArgument& each : call.arguments()) {
-        const bool in_body = each.place == CallArgument::Place::kBody;
+        const bool in_body = each.location == CallArgument::Location::kBody;
         if (!each.name.empty()) {
             (in_body ? members : all).emplace_back(each.name, coordination_schema(each.name));
         }
@@ -217,7 +217,7 @@ Json schemas_of(const CoordinationCall& call) {
 
 http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& call) {
     const bool reads = call.method == "GET";
-    std::vector<Bytes> query = names_at(call, CallArgument::Place::kQuery);
+    std::vector<Bytes> query = names_at(call, CallArgument::Location::kQuery);
     if (reads) {
         query.insert(query.end(),
                      {"level", "max_staleness", "max_versions", "on_lag", "on_partition"});
@@ -226,7 +226,7 @@ http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& cal
     }
     std::vector<ByteView> headers =
         call.takes_guards() ? http::guard_headers() : http::context_headers();
-    if (!names_at(call, CallArgument::Place::kIfMatch).empty()) {
+    if (!names_at(call, CallArgument::Location::kIfMatch).empty()) {
         headers.emplace_back("If-Match");
     }
     http::HttpRoute::Success success{204, {}, {"X-DistKV-Session"}};

@@ -78,11 +78,11 @@ Result<model::Reply> Scratch::run(const model::Context& context, std::span<const
     for (; bytes_ > kBytesMax; ++evicted_) {
         erase(entries_.find(*by_use_.front()));
     }
-    vouch(context);
+    certify(context);
     return reply;
 }
 
-void Scratch::vouch(const model::Context& context) const {
+void Scratch::certify(const model::Context& context) const {
     if (context.certificate != nullptr) {
         consistency::add_part(*context.certificate, {.level = context.level,
                                                      .age_us = std::nullopt,

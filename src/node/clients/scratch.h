@@ -24,7 +24,7 @@ public:
     model::KeyCount count(KeyspaceId keyspace);
     void flush(KeyspaceId keyspace);
     // Fills in the certificate and the explanation, as run() does.
-    void vouch(const model::Context& context) const;
+    void certify(const model::Context& context) const;
 
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t evicted() const { return evicted_; }

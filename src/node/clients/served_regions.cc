@@ -51,9 +51,9 @@ Spread ServedRegions::spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t
     }
     const directory::Branch& home_branch = *copy_.state().find(*group);
     const auto& regions = copy_.state().cluster().regions;
-    Spread spread{.primary = home_branch.region == model::RegionId{}
-                                 ? region_of(probes_.leader_of(*group))
-                                 : regions.at(home_branch.region).name,
+    Spread spread{.home = home_branch.region == model::RegionId{}
+                              ? region_of(probes_.leader_of(*group))
+                              : regions.at(home_branch.region).name,
                   .acknowledged = {},
                   .on_the_way = {}};
     for (const GroupId branch : copy_.state().followers_of(*group)) {
@@ -66,7 +66,7 @@ Spread ServedRegions::spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t
     }
     const std::size_t all = directory::wanted_voters(home_branch);
     for (const auto& [region, voters] : voters_of(home_branch)) {
-        if (region != spread.primary) {
+        if (region != spread.home) {
             const bool certain = all - voters <= all / 2 && !directory::is_changing(home_branch);
             (certain ? spread.acknowledged : spread.on_the_way).push_back(region);
         }

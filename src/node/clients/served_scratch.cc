@@ -26,7 +26,7 @@ Task<Result<Reply>> ServedCluster::run_in_scratch(model::Context context, std::v
         co_return first.run_in_own_scratch(sent, ops, watched);
     };
     Reply reply = CO_TRY(co_await reactors_.ask(world::kFirstReactor, std::move(run)));
-    scratch_.vouch(context);
+    scratch_.certify(context);
     co_return reply;
 }
 

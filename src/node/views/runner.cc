@@ -32,7 +32,7 @@ constexpr std::size_t kViewRequestSteps = 500;
 
 // Orders cursors. The keys of one slot are scanned in an order that their places do not show.
 auto progress_of(const FeedCursor& cursor) {
-    return cursor.scan ? std::pair(cursor.scan->place.slot(), FeedCursor::Place())
+    return cursor.scan ? std::pair(cursor.scan->place.slot(), FeedCursor::Position())
                        : std::pair(SlotId{model::kSlots}, cursor.next);
 }
 

@@ -295,7 +295,8 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
 
 bool ClusterStatus::is_up(NodeId node) const {
     return node == here || std::ranges::any_of(nodes, [node](const auto& at) {
-               return at.second.hears.contains(node) || (at.first == node && at.second.is_vouched);
+               return at.second.hears.contains(node) ||
+                      (at.first == node && at.second.is_heard_by_voters);
            });
 }
 
@@ -317,13 +318,13 @@ ClusterStatus gather_status(const directory::State& directory, const control::Pr
         }
         seen.disk = sight.disk_of(node);
         // If a node is silent, it is unknown which nodes it hears now.
-        seen.is_vouched = probes.is_hearsay(node) && probes.is_up(node);
-        if (last != nullptr && probes.is_up(node) && !seen.is_vouched) {
+        seen.is_heard_by_voters = probes.is_hearsay(node) && probes.is_up(node);
+        if (last != nullptr && probes.is_up(node) && !seen.is_heard_by_voters) {
             seen.misses = last->news.misses;
             seen.hears = {last->news.hears.begin(), last->news.hears.end()};
             seen.hears_for = probes.now() - last->hears_since;
         }
-        seen.heard_ago = seen.is_vouched ? std::nullopt : probes.heard_ago(node);
+        seen.heard_ago = seen.is_heard_by_voters ? std::nullopt : probes.heard_ago(node);
         seen.disk_hangs = probes.reports(node, control::Condition::kDiskHangs);
         seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
         seen.home_waits = probes.reports(node, control::Condition::kHomeWaits);

@@ -18,8 +18,8 @@ struct NodeStatus {
     bool home_waits = false;  // A home that it leads has had no permission for seconds.
     control::Conditions alarms = {};
     control::StampsAhead ahead = {};
-    std::set<NodeId> misses = {};  // In a large cluster: it probes them, and hears nothing.
-    bool is_vouched = false;       // It is not probed from here, and the voters hear it.
+    std::set<NodeId> misses = {};     // In a large cluster: it probes them, and hears nothing.
+    bool is_heard_by_voters = false;  // It is not probed from here, and the voters hear it.
 };
 
 struct ClusterStatus {

@@ -142,7 +142,7 @@ public:
                 ? service::Spread()
                 : regions_.spread_of(context.keyspace, asked.key, done.replicated_to,
                                      done.answers[0].version.origin.region);
-        Json::Object facts{{"primary_region", shown(spread.primary)},
+        Json::Object facts{{"primary_region", shown(spread.home)},
                            {"replicated_to", shown(spread.acknowledged)},
                            {"replicating_to", shown(spread.on_the_way)},
                            {"version", to_string(done.answers[0].version)},
