@@ -79,7 +79,7 @@ public:
           staleness_(running),
           vitals_(running, staleness_, options.tls),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes,
-                   running.served.databases()),
+                   running.served.parts().databases),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           transactions_(running.service,
                         [&running](NodeId node) { return http_address_of(running, node); }),
@@ -93,7 +93,7 @@ public:
                 routes(running, regions_, watch, options)) {
         running.probes.light().set_refuses(options.refuses_faster_than_light);
         running.set_connections_max = [this](std::size_t most) { set_connections_max(most); };
-        running.served.set_networks(options.client_networks);
+        running.served.topology().set_networks(options.client_networks);
         running.served.recorder().set_options(options.trace);
         running.service.set_process(options.process);
         running.service.set_await_other_nodes(

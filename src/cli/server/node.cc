@@ -396,7 +396,7 @@ private:
                     there.room.set_reserve(now.reserve_bytes);
                     there.set_connections_max(now.connections);
                     there.service.users().limits = limits;
-                    there.served.set_networks(now.client_networks);
+                    there.served.topology().set_networks(now.client_networks);
                     there.served.recorder().set_options(node::trace_options(now));
                     there.probes.light().set_refuses(now.refuse_faster_than_light);
                 });

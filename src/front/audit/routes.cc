@@ -90,7 +90,7 @@ Task<Result<StatementPage>> list_statements(const RouteParts& parts, ListStateme
 
 Task<Result<JournalCopy>> read_journal_copy(const RouteParts& parts, ReadCopy request, Call& call) {
     const KeyspaceId id = CO_TRY(keyspace_to_audit(parts, request, call));
-    CO_TRY(CO_TRY(parts.service.cluster().journal_of(id)).is_kept);
+    CO_TRY(CO_TRY(parts.service.cluster().topology().journal_of(id)).is_kept);
     const auto home = request.copy.slot.value < model::kSlots
                           ? parts.state().branch_of(id, request.copy.slot)
                           : std::nullopt;

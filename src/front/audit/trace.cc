@@ -59,7 +59,7 @@ public:
         : parts_(parts), notary_(notary), id_(id), request_(std::move(request)) {}
 
     Task<Result<Trace>> run() {
-        const service::Journal journal = CO_TRY(cluster_.journal_of(id_));
+        const service::Journal journal = CO_TRY(cluster_.topology().journal_of(id_));
         const directory::Keyspace keyspace = *parts_.state().find(id_);
         if (keyspace.access == model::Access::kClosed) {
             co_return fail(Errc::kInvalid, "the keyspace has access=closed");
@@ -193,7 +193,7 @@ private:
         const model::Context context{.keyspace = id_, .client = {.region = region}, .budget = due_};
         std::vector<model::Op> reads;
         std::ranges::transform(request_.keys, std::back_inserter(reads), commands::read_cells);
-        const auto answers = co_await cluster_.run_each(context, reads);
+        const auto answers = co_await cluster_.keys().run_each(context, reads);
         for (std::size_t i = 0; i < reads.size(); ++i) {
             const auto cells = CO_TRY(commands::cells_in(CO_TRY(answers[i]).reply));
             for (const auto& [dot, seen, event, element, value] : cells.all) {
@@ -359,7 +359,7 @@ Task<Result<Trace>> trace(const admin::Parts& parts, Notary& notary, KeyspaceId 
                           TraceKeys request) {
     CO_TRY(check_bounds(request));
     // The id of a selected database only stands in for its keyspace, so the directory lacks it.
-    keyspace = CO_TRY(parts.service.cluster().journal_of(keyspace)).keyspace;
+    keyspace = CO_TRY(parts.service.cluster().topology().journal_of(keyspace)).keyspace;
     const KeyspaceId holder = parts.state().holder_of(keyspace, request.keys.front());
     for (const std::string& key : request.keys) {
         if (parts.state().holder_of(keyspace, key) != holder) {

@@ -20,9 +20,9 @@ constexpr ByteView kSession = "X-DistKV-Session";
 Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
     const auto said = wire::find_field(turn.request.fields, "X-Region");
     if (!said) {
-        return cluster.region_of_client(turn.peer).id;
+        return cluster.topology().region_of_client(turn.peer).id;
     }
-    auto found = cluster.find_region(*said);
+    auto found = cluster.topology().find_region(*said);
     if (!found) {
         return fail(found.error().code, "X-Region: " + found.error().detail);
     }
@@ -46,7 +46,7 @@ Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
 Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
                                       ByteView keyspace_name) {
     Cluster& cluster = service.cluster();
-    const service::Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
+    const service::Keyspace keyspace = TRY(cluster.topology().find_keyspace(keyspace_name));
     const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
     const auto region = TRY(region_of(cluster, turn));
     auto at_stake = std::make_unique<model::SessionToken>(session);
@@ -188,7 +188,7 @@ Json json_of(const model::Certificate& certificate, Service& service, const Http
     const std::optional<std::uint64_t> epsilon = certificate.epsilon_us;
     Json::Object all{{"level", std::string(name_of(certificate.level))},
                      {"age_ms", age_of(certificate)},
-                     {"region", cluster.region_of(certificate.node)},
+                     {"region", cluster.topology().region_of(certificate.node)},
                      {"node", certificate.node.value},
                      {"time", to_string(certificate.at)},
                      {"epsilon_ms", epsilon ? Json(static_cast<double>(*epsilon) / 1000) : Json()},

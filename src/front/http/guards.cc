@@ -79,7 +79,7 @@ Task<OrProblem<model::Reply>> http_write(service::Service& service, HttpContext&
         model::Op one = CO_TRY(commands::guarded(guard, std::exchange(ops, {})));
         ops.push_back(std::move(one));
     }
-    auto done = co_await service.cluster().run(context, std::move(ops), std::move(watched));
+    auto done = co_await service.cluster().keys().run(context, std::move(ops), std::move(watched));
     if (!done) {
         co_return std::unexpected(http_failure(service, context, done.error(), true));
     }

@@ -28,7 +28,7 @@ void remember(Connection& client, Hlc told, bool writes) {
 
 model::RegionId region_of(const Turn& turn) {
     if (!turn.client.region) {
-        turn.client.region = turn.service.cluster().region_of_client(turn.client.peer);
+        turn.client.region = turn.service.cluster().topology().region_of_client(turn.client.peer);
     }
     return turn.client.region->id;
 }
@@ -185,10 +185,10 @@ Result<KeyspaceId> keyspace_of(const Turn& turn) {
                 "refused; correct the database in the URL, or SELECT one that exists");
         }
         turn.client.keyspace =
-            TRY(turn.service.cluster().find_keyspace(turn.client.keyspace_name()));
+            TRY(turn.service.cluster().topology().find_keyspace(turn.client.keyspace_name()));
     } else if (turn.client.keyspace->is_view) {
         service::Cluster& cluster = turn.service.cluster();
-        service::Keyspace found = TRY(cluster.find_keyspace(turn.client.keyspace->name));
+        service::Keyspace found = TRY(cluster.topology().find_keyspace(turn.client.keyspace->name));
         // The rebuilt view has passed the old one by now. A replica that lags may not have.
         if (found.id != turn.client.keyspace->id) {
             turn.client.seen = std::max(turn.client.seen, cluster.now());
@@ -271,7 +271,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
             return std::nullopt;
         }
     }
-    const auto leader = turn.service.cluster().led_elsewhere(*keyspace, slot);
+    const auto leader = turn.service.cluster().topology().led_elsewhere(*keyspace, slot);
     if (!leader) {
         return std::nullopt;
     }
@@ -295,7 +295,7 @@ bool answer_plain_get(Turn& turn, ByteView key, SlotId slot) {
     if (is_snapshot) {
         context.seen = client.session();
     }
-    const auto value = turn.service.cluster().get_now(context, slot, key);
+    const auto value = turn.service.cluster().keys().get_now(context, slot, key);
     if (!value) {
         return false;
     }
@@ -322,7 +322,7 @@ Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
     }
     context.is_one_command = plan.is_split && ops > 1;
     if (context.is_one_command || !consistency::need_of(context).needs_home()) {
-        auto results = co_await cluster.run_each(std::move(context), plan.ops);
+        auto results = co_await cluster.keys().run_each(std::move(context), plan.ops);
         CHECK(results.size() == ops);
         say_results(turn, plan, std::move(results), writes);
         co_return;
@@ -331,7 +331,7 @@ Task<void> answer_plan(Turn& turn, Plan& plan, model::Context context) {
     std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
     std::vector<model::Op> sent = writes ? std::move(plan.ops) : plan.ops;  // A miss needs its key.
-    const auto reply = co_await cluster.run(std::move(context), std::move(sent), {});
+    const auto reply = co_await cluster.keys().run(std::move(context), std::move(sent), {});
     if (!awaited.empty()) {
         co_await turn.service.waiters().offer(keyspace, std::move(awaited));
     }

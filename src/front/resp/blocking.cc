@@ -166,7 +166,7 @@ Task<Result<model::Done>> RespSession::attempt(Turn& turn, Waiters::Waiter& wait
     service_.tracking().note_reads(client_, plan_.ops);
     model::Context context = CO_TRY(context_of(turn, plan_.ops));  // A view may have gone.
     CO_TRY(co_await waiter.begin_attempt(context));
-    auto results = co_await service_.cluster().run_each(context, plan_.ops);
+    auto results = co_await service_.cluster().keys().run_each(context, plan_.ops);
     co_return std::move(results.front());
 }
 

@@ -28,7 +28,7 @@ std::optional<Error> take_loss(RespService& service, Connection& client) {
 // The cluster knows a dropped keyspace only by its id, but the connection still has its name.
 void note_if_dropped(RespService& service, Connection& client, Error& error) {
     const service::Keyspace& chosen = *client.keyspace;
-    const auto now = service.cluster().find_keyspace(chosen.name);
+    const auto now = service.cluster().topology().find_keyspace(chosen.name);
     if (now ? now->id == chosen.id : now.error().code != Errc::kNotFound) {
         return;
     }

@@ -108,7 +108,8 @@ Task<void> Pipeline::run(RespService& service, Result<model::Context> context, C
         if (has_written()) {
             consistency::make_strong(*context);  // A read must see the writes before it.
         }
-        results = co_await service.cluster().run_each(*std::move(context), is_whole ? ops_ : some);
+        results =
+            co_await service.cluster().keys().run_each(*std::move(context), is_whole ? ops_ : some);
     } else {
         results.assign(round.size(), std::unexpected(context.error()));
     }

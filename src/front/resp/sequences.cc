@@ -62,7 +62,7 @@ Task<Result<void>> Sequences::renew(Block& block, model::Context context, ByteVi
     context.write_level = model::WriteLevel::kStrong;
     std::vector<model::Op> ops{commands::lease_of(name, size)};
     const model::Reply reply =
-        CO_TRY(co_await service_.cluster().run(std::move(context), std::move(ops), {}));
+        CO_TRY(co_await service_.cluster().keys().run(std::move(context), std::move(ops), {}));
     const auto& answer = reply.answers.at(0).answer;
     if (const auto* const refusal = std::get_if<Error>(&answer)) {
         co_return std::unexpected(*refusal);

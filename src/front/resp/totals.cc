@@ -47,7 +47,7 @@ Totals totals_of_reactor(RespService& service) {
                     per_second(statistics.traffic.bytes_out - before.bytes_out)},
                    {"keyspace_hits", statistics.traffic.hits},
                    {"keyspace_misses", statistics.traffic.misses},
-                   {"expired_keys", service.cluster().expired_keys()}},
+                   {"expired_keys", service.cluster().keys().expired_keys()}},
         .errors = statistics.errors};
     std::uint64_t& blocked = own.fields["blocked_clients"];
     std::uint64_t& subscribed = own.fields["pubsub_clients"];

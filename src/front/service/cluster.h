@@ -1,6 +1,7 @@
 // The protocols' interface to everything behind it: the keyspaces of the whole cluster, wherever
 // they are. The protocols know words and connections; leaders, retries and hops are behind this.
-// node/clients/served_cluster.cc implements it: it finds the keyspace, and calls the coordinator.
+// It has three parts: Keys, Scans and Topology. node/clients/served_cluster.h implements them with
+// the coordinator and the directory, and lab/memory_cluster in memory.
 //
 // Errors, and what clients are told (resp/error_text.h):
 //     kInvalid    the request is wrong; the text is sent as it is. Or its session must hear
@@ -117,12 +118,11 @@ struct LimitChange {
     }
 };
 
-class Cluster {
+// Commands on keys that the client names. A key with the prefix of a child (model/prefixes.h) is
+// found in that child, unless the context passes a closed keyspace.
+class Keys {
 public:
-    Cluster() = default;
-    virtual ~Cluster() = default;
-    Cluster(const Cluster&) = delete;
-    Cluster& operator=(const Cluster&) = delete;
+    virtual ~Keys() = default;
 
     // The operations take effect together and in order, unless a watched key has changed. The keys
     // may be in any partitions. The reply has one answer per operation, of the kind that its action
@@ -155,11 +155,46 @@ public:
     // The versions that a key has had, up to that stamp (0: up to now), newest first.
     virtual Task<Result<model::PastPage>> versions(model::Context context, Bytes key, Hlc until,
                                                    std::uint64_t versions_max) = 0;
+};
 
-    // A keyspace may have children, which have the keys of one prefix each (model/prefixes.h). The
-    // functions above and the four on all keys find them by themselves, unless the context passes a
-    // closed keyspace. The others are about the keyspace that they name.
-    //
+// Work on a keyspace or a partition as a whole. The first four functions include the children of
+// the keyspace, unless the context passes a closed keyspace.
+class Scans {
+public:
+    virtual ~Scans() = default;
+
+    // The next three read at the level of the context.
+    // Returns kInvalid if there is no such cursor.
+    virtual Task<Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
+    // Gives `take` every key, perhaps twice, until it fails. Returns a stamp like ScanPage::at.
+    using TakeKey = std::function<Result<void>(Bytes key)>;
+    virtual Task<Result<Hlc>> walk_keys(model::Context context, TakeKey take) = 0;
+    virtual Task<Result<model::KeyCount>> count_keys(model::Context context) = 0;
+    // Removes every key that is there when it begins; answers when the last has gone.
+    virtual Task<Result<Hlc>> flush(model::Context context) = 0;
+
+    // Waits a while for events of one partition. After an error the caller may ask again.
+    virtual Task<Result<model::EventPage>> listen(model::EventQuery query) = 0;
+    // The query names Journal::keyspace.
+    virtual Task<Result<model::JournalPage>> read_journal(model::JournalQuery /*query*/) {
+        co_return fail(Errc::kInvalid, "this cluster keeps no journal");
+    }
+};
+
+// Which keyspaces, partitions and regions there are, and where. All answers come from this node's
+// copy of the directory, so they never wait, and may be out of date.
+class Topology {
+public:
+    virtual ~Topology() = default;
+
+    // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
+    // always found: the id stands for its keyspace even if there is none yet.
+    virtual Result<Keyspace> find_keyspace(ByteView name) = 0;
+    // The same for the keyspace that was given this database number, which is 16 or more.
+    virtual Result<Keyspace> find_numbered(std::uint64_t /*database*/) {
+        return fail(Errc::kNotFound, "this cluster numbers no keyspaces");
+    }
+
     // Returns the children that this node may serve.
     virtual std::vector<KeyspaceId> children(KeyspaceId /*keyspace*/) { return {}; }
     // Returns the region that takes the writes of that key; empty if there is no such one region.
@@ -173,52 +208,50 @@ public:
     virtual std::optional<Hlc> split_at(KeyspaceId /*keyspace*/, model::SlotRange /*slots*/) {
         return std::nullopt;
     }
-    // Waits a while for events of one partition. After an error the caller may ask again.
-    virtual Task<Result<model::EventPage>> listen(model::EventQuery query) = 0;
 
-    // As this node knows it.
     virtual Result<Journal> journal_of(KeyspaceId /*keyspace*/) {
         return fail(Errc::kInvalid, "this cluster keeps no journal");
     }
-    // The query names Journal::keyspace.
-    virtual Task<Result<model::JournalPage>> read_journal(model::JournalQuery query) {
-        co_return std::unexpected(journal_of(query.context.keyspace).error());
-    }
-
     // Returns the encoded View (views.h); empty for other keyspaces. Valid until the caller waits.
     virtual ByteView view_of(KeyspaceId /*keyspace*/) { return {}; }
 
-    // The next three read at the level of the context.
-    // Returns kInvalid if there is no such cursor.
-    virtual Task<Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
-    // Gives `take` every key, perhaps twice, until it fails. Returns a stamp like ScanPage::at.
-    using TakeKey = std::function<Result<void>(Bytes key)>;
-    virtual Task<Result<Hlc>> walk_keys(model::Context context, TakeKey take) = 0;
-    virtual Task<Result<model::KeyCount>> count_keys(model::Context context) = 0;
-    // Removes every key that is there when it begins; answers when the last has gone.
-    virtual Task<Result<Hlc>> flush(model::Context context) = 0;
+    // How many replicas are certain to have each acknowledged write; at least 1.
+    virtual std::uint64_t copies_certain(KeyspaceId keyspace) = 0;
 
-    // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
-    // always found: the id stands for its keyspace even if there is none yet.
-    virtual Result<Keyspace> find_keyspace(ByteView name) = 0;
-    // The same for the keyspace that was given this database number, which is 16 or more.
-    virtual Result<Keyspace> find_numbered(std::uint64_t /*database*/) {
-        return fail(Errc::kNotFound, "this cluster numbers no keyspaces");
-    }
+    // Returns this node's view, in order of slots, without gaps or overlaps.
+    virtual Result<std::vector<ServedSlots>> slot_map(KeyspaceId keyspace) = 0;
+    // Returns the slot's leader if that is another node, and clients may be sent there.
+    virtual std::optional<Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) = 0;
+
+    // Returns a name like "us-east"; empty if it is not known.
+    virtual std::string region_of(NodeId node) = 0;
+    // Finds a region by any of its names. If there is none, kInvalid lists the known ones.
+    virtual Result<Region> find_region(ByteView name) = 0;
+    // Returns the region of clients with that address; its id is 0 if none is configured.
+    virtual Region region_of_client(ByteView address) = 0;
+    // Whether that origin was dropped from the keyspace, so that some of its writes may be unknown.
+    virtual bool was_dropped(KeyspaceId /*keyspace*/, model::Origin /*origin*/) { return false; }
+};
+
+// The three parts, and what all nodes share beside keys: settings, limits, identity and time.
+class Cluster {
+public:
+    Cluster() = default;
+    virtual ~Cluster() = default;
+    Cluster(const Cluster&) = delete;
+    Cluster& operator=(const Cluster&) = delete;
+
+    virtual Keys& keys() = 0;
+    virtual Scans& scans() = 0;
+    virtual Topology& topology() = 0;
+
+    virtual NodeFacts facts() = 0;
 
     // Returns the limit as this node knows it.
     virtual model::MemoryLimit limit_of(KeyspaceId keyspace) = 0;
     // On success, limit_of() shows the change or a later one.
     virtual Task<Result<void>> set_limit(KeyspaceId keyspace, LimitChange change,
                                          time::Budget budget) = 0;
-    // How many replicas are certain to have each acknowledged write; at least 1.
-    virtual std::uint64_t copies_certain(KeyspaceId keyspace) = 0;
-
-    // Returns this node's view, in order of slots, without gaps or overlaps.
-    virtual Result<std::vector<ServedSlots>> topology(KeyspaceId keyspace) = 0;
-    // Returns the slot's leader if that is another node, and clients may be sent there.
-    virtual std::optional<Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) = 0;
-    virtual NodeFacts facts() = 0;
 
     // This node's copy, which may lag. Cheap to call; the result is valid until the caller waits.
     virtual const model::SharedSettings& settings() = 0;
@@ -237,15 +270,6 @@ public:
     virtual Hlc now() = 0;
     // What failovers may have lost. Cheap to call; valid until the caller waits.
     virtual const model::Losses& losses() = 0;
-
-    // Returns a name like "us-east"; empty if it is not known.
-    virtual std::string region_of(NodeId node) = 0;
-    // Finds a region by any of its names. If there is none, kInvalid lists the known ones.
-    virtual Result<Region> find_region(ByteView name) = 0;
-    // Returns the region of clients with that address; its id is 0 if none is configured.
-    virtual Region region_of_client(ByteView address) = 0;
-    // Whether that origin was dropped from the keyspace, so that some of its writes may be unknown.
-    virtual bool was_dropped(KeyspaceId /*keyspace*/, model::Origin /*origin*/) { return false; }
 };
 
 }  // namespace distkv::service

@@ -11,7 +11,7 @@ constexpr std::uint64_t kConflictsOfReport = 8192;  // Shared by all partitions.
 
 Task<Result<void>> ConflictSearch::add_region(Cluster& cluster, model::Context context) {
     std::vector<model::Op> reads;
-    const auto partitions = cluster.partitions(context.keyspace);
+    const auto partitions = cluster.topology().partitions(context.keyspace);
     for (const model::SlotRange slots : partitions) {
         const std::uint64_t rows =
             std::max(kConflictsOfPage, is_report ? kConflictsOfReport / partitions.size() : 0);
@@ -20,7 +20,7 @@ Task<Result<void>> ConflictSearch::add_region(Cluster& cluster, model::Context c
             reads.push_back(commands::read_conflicts(slots, from, rows, true));
         }
     }
-    auto results = co_await cluster.run_each(std::move(context), reads);
+    auto results = co_await cluster.keys().run_each(std::move(context), reads);
     for (Result<model::Done>& done : results) {
         commands::ConflictPage page = CO_TRY(commands::conflicts_in(CO_TRY(std::move(done)).reply));
         dropped_until = std::max(dropped_until, page.dropped_until);

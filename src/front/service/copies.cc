@@ -65,7 +65,7 @@ auto& queue_of(auto& queues, ByteView key) {
 }
 
 Result<void> check_no_view(Cluster& cluster, KeyspaceId keyspace) {
-    return cluster.view_of(keyspace).empty()
+    return cluster.topology().view_of(keyspace).empty()
                ? Result<void>()
                : fail(Errc::kInvalid,
                       "the keyspace is a view, which only its source fills; choose another");
@@ -107,7 +107,8 @@ void add_to_joint(Joint& joint, StepQueue& queue, Fill::Step step, std::size_t b
 
 Task<Result<void>> run_fills(Cluster& cluster, model::Context context, std::vector<model::Op> ops) {
     CO_TRY(check_no_view(cluster, context.keyspace));
-    const model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(ops), {}));
+    const model::Reply reply =
+        CO_TRY(co_await cluster.keys().run(std::move(context), std::move(ops), {}));
     for (const model::OpReply& each : reply.answers) {
         if (const auto* const error = std::get_if<Error>(&each.answer)) {
             co_return std::unexpected(*error);
@@ -217,7 +218,7 @@ Result<NamedKeys> NamedKeys::decode(base::Decoder& in) {
 Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, NamedKeys named) {
     CopyPage page;
     if (named.keys.empty()) {
-        page.now = CO_TRY(co_await cluster.count_keys(context)).at;
+        page.now = CO_TRY(co_await cluster.scans().count_keys(context)).at;
     }
     std::size_t bytes = 0;
     const auto is_full = [&] { return bytes >= kNamedPageBytes || !page.cursor.empty(); };
@@ -226,7 +227,7 @@ Task<Result<CopyPage>> read_named(Cluster& cluster, model::Context context, Name
         for (std::size_t i = first; i < std::min(first + kNamedAtOnce, named.keys.size()); ++i) {
             ops.push_back(commands::read_piece(named.keys[i], i == 0 ? named.from : Bytes()));
         }
-        const auto read = co_await cluster.run_each(context, ops);
+        const auto read = co_await cluster.keys().run_each(context, ops);
         for (std::size_t i = 0; i < read.size() && !is_full(); ++i) {
             const Bytes& key = named.keys[first + i];
             commands::Piece piece =
@@ -256,7 +257,7 @@ Task<Result<void>> put_note(Cluster& cluster, model::Context context, Bytes name
 
 Result<std::vector<NamedPartition>> named_partitions(Cluster& cluster, KeyspaceId keyspace) {
     std::vector<NamedPartition> all;
-    for (const model::SlotRange slots : cluster.partitions(keyspace)) {
+    for (const model::SlotRange slots : cluster.topology().partitions(keyspace)) {
         all.push_back({slots});
     }
     if (all.empty()) {
@@ -326,7 +327,7 @@ Task<Result<commands::FillCursor>> fill_cursor(Cluster& cluster, model::Context 
         ops.push_back(commands::read_fill_cursor(queue.name));
     }
     commands::FillCursor all{.position = UINT64_MAX};
-    const auto results = co_await cluster.run_each(std::move(context), ops);
+    const auto results = co_await cluster.keys().run_each(std::move(context), ops);
     for (const Result<model::Done>& done : results) {
         const auto one = CO_TRY(commands::fill_cursor_in(CO_TRY(done).reply));
         all = {std::max(all.run, one.run), std::min(all.position, one.position)};

@@ -3,7 +3,7 @@
 // together. Each is created by its first write.
 //
 // Two more ways lead a client that knows only numbers to a keyspace with a name. A keyspace can be
-// given a number from 16 on (Cluster::find_numbered), and a user can have a keyspace of its own,
+// given a number from 16 on (Topology::find_numbered), and a user can have a keyspace of its own,
 // which is database 0 for that user (access::User::keyspace).
 #pragma once
 

@@ -24,7 +24,7 @@ EventWatch::EventWatch(World& world, Cluster& cluster, model::Topic topic, Liste
 
 std::vector<EventWatch::Source> EventWatch::sources_of(KeyspaceId keyspace) const {
     std::vector<Source> sources{{keyspace, keyspace}};
-    for (const KeyspaceId child : cluster_.children(keyspace)) {
+    for (const KeyspaceId child : cluster_.topology().children(keyspace)) {
         sources.push_back({keyspace, child});
     }
     return sources;
@@ -54,7 +54,7 @@ void EventWatch::start(Source source, model::SlotRange slots) {
 // Returns false while the loop has more slots than its partition, because it has not heard them
 // yet.
 bool EventWatch::follow_splits(Source source, Partition& partition, bool has_heard_all) {
-    while (const auto split_at = cluster_.split_at(source.member, partition.slots)) {
+    while (const auto split_at = cluster_.topology().split_at(source.member, partition.slots)) {
         const bool has_begun = partition.heard != Hlc{};
         if (has_begun && std::min(partition.heard, partition.passed_on) < *split_at &&
             !has_heard_all) {
@@ -77,8 +77,8 @@ bool EventWatch::follow_splits(Source source, Partition& partition, bool has_hea
 
 // A child may be created while its parent is listened to.
 void EventWatch::start_children(KeyspaceId keyspace, model::SlotRange slots) {
-    for (const KeyspaceId child : cluster_.children(keyspace)) {
-        for (const model::SlotRange its : cluster_.partitions(child)) {
+    for (const KeyspaceId child : cluster_.topology().children(keyspace)) {
+        for (const model::SlotRange its : cluster_.topology().partitions(child)) {
             if (its.from < slots.until && slots.from < its.until &&
                 loop_of({keyspace, child}, its.from) == nullptr) {
                 start({keyspace, child}, its);
@@ -89,7 +89,7 @@ void EventWatch::start_children(KeyspaceId keyspace, model::SlotRange slots) {
 
 void EventWatch::listen(KeyspaceId keyspace) {
     for (const Source source : sources_of(keyspace)) {
-        for (const model::SlotRange slots : cluster_.partitions(source.member)) {
+        for (const model::SlotRange slots : cluster_.topology().partitions(source.member)) {
             start(source, slots);
         }
     }
@@ -101,7 +101,7 @@ void EventWatch::listen(KeyspaceId keyspace, SlotId slot) {
             partitions_.upper_bound({source, slot})->second.asked_at = world_.mono_now();
             continue;
         }
-        for (const model::SlotRange slots : cluster_.partitions(source.member)) {
+        for (const model::SlotRange slots : cluster_.topology().partitions(source.member)) {
             if (slots.from <= slot && slot < slots.until) {
                 start(source, slots);
             }
@@ -180,7 +180,7 @@ Task<Result<void>> EventWatch::wait_until_begun(std::vector<KeyspaceId> keyspace
 
 Task<Result<void>> EventWatch::begun(std::vector<KeyspaceId> keyspaces, time::Budget budget) {
     for (const KeyspaceId keyspace : keyspaces) {
-        CO_TRY(cluster_.check_is_here(keyspace));
+        CO_TRY(cluster_.topology().check_is_here(keyspace));
     }
     const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                     wait_until_begun(std::move(keyspaces)));
@@ -200,12 +200,13 @@ Task<void> EventWatch::run(Source source, Partition& partition) {
         const bool is_behind_split = !follow_splits(source, partition);
         const MonoTime sent_at = world_.mono_now();
         const Result<model::EventPage> page =
-            co_await cluster_.listen({.keyspace = member,
-                                      .slot = partition.slots.from,
-                                      .topic = topic_,
-                                      .after = partition.heard,
-                                      .is_eager = sent_at < partition.eager_until});
-        if (!page && (cluster_.partitions(member).empty() || !cluster_.check_is_here(member))) {
+            co_await cluster_.scans().listen({.keyspace = member,
+                                              .slot = partition.slots.from,
+                                              .topic = topic_,
+                                              .after = partition.heard,
+                                              .is_eager = sent_at < partition.eager_until});
+        if (!page && (cluster_.topology().partitions(member).empty() ||
+                      !cluster_.topology().check_is_here(member))) {
             listener_.miss(keyspace, partition.slots);
             break;
         }

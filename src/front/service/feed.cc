@@ -101,7 +101,7 @@ bool Feed::shows(ByteView key) const {
 // ---- Where it begins
 
 Task<Result<void>> Feed::open(ByteView from) {
-    const Journal journal = CO_TRY(cluster_.journal_of(options_.context.keyspace));
+    const Journal journal = CO_TRY(cluster_.topology().journal_of(options_.context.keyspace));
     mode_ = journal.mode;
     cursor_ = {.cluster = cluster_.id(), .keyspace = journal.keyspace, .has_journal = false};
     static_cast<void>(list_sources());
@@ -135,7 +135,7 @@ Task<Result<void>> Feed::open(ByteView from) {
 // Returns whether the partitions have changed. The pages that have just come may then be of a lower
 // half alone, and must not be used. Nothing else is lost, because a cursor names no partition.
 bool Feed::list_sources() {
-    std::vector<model::SlotRange> now = cluster_.partitions(cursor_.keyspace);
+    std::vector<model::SlotRange> now = cluster_.topology().partitions(cursor_.keyspace);
     std::erase_if(now, [this](model::SlotRange slots) {
         return slots.until <= options_.slots.from || options_.slots.until <= slots.from;
     });
@@ -213,7 +213,7 @@ void Feed::rewind() {
 // A replica refuses a query if it and this node know different homes. So a page rests on no loss
 // that is not known here when it arrives.
 Result<FeedLoss> Feed::unchecked_loss() {
-    const Journal journal = TRY(cluster_.journal_of(options_.context.keyspace));
+    const Journal journal = TRY(cluster_.topology().journal_of(options_.context.keyspace));
     if (cursor_.has_journal || !options_.is_copy) {
         TRY(journal.is_kept);
     }
@@ -266,7 +266,7 @@ Result<void> Feed::take(FeedLoss loss) {
     const bool has_passed = kept < cursor_.next && !MUTANT(feed_hides_losses);
     cursor_.checked = loss.revision;
     if (loss.spoils_scan || !loss.ends_journal.empty()) {
-        choose_region(TRY(cluster_.journal_of(options_.context.keyspace)));
+        choose_region(TRY(cluster_.topology().journal_of(options_.context.keyspace)));
         begin_snapshot();
         return std::unexpected(model::lost_in_failover(fmt::format(
             "{}; undo all, and go on from {}",
@@ -467,7 +467,7 @@ Task<Result<std::vector<JournalPage>>> Feed::ask(std::vector<JournalQuery> queri
     world::Scope calls(world_.scheduler());
     const auto ask_one = [&](std::size_t i) -> Task<void> {
         queries[i].context.budget = time::Budget::starting(world_.mono_now(), kFeedStepTimeout);
-        Result<JournalPage> page = co_await cluster_.read_journal(std::move(queries[i]));
+        Result<JournalPage> page = co_await cluster_.scans().read_journal(std::move(queries[i]));
         if (page) {
             pages[i] = *std::move(page);
         } else if (outcome) {

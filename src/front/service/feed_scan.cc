@@ -23,7 +23,7 @@ constexpr Duration kScanRestMax = std::chrono::milliseconds(200);
 void freeze_dropped_rights(Cluster& cluster, KeyspaceId keyspace, model::Change& counter) {
     for (model::Change::Element& rights : counter.elements) {
         const auto origin = base::from_bytes<model::Origin>(rights.name, {}, base::ByType{});
-        if (origin && cluster.was_dropped(keyspace, *origin)) {
+        if (origin && cluster.topology().was_dropped(keyspace, *origin)) {
             rights.name = commands::kFrozenUnits;
         }
     }
@@ -54,10 +54,10 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     const std::size_t room = batch.count - batch.items.size();
     ScanPage page{.next = from.place.word, .keys = {{from.key}}};
     if (from.piece.empty()) {
-        page = CO_TRY(
-            co_await cluster_.scan(context_of_scan(), {.cursor = from.place.word,
-                                                       .keys_max = std::min(room, kScannedAtOnce),
-                                                       .is_for_copy = true}));
+        page = CO_TRY(co_await cluster_.scans().scan(context_of_scan(),
+                                                     {.cursor = from.place.word,
+                                                      .keys_max = std::min(room, kScannedAtOnce),
+                                                      .is_for_copy = true}));
     }
     batch.work += std::max(kWorkOfAScan, page.keys.size());
     cursor_.scanned_until = std::max(cursor_.scanned_until, page.at);
@@ -66,7 +66,7 @@ Task<Result<void>> Feed::scan_on(Batch& batch) {
     for (std::size_t i = 0; i < std::min(room, page.keys.size()); ++i) {
         ops.push_back(commands::read_piece(page.keys[i].key, from.piece));
     }
-    const auto read = co_await cluster_.run_each(context_of_scan(), ops);
+    const auto read = co_await cluster_.keys().run_each(context_of_scan(), ops);
     for (std::size_t i = 0; i < read.size(); ++i) {
         if (read[i] && batch.ends_before(model::bytes_max_of(read[i]->reply))) {
             co_return Result<void>();
@@ -100,7 +100,7 @@ Task<Result<FeedCursor::Ahead>> Feed::trail_at(Hlc until) {
     for (const auto due = world_.mono_now() + kFeedStepTimeout; world_.mono_now() < due;
          co_await world_.sleep_for(kFeedLooksEvery)) {
         std::vector<model::JournalQuery> queries;
-        for (const model::SlotRange slots : cluster_.partitions(cursor_.keyspace)) {
+        for (const model::SlotRange slots : cluster_.topology().partitions(cursor_.keyspace)) {
             queries.push_back(query_for({slots, until}));
         }
         const auto pages = CO_TRY(co_await ask(std::move(queries)));
@@ -146,7 +146,8 @@ Task<Result<Piece>> piece_of_read(Cluster& cluster, model::Context context, Byte
     }
     if (piece.lacks_value) {
         std::vector<model::Op> get(1, {std::move(key), model::Get{}});
-        model::Reply reply = CO_TRY(co_await cluster.run(std::move(context), std::move(get), {}));
+        model::Reply reply =
+            CO_TRY(co_await cluster.keys().run(std::move(context), std::move(get), {}));
         if (const auto* const error = std::get_if<Error>(&reply.answers.at(0).answer);
             error != nullptr && error->detail.starts_with("SIBLINGS")) {
             co_return fail(Errc::kRetry, "a key has got siblings while it was read");

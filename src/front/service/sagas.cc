@@ -19,7 +19,7 @@ constexpr ByteView kSagaFails = "a compensation fails, or the saga is damaged";
 Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
     std::vector<model::Op> ops;
     ops.push_back(std::move(move));
-    const model::Reply reply = CO_TRY(co_await cluster_.run(context, std::move(ops), {}));
+    const model::Reply reply = CO_TRY(co_await cluster_.keys().run(context, std::move(ops), {}));
     context.seen = std::max(context.seen, reply.at);
     SagaAnswer answer = CO_TRY(commands::saga_answer_in(reply.answers.front()));
     if (answer.has_moved) {
@@ -33,7 +33,7 @@ Task<Result<SagaAnswer>> Sagas::send(model::Context& context, model::Op move) {
 SagaName Sagas::name_of(ByteView id, const std::vector<std::string>& keyspaces) {
     SagaName name{Bytes(id), {}};
     for (const std::string& each : keyspaces) {
-        name.keyspaces[each] = cluster_.find_keyspace(each).value_or(Keyspace()).id;
+        name.keyspaces[each] = cluster_.topology().find_keyspace(each).value_or(Keyspace()).id;
     }
     return name;
 }
@@ -43,7 +43,7 @@ SagaName Sagas::name_of(ByteView id, const std::vector<std::string>& keyspaces) 
 // stops, and the next one that resumes it has the new name.
 bool Sagas::is_outdated(const SagaName& name) {
     return !std::ranges::all_of(name.keyspaces, [this](const auto& one) {
-        const Result<Keyspace> now = cluster_.find_keyspace(one.first);
+        const Result<Keyspace> now = cluster_.topology().find_keyspace(one.first);
         return now && now->id == one.second;
     });
 }

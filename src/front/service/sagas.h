@@ -34,7 +34,7 @@ public:
 
     // All three raise `context.seen` to what they have seen.
     //
-    // Sends one move. Errors are those of Cluster::run() and of commands::saga_answer_in().
+    // Sends one move. Errors are those of Keys::run() and of commands::saga_answer_in().
     Task<Result<commands::SagaAnswer>> send(model::Context& context, model::Op move);
 
     // Runs a saga until it has ended, its user is gone or the budget is spent, and returns it as

@@ -348,7 +348,7 @@ Result<void> Users::check_choices(const User& before, const User& user) const {
                     "URL, and confine the user with keyspaces={0}",
                     user.keyspace, *number);
     }
-    const Result<Keyspace> found = cluster_.find_keyspace(user.keyspace);
+    const Result<Keyspace> found = cluster_.topology().find_keyspace(user.keyspace);
     if (!found && found.error().code == Errc::kNotFound) {
         return fail(Errc::kInvalid,
                     "ERR {}; a user's keyspace must be created first, with "

@@ -74,7 +74,7 @@ Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, cons
         ops.push_back(commands::read_view_part(name, range));
         state.partitions.push_back({slots, std::move(name), {}, {view.start}});
     }
-    const auto read = co_await cluster.run_each(std::move(context), ops);
+    const auto read = co_await cluster.keys().run_each(std::move(context), ops);
     for (std::size_t i = 0; i < read.size(); ++i) {
         if (!read[i]) {
             co_return std::unexpected(read[i].error());
@@ -90,13 +90,13 @@ Task<Result<ViewState>> read_view(Cluster& cluster, model::Context context, cons
 }
 
 Result<std::pair<KeyspaceId, View>> find_view(Cluster& cluster, ByteView name) {
-    Result<Keyspace> keyspace = cluster.find_keyspace(name);
+    Result<Keyspace> keyspace = cluster.topology().find_keyspace(name);
     if (keyspace ? !keyspace->is_view : keyspace.error().code == Errc::kNotFound) {
         return fail(Errc::kInvalid, "there is no view or index {}; `distkv view list` shows all",
                     commands::in_quotes(name));
     }
     const KeyspaceId id = TRY(std::move(keyspace)).id;
-    return std::pair(id, TRY(View::decode(cluster.view_of(id))));
+    return std::pair(id, TRY(View::decode(cluster.topology().view_of(id))));
 }
 
 namespace {
@@ -118,7 +118,7 @@ Task<Result<Hlc>> stamp_in_source(Cluster& cluster, model::Context context, Feed
                                .session = &session,
                                .cleared = context.cleared,
                                .only_region = start.region};
-    const model::KeyCount count = CO_TRY(co_await cluster.count_keys(there));
+    const model::KeyCount count = CO_TRY(co_await cluster.scans().count_keys(there));
     co_return std::max(stamp, count.at);
 }
 

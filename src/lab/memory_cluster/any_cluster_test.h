@@ -97,9 +97,16 @@ struct AnyAnswer {
     }
 };
 
-class AnyCluster : public service::Cluster {
+class AnyCluster : public service::Cluster,
+                   public service::Keys,
+                   public service::Scans,
+                   public service::Topology {
 public:
     explicit AnyCluster(World& world) : world_(world) {}
+
+    service::Keys& keys() override { return *this; }
+    service::Scans& scans() override { return *this; }
+    service::Topology& topology() override { return *this; }
 
     Task<Result<model::Reply>> run(model::Context /*context*/, std::vector<model::Op> ops,
                                    std::vector<model::Watched> watched) override {
@@ -162,7 +169,7 @@ public:
         co_return Result<void>();
     }
     std::uint64_t copies_certain(KeyspaceId /*keyspace*/) override { return 1; }
-    Result<std::vector<service::ServedSlots>> topology(KeyspaceId /*keyspace*/) override {
+    Result<std::vector<service::ServedSlots>> slot_map(KeyspaceId /*keyspace*/) override {
         return std::vector<service::ServedSlots>{
             {.slots = {.from = {0}, .until = {16384}},
              .members = {{.id = {1}, .host = "host", .port = 1}},

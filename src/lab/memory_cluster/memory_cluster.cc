@@ -54,7 +54,7 @@ void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
 
 // Keeps only the newest version of each cell.
 Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<const Op> ops) {
-    Keys& keys = keyspaces_[keyspace];
+    KeyStates& keys = keyspaces_[keyspace];
     commands::WholeKeys source(
         [&](ByteView key) -> Result<const crdt::KeyState*> { return &keys[Bytes(key)]; });
     commands::Workspace workspace(source);
@@ -95,7 +95,7 @@ Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<c
     return std::move(reply.answers);
 }
 
-bool MemoryCluster::is_as_it_was(Keys& keys, const model::Watched& watched) {
+bool MemoryCluster::is_as_it_was(KeyStates& keys, const model::Watched& watched) {
     const model::Version version = commands::version_of(keys[watched.key], now());
     if (version != model::Version() || !model::is_absence(watched.version)) {
         return version == watched.version;
@@ -105,7 +105,7 @@ bool MemoryCluster::is_as_it_was(Keys& keys, const model::Watched& watched) {
 
 Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> ops,
                                        std::span<const model::Watched> watched) {
-    Keys& keys = keyspaces_.at(keyspace);
+    KeyStates& keys = keyspaces_.at(keyspace);
     std::set<std::uint64_t> partitions;
     for (const Op& op : ops) {
         partitions.insert(branch_of(keyspace, op.key));
@@ -379,7 +379,7 @@ Result<Region> MemoryCluster::find_region(ByteView name) {
     return Region{.id = name == "us-east" ? kUs : model::RegionId{1}, .name = std::string(name)};
 }
 
-Result<std::vector<ServedSlots>> MemoryCluster::topology(KeyspaceId /*keyspace*/) {
+Result<std::vector<ServedSlots>> MemoryCluster::slot_map(KeyspaceId /*keyspace*/) {
     return served;
 }
 

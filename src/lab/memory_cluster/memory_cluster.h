@@ -10,11 +10,18 @@
 
 namespace distkv::memory_cluster {
 
-class MemoryCluster : public service::Cluster {
+class MemoryCluster : public service::Cluster,
+                      public service::Keys,
+                      public service::Scans,
+                      public service::Topology {
 public:
     static constexpr std::uint64_t kPartitions = 16;
 
     explicit MemoryCluster(World& world);
+
+    service::Keys& keys() override { return *this; }
+    service::Scans& scans() override { return *this; }
+    service::Topology& topology() override { return *this; }
 
     bool answers_at_once = true;  // Whether a read that a replica can serve waits for nothing.
     Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
@@ -55,7 +62,7 @@ public:
     std::uint64_t copies_certain(KeyspaceId keyspace) override {
         return keyspace.value == 3 ? 1 : 2;
     }
-    Result<std::vector<service::ServedSlots>> topology(KeyspaceId keyspace) override;
+    Result<std::vector<service::ServedSlots>> slot_map(KeyspaceId keyspace) override;
     std::optional<service::Member> led_elsewhere(KeyspaceId keyspace, SlotId slot) override;
     service::NodeFacts facts() override {
         return {.id = {1}, .version = "test", .members = 3, .databases = {0, 1}};
@@ -76,7 +83,7 @@ public:
     service::Region region_of_client(ByteView /*address*/) override { return clients_are_in; }
 
 private:
-    using Keys = std::map<Bytes, crdt::KeyState>;
+    using KeyStates = std::map<Bytes, crdt::KeyState>;
 
     static std::uint64_t branch_of(KeyspaceId keyspace, const Bytes& key) {
         return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
@@ -91,11 +98,11 @@ private:
     Result<model::Reply> carry_out(KeyspaceId keyspace, std::span<const model::Op> ops,
                                    std::span<const model::Watched> watched);
     Result<std::vector<model::OpReply>> run(KeyspaceId keyspace, std::span<const model::Op> ops);
-    bool is_as_it_was(Keys& keys, const model::Watched& watched);
+    bool is_as_it_was(KeyStates& keys, const model::Watched& watched);
     std::vector<service::ScannedKey> living(KeyspaceId keyspace);
 
     World& world_;
-    std::map<KeyspaceId, Keys> keyspaces_;
+    std::map<KeyspaceId, KeyStates> keyspaces_;
     std::map<Bytes, Hlc> written_;  // When each key was last written.
     model::VersionVector seen_;
     Hlc last_;
@@ -103,7 +110,7 @@ private:
     model::SharedSettings settings_;
 
     struct Happened {
-        const Keys* keyspace;
+        const KeyStates* keyspace;
         SlotId slot;
         Hlc at;
         model::Event event;

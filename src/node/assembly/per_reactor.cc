@@ -194,8 +194,8 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                    .is_left_behind =
                        [&plane] { return plane.probes.is_left_behind(plane.directory.state()); }}),
       driver({storage.world, storage.clock, *storage.partitions, coordinator}),
-      served(storage.world, storage.clock, driver.parts(), plane.directory, plane.probes,
-             Databases(storage.world, storage.clock, plane.directory, plane.probes)),
+      served({storage.world, driver.parts(), plane.directory, plane.probes,
+              Databases(storage.world, storage.clock, plane.directory, plane.probes)}),
       service(storage.world, served) {}
 
 Task<void> ReactorServices::list_orphans(Running& running) {

@@ -203,7 +203,7 @@ Task<Result<service::ScanPage>> Families::scan(model::Context context, service::
     co_return page;
 }
 
-Task<Result<Hlc>> Families::walk_keys(model::Context context, service::Cluster::TakeKey take) {
+Task<Result<Hlc>> Families::walk_keys(model::Context context, service::Scans::TakeKey take) {
     Hlc newest;
     for (auto one = member_from(context, 0); one; one = member_from(context, one->number + 1)) {
         const Hlc at =

@@ -11,7 +11,7 @@ Result<KeyspaceId> holder_of(const directory::State& state, KeyspaceId keyspace,
                              std::span<const model::Op> ops,
                              std::span<const model::Watched> watched = {});
 
-// Does what the functions of service::Cluster with these names say, for the context's keyspace and
+// Does what the functions of service/cluster.h with these names say, for the context's keyspace and
 // its children. A context that passes a closed keyspace is for that one alone.
 class Families {
 public:
@@ -28,7 +28,7 @@ public:
     // Its cursors are the words of places, with the number of a child.
     Task<Result<service::ScanPage>> scan(model::Context context, service::ScanFrom from,
                                          bool is_by_position);
-    Task<Result<Hlc>> walk_keys(model::Context context, service::Cluster::TakeKey take);
+    Task<Result<Hlc>> walk_keys(model::Context context, service::Scans::TakeKey take);
     Task<Result<model::KeyCount>> count_keys(model::Context context);
     Task<Result<Hlc>> flush(model::Context context);
 

@@ -197,7 +197,7 @@ Result<BatchRequest> batch_request(resp::RespService& service, const HttpTurn& t
     if (turn.request.method != "GET" && turn.request.method != "HEAD") {
         request.batch.guard_with(TRY(http::guard_words(turn.request.fields)));
     }
-    request.keyspace = TRY(service.cluster().find_keyspace(context.keyspace_name));
+    request.keyspace = TRY(service.cluster().topology().find_keyspace(context.keyspace_name));
     const http::HttpView view =
         TRY(http::http_read_options(turn, service.world().wall_now(), context));
     request.consistency = view.consistency;

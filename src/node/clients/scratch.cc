@@ -9,6 +9,8 @@
 namespace distkv::node {
 
 using consistency::needs_replicas;
+using model::Op;
+using model::Reply;
 
 namespace {
 
@@ -201,6 +203,58 @@ void Scratch::flush(KeyspaceId keyspace) {
          each != entries_.end() && each->first.keyspace == keyspace;) {
         erase(each++);
     }
+}
+
+Result<Reply> NodeScratch::run_here(const model::Context& context, std::span<const Op> ops,
+                                    std::span<const model::Watched> watched) {
+    for (const Op& op : ops) {
+        TRY(border_.check_here(state_.holder_of(context.keyspace, op.key)));
+    }
+    return own_.run(context, ops, watched);
+}
+
+Task<Result<Reply>> NodeScratch::run(model::Context context, std::vector<Op> ops,
+                                     std::vector<model::Watched> watched) {
+    model::Context sent = context;
+    sent.explanation = nullptr;
+    sent.certificate = nullptr;
+    sent.session = nullptr;
+    auto work = [sent, ops = std::move(ops),
+                 watched = std::move(watched)](NodeScratch& first) -> Task<Result<Reply>> {
+        co_return first.run_here(sent, ops, watched);
+    };
+    Reply reply = CO_TRY(co_await reactors_.ask(world::kFirstReactor, std::move(work)));
+    own_.certify(context);
+    co_return reply;
+}
+
+Task<std::vector<Result<model::Done>>> NodeScratch::run_each(model::Context context,
+                                                             std::span<const Op> ops) {
+    Result<Reply> reply = co_await run(std::move(context), {ops.begin(), ops.end()}, {});
+    std::vector<Result<model::Done>> done;
+    done.reserve(ops.size());
+    for (std::size_t i = 0; i < ops.size(); ++i) {
+        done.push_back(reply ? Result<model::Done>({std::move(reply->answers[i]), reply->at, {}})
+                             : std::unexpected(reply.error()));
+    }
+    co_return done;
+}
+
+Task<Result<service::ScanPage>> NodeScratch::scan(KeyspaceId keyspace, service::ScanFrom from) {
+    return reactors_.ask(world::kFirstReactor,
+                         [=](NodeScratch& first) { return first.own_.scan(keyspace, from); });
+}
+
+Task<Result<model::KeyCount>> NodeScratch::count(KeyspaceId keyspace) {
+    return reactors_.ask(world::kFirstReactor,
+                         [=](NodeScratch& first) { return first.own_.count(keyspace); });
+}
+
+Task<Result<Hlc>> NodeScratch::flush(KeyspaceId keyspace) {
+    return reactors_.ask(world::kFirstReactor, [=](NodeScratch& first) {
+        first.own_.flush(keyspace);
+        return Hlc{};
+    });
 }
 
 }  // namespace distkv::node

@@ -5,9 +5,10 @@
 #include <list>
 
 #include "commands/workspace.h"
+#include "coordinator/border.h"
 #include "partition/write/gone_keys.h"
 #include "service/cluster.h"
-#include "world/world.h"
+#include "world/counterparts.h"
 
 namespace distkv::node {
 
@@ -17,7 +18,7 @@ public:
 
     explicit Scratch(World& world);
 
-    // These are as those of service::Cluster, but never wait.
+    // These are as those of service::Keys and service::Scans, but never wait.
     Result<model::Reply> run(const model::Context& context, std::span<const model::Op> ops,
                              std::span<const model::Watched> watched = {});
     service::ScanPage scan(KeyspaceId keyspace, service::ScanFrom from);
@@ -68,6 +69,33 @@ private:
     partition::LastWrites gone_;
     std::size_t bytes_ = 0;  // Invariant: the sum of the entries' bytes.
     std::uint64_t evicted_ = 0;
+};
+
+// All connections of a node must see the same such keys. So only the table of the first reactor is
+// used, and the other reactors send their requests there.
+class NodeScratch {
+public:
+    NodeScratch(World& world, const directory::State& state, coordinator::Border& border)
+        : state_(state), border_(border), own_(world), reactors_(world, *this) {}
+
+    Task<Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                   std::vector<model::Watched> watched);
+    Task<std::vector<Result<model::Done>>> run_each(model::Context context,
+                                                    std::span<const model::Op> ops);
+    Task<Result<service::ScanPage>> scan(KeyspaceId keyspace, service::ScanFrom from);
+    Task<Result<model::KeyCount>> count(KeyspaceId keyspace);
+    Task<Result<Hlc>> flush(KeyspaceId keyspace);
+
+    [[nodiscard]] const Scratch& own() const { return own_; }
+
+private:
+    Result<model::Reply> run_here(const model::Context& context, std::span<const model::Op> ops,
+                                  std::span<const model::Watched> watched);
+
+    const directory::State& state_;
+    coordinator::Border& border_;
+    Scratch own_;
+    world::Counterparts<NodeScratch> reactors_;
 };
 
 }  // namespace distkv::node

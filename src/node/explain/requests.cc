@@ -127,8 +127,8 @@ Task<void> Requests::export_unsent() {
             add_spans(request, waterfall(request), spans);
         }
         const NodeId here = running_.world.node();
-        const Result<void> posted =
-            co_await post(otlp_body(std::move(spans), here, running_.served.region_of(here)));
+        const Result<void> posted = co_await post(
+            otlp_body(std::move(spans), here, running_.served.topology().region_of(here)));
         (posted ? exported_ : not_exported_) += some.size();
         if (!std::exchange(is_failing_, !posted) && !posted) {
             running_.world.log().warn("traces_not_exported", {{"why", posted.error().detail}});

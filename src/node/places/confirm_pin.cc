@@ -39,8 +39,8 @@ bool may_have_replica(const Running& node, KeyspaceId keyspace) {
 // The rows and records of a destroyed replica stay in the files until those are rewritten.
 Task<Result<void>> rewrite_disk(Running& node, KeyspaceId keyspace) {
     node.world.log().info("rewriting_disk_for_pin", {{"keyspace", keyspace}});
-    static_cast<void>(
-        CO_TRY(co_await node.served.flush({.keyspace = keyspace, .level = model::Level::kNone})));
+    static_cast<void>(CO_TRY(
+        co_await node.served.scans().flush({.keyspace = keyspace, .level = model::Level::kNone})));
     node.service.statistics().slow.entries.clear();  // They do not say which keyspace they are of.
     CO_TRY(co_await node.store.engine().flush());
     CO_TRY(co_await node.store.engine().compact({}));

@@ -19,7 +19,7 @@ RegionId scheduled(const directory::Sun& sun, Hlc wall) {
 }
 
 // Adds up the round trips of a second's writes; nullopt if one is not measured.
-std::optional<std::uint64_t> cost_at(RegionId home, const Daylight& seen) {
+std::optional<std::uint64_t> cost_at(RegionId home, const SunObservation& seen) {
     std::uint64_t sum = 0;
     for (const auto& [region, writes] : seen.writes_per_s) {
         const auto trip = seen.round_trips_us.find(std::minmax(region, home));
@@ -32,7 +32,7 @@ std::optional<std::uint64_t> cost_at(RegionId home, const Daylight& seen) {
 }
 
 // Returns 0 if no region saves enough.
-RegionId better_by_load(RegionId home, const Daylight& seen) {
+RegionId better_by_load(RegionId home, const SunObservation& seen) {
     const std::uint64_t present = cost_at(home, seen).value_or(0);
     std::uint64_t least = present - (present * HomeChooser::kSavesPercent / 100);
     RegionId best;
@@ -49,7 +49,7 @@ RegionId better_by_load(RegionId home, const Daylight& seen) {
 
 // Among many reads, the sample of some seconds may have few writes or none. Such noise must not
 // restart the patience, so the writes of several looks are added up. Only their ratios matter.
-Daylight HomeChooser::with_recent_writes(Daylight seen, Duration span) {
+SunObservation HomeChooser::with_recent_writes(SunObservation seen, Duration span) {
     writes_.emplace_back(seen.now, std::exchange(seen.writes_per_s, {}));
     while (seen.now - writes_.front().first > std::min(span, kSunMemoryMax)) {
         writes_.pop_front();
@@ -63,7 +63,7 @@ Daylight HomeChooser::with_recent_writes(Daylight seen, Duration span) {
 }
 
 std::optional<RegionId> HomeChooser::look(const directory::Keyspace& keyspace,
-                                          const Daylight& seen) {
+                                          const SunObservation& seen) {
     std::erase_if(keeping_up_,
                   [&](const auto& at) { return seen.now - at.second.last > kSunGapMax; });
     for (const RegionId region : seen.keeping_up) {

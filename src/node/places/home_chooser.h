@@ -7,7 +7,7 @@
 
 namespace distkv::node {
 
-struct Daylight {
+struct SunObservation {
     MonoTime now;
     Hlc wall;
     std::set<model::RegionId> keeping_up = {};  // These have all partitions, and can write.
@@ -23,7 +23,8 @@ public:
     static constexpr std::uint64_t kRestsFor = 12;
 
     // Returns the region that should get the home now.
-    std::optional<model::RegionId> look(const directory::Keyspace& keyspace, const Daylight& seen);
+    std::optional<model::RegionId> look(const directory::Keyspace& keyspace,
+                                        const SunObservation& seen);
 
 private:
     struct Spell {  // Something has been so from `since` until `last`.
@@ -31,7 +32,7 @@ private:
         MonoTime last;
     };
 
-    Daylight with_recent_writes(Daylight seen, Duration span);
+    SunObservation with_recent_writes(SunObservation seen, Duration span);
 
     std::deque<std::pair<MonoTime, std::map<model::RegionId, std::uint64_t>>> writes_;
     std::map<model::RegionId, Spell> keeping_up_;

@@ -28,9 +28,9 @@ struct SunDay {
     }
 
     directory::Keyspace keyspace{.regions = {kEast, kWest}};
-    Daylight seen{.wall = Hlc::at(WallTime(20'000 * 24h)),
-                  .keeping_up = {kEast, kWest},
-                  .round_trips_us = {{{kEast, kWest}, 80'000}}};
+    SunObservation seen{.wall = Hlc::at(WallTime(20'000 * 24h)),
+                        .keeping_up = {kEast, kWest},
+                        .round_trips_us = {{{kEast, kWest}, 80'000}}};
     HomeChooser chooser;
 };
 

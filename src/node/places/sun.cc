@@ -42,13 +42,13 @@ bool keeps_up(const Running& node, KeyspaceId id, RegionId region,
     });
 }
 
-Daylight daylight_of(const Running& node, KeyspaceId id, const admin::RegionReports& reports,
-                     const admin::HotList& heat) {
+SunObservation daylight_of(const Running& node, KeyspaceId id, const admin::RegionReports& reports,
+                           const admin::HotList& heat) {
     const directory::State& state = node.directory.state();
     const auto region_of = [&state](NodeId one) {
         return state.find(one) == nullptr ? RegionId{} : state.find(one)->region;
     };
-    Daylight seen{node.world.mono_now(), Hlc::at(node.clock.stamping_wall())};
+    SunObservation seen{node.world.mono_now(), Hlc::at(node.clock.stamping_wall())};
     for (const RegionId region : state.find(id)->places()) {
         if (keeps_up(node, id, region, reports)) {
             seen.keeping_up.insert(region);
@@ -98,7 +98,7 @@ Task<void> follow_sun(Running& node, admin::RegionWatch& watch) {
             if (!follows_sun(keyspace) || keyspace.places().empty()) {
                 continue;
             }
-            const Daylight seen = daylight_of(node, id, reports, heat);
+            const SunObservation seen = daylight_of(node, id, reports, heat);
             const RegionId to = choosers[id].look(keyspace, seen).value_or(RegionId{});
             const bool is_news = std::exchange(announced[id], to) != to;
             if (to != RegionId{} && is_news) {

@@ -13,8 +13,8 @@ namespace {
 // Gives the view a new start, and returns the id of its source. Only a user, who must have the
 // rights, gives it another source.
 Task<Result<KeyspaceId>> find_start(Running& node, View& view) {
-    const service::Keyspace source = CO_TRY(node.served.find_keyspace(view.source));
-    const service::Journal journal = CO_TRY(node.served.journal_of(source.id));
+    const service::Keyspace source = CO_TRY(node.served.topology().find_keyspace(view.source));
+    const service::Journal journal = CO_TRY(node.served.topology().journal_of(source.id));
     if (view.start.keyspace != KeyspaceId{} && view.start.keyspace != journal.keyspace) {
         co_return fail(Errc::kInvalid,
                        "another keyspace has the name of its source; `distkv view rebuild` "

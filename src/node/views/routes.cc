@@ -121,7 +121,7 @@ Task<Result<Changed>> answer_drop_view(Running& node, const KeyspaceRequest& ask
 
 // A trouble may name a key of the source, or quote its value.
 Task<admin::ViewProgress> progress_of_view(Running& node, KeyspaceId id, Call& call) {
-    const Result<View> view = View::decode(node.served.view_of(id));
+    const Result<View> view = View::decode(node.served.topology().view_of(id));
     if (!view) {
         co_return admin::ViewProgress{.trouble = "it has been dropped"};
     }

@@ -237,7 +237,7 @@ private:
     }
 
     [[nodiscard]] Result<service::View> definition_of(KeyspaceId view) const {
-        return service::View::decode(node_.served.view_of(view));
+        return service::View::decode(node_.served.topology().view_of(view));
     }
 
     // ---- Moving the partitions
@@ -342,7 +342,7 @@ private:
         }
         std::vector<model::Op> ops(1, commands::advance_view(partition.name, batch));
         const model::Reply reply =
-            CO_TRY(co_await node_.served.run(context_in(keyspace), std::move(ops), {}));
+            CO_TRY(co_await node_.served.keys().run(context_in(keyspace), std::move(ops), {}));
         if (!CO_TRY(commands::has_advanced(reply.answers.at(0)))) {
             co_return fail(Errc::kRetry, "another runner has moved the view");
         }

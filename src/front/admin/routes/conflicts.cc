@@ -177,7 +177,7 @@ Task<Result<ConflictInfo>> restore_conflict(const Parts& parts, const RestoreCon
     there.budget = call.turn.budget;
     std::vector ops{commands::restore_conflict(row->key, request.id, request.force)};
     const model::Reply reply =
-        CO_TRY(co_await parts.service.cluster().run(there, std::move(ops), {}));
+        CO_TRY(co_await parts.service.cluster().keys().run(there, std::move(ops), {}));
     if (const auto* const refusal = std::get_if<Error>(&reply.answers.at(0).answer)) {
         co_return fail(Errc::kInvalid, refusal->detail.substr(refusal->detail.find(' ') + 1));
     }

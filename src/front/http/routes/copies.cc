@@ -69,7 +69,7 @@ Task<Result<HttpReply>> tell_fill_cursor(Service& service, const HttpTurn& /*tur
 Task<Result<HttpReply>> empty_for_fill(Service& service, const HttpTurn& turn,
                                        model::Context context) {
     turn.caller->note_act(turn.request);
-    static_cast<void>(CO_TRY(co_await service.cluster().flush(std::move(context))));
+    static_cast<void>(CO_TRY(co_await service.cluster().scans().flush(std::move(context))));
     co_return http_json("{}\n");
 }
 
@@ -77,11 +77,11 @@ using CopyAnswer = Task<Result<HttpReply>> (*)(Service&, const HttpTurn&, model:
 
 Task<HttpReply> answer_for_copy(Service& service, const HttpTurn& turn, CopyAnswer answer) {
     const bool writes = turn.request.method != "GET" && answer != tell_named;
-    const auto keyspace = service.cluster().find_keyspace(turn.target.segments.at(2));
+    const auto keyspace = service.cluster().topology().find_keyspace(turn.target.segments.at(2));
     if (!keyspace) {
         co_return http_problem(keyspace.error(), false);
     }
-    const auto journal = service.cluster().journal_of(keyspace->id);
+    const auto journal = service.cluster().topology().journal_of(keyspace->id);
     const model::Context context{
         .keyspace = keyspace->id,
         .level = journal ? rules_of(journal->mode).strongest_level : model::Level::kStrong,

@@ -37,7 +37,7 @@ Task<OrProblem<HttpReply>> tell(service::Service& service, const HttpTurn& turn)
     const MonoTime due = turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
     do {
         from.keys_max = wanted - keys.size();
-        const auto page = co_await service.cluster().scan(asked, from);
+        const auto page = co_await service.cluster().scans().scan(asked, from);
         if (!page) {
             co_return http_failure(service, context, page.error(), false);
         }
@@ -49,7 +49,7 @@ Task<OrProblem<HttpReply>> tell(service::Service& service, const HttpTurn& turn)
             Json::Object key;
             add_bytes(key, "key", each.key);
             key.emplace_back("type", commands::type_name(each.type));
-            if (std::string home = service.cluster().home_of(asked.keyspace, each.key);
+            if (std::string home = service.cluster().topology().home_of(asked.keyspace, each.key);
                 !home.empty()) {
                 key.emplace_back("home", std::move(home));
             }

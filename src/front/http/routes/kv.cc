@@ -135,7 +135,7 @@ HttpReply say_value(const Asked& asked, Reply found) {
 Task<OrProblem<HttpReply>> get(Service& service, Asked& asked) {
     HttpContext& context = asked.context;
     if (asked.view.versions_max > 0) {
-        const auto page = CO_TRY(co_await service.cluster().versions(
+        const auto page = CO_TRY(co_await service.cluster().keys().versions(
             context, asked.key, context.as_of.value_or(Hlc{}), asked.view.versions_max));
         if (auto lost = http_loss(service, context)) {
             co_return *std::move(lost);

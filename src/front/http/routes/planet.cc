@@ -168,7 +168,7 @@ public:
         context.certificate = &certificate;
         const auto found =
             co_await http_read(service_, context, {{key, model::Look{}}, {key, model::Get{}}});
-        const std::string region(service_.cluster().region_of(certificate.node));
+        const std::string region(service_.cluster().topology().region_of(certificate.node));
         Json source = source_of(*context.explanation, region != regions_.here());
         if (turn.explanation == nullptr) {
             own.error = found ? std::nullopt : std::optional(found.error().detail);

@@ -9,10 +9,10 @@ Task<Result<model::Reply>> http_read(service::Service& service, model::Context c
                                      std::vector<model::Op> ops) {
     service::Cluster& cluster = service.cluster();
     if (consistency::need_of(context).needs_home()) {
-        co_return co_await cluster.run(std::move(context), std::move(ops), {});
+        co_return co_await cluster.keys().run(std::move(context), std::move(ops), {});
     }
     model::Reply reply;  // All operations are on one key, and so answered together.
-    auto results = co_await cluster.run_each(std::move(context), ops);
+    auto results = co_await cluster.keys().run_each(std::move(context), ops);
     for (auto& each : results) {
         model::Done done = CO_TRY(std::move(each));
         reply.answers.push_back(std::move(done.reply));

@@ -69,7 +69,8 @@ Task<Result<void>> Channels::prepare(const Connection& client, time::Budget budg
     }
     std::vector<KeyspaceId> databases;
     for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
-        if (const auto database = cluster_.find_keyspace(service::database_name(number))) {
+        if (const auto database =
+                cluster_.topology().find_keyspace(service::database_name(number))) {
             heard_[database->id] = {space, database->name, {std::to_string(number)}};
             databases.push_back(database->id);
         }

@@ -198,7 +198,7 @@ void Tracking::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
         for (const std::uint64_t id : watches_[keyspace].clients) {
             invalidate(id, {});
         }
-        if (cluster_.partitions(keyspace).empty()) {  // It was dropped.
+        if (cluster_.topology().partitions(keyspace).empty()) {  // It was dropped.
             watches_.erase(keyspace);
         }
     }

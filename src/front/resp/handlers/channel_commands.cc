@@ -63,7 +63,8 @@ Task<Result<void>> subscribe(Turn& turn) {
     }
     // No request to a partition follows, so nothing else would notice that it has been dropped.
     const KeyspaceId chosen = CO_TRY(keyspace_of(turn));
-    if (const auto now = turn.service.cluster().find_keyspace(turn.client.keyspace->name);
+    if (const auto now =
+            turn.service.cluster().topology().find_keyspace(turn.client.keyspace->name);
         !now || now->id != chosen) {
         say_failure(turn,
                     now ? Error{Errc::kNotFound, "the keyspace has been dropped"} : now.error(),

@@ -20,7 +20,7 @@ std::string node_name(NodeId id) {
 }
 
 Result<std::vector<ServedSlots>> topology(Turn& turn) {
-    return turn.service.cluster().topology(TRY(keyspace_of(turn)));
+    return turn.service.cluster().topology().slot_map(TRY(keyspace_of(turn)));
 }
 
 std::int64_t first(const ServedSlots& served) {

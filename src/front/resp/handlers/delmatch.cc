@@ -50,7 +50,8 @@ Result<Deletion> deletion_in(wire::RespArguments words) {
 // A deletion works in one keyspace: the child whose prefix the pattern spells out, or else the
 // selected one.
 Result<void> choose_keyspace(const Turn& turn, Deletion& asked, model::Context& context) {
-    const Result<service::Journal> family = turn.service.cluster().journal_of(context.keyspace);
+    const Result<service::Journal> family =
+        turn.service.cluster().topology().journal_of(context.keyspace);
     if (!family) {
         return family.error().code == Errc::kRetry ? std::unexpected(family.error())
                                                    : Result<void>();
@@ -58,7 +59,7 @@ Result<void> choose_keyspace(const Turn& turn, Deletion& asked, model::Context& 
     const ByteView fixed = turn.words[1].substr(0, turn.words[1].find_first_of("*?[\\"));
     for (const auto& [name, prefix] : family->children) {
         if (fixed.starts_with(prefix)) {
-            context.keyspace = TRY(turn.service.cluster().find_keyspace(name)).id;
+            context.keyspace = TRY(turn.service.cluster().topology().find_keyspace(name)).id;
         } else if (prefix.starts_with(fixed) &&
                    turn.client.may_see(turn.command, turn.client.keyspace_name(), prefix)) {
             asked.spared_children.push_back(prefix);
@@ -79,7 +80,7 @@ Task<Result<std::size_t>> run_steps(Turn& turn, model::Context context,
                                     std::vector<model::Op> ops) {
     std::size_t sum = 0;
     std::optional<Error> failed;
-    const auto results = co_await turn.service.cluster().run_each(context, ops);
+    const auto results = co_await turn.service.cluster().keys().run_each(context, ops);
     for (const Result<model::Done>& done : results) {
         const auto* const error = done ? std::get_if<Error>(&done->reply.answer) : &done.error();
         if (error == nullptr) {
@@ -104,7 +105,7 @@ Task<Result<Hlc>> begin_deletion(Turn& turn, model::Context context) {
     constexpr Duration kPause = std::chrono::milliseconds(50);
     service::Cluster& cluster = turn.service.cluster();
     context.passes_closed = true;  // It leaves out the children. Nothing is read or written here.
-    const Hlc start = CO_TRY(co_await cluster.count_keys(context)).at;
+    const Hlc start = CO_TRY(co_await cluster.scans().count_keys(context)).at;
     context.seen = {};  // A session would lift the stamp of its own request, and of no other.
     context.session = nullptr;
     while (start != Hlc{}) {
@@ -164,7 +165,7 @@ Task<Result<void>> delmatch(Turn& turn) {
     if (begins) {  // It deletes nothing, so a client never loses the start of what it has deleted.
         asked.start = CO_TRY(co_await begin_deletion(turn, context));
     } else {
-        page = CO_TRY(co_await cluster.scan(context, asked.from));
+        page = CO_TRY(co_await cluster.scans().scan(context, asked.from));
         turn.client.seen = std::max(turn.client.seen, page.at);
     }
     if (asked.deletes) {

@@ -40,8 +40,8 @@ public:
         context.budget =
             time::Budget::starting(now(), std::min(kSaveWithin, context_.budget.left(now())));
         bytes_ = 0;
-        const Result<model::Reply> reply =
-            co_await service_.cluster().run(std::move(context), std::exchange(saves_, {}), {});
+        const Result<model::Reply> reply = co_await service_.cluster().keys().run(
+            std::move(context), std::exchange(saves_, {}), {});
         has_failed_ = !reply;
         for (std::size_t i = 0; reply && i < reply->answers.size(); ++i) {
             service_.counters().states_saved +=
@@ -94,7 +94,7 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
     const model::Context context = CO_TRY(context_of(turn, slice));
     StateSaver saver(turn.service, context);
     for (World& world = turn.service.world();; co_await world.yield()) {
-        auto results = co_await turn.service.cluster().run_each(context, slice);
+        auto results = co_await turn.service.cluster().keys().run_each(context, slice);
         const model::Done done = CO_TRY(std::move(results.front()));
         learn(turn.client, slice.front().action, model::slot_of(key), done);
         fold = CO_TRY(commands::fold_in(done.reply));

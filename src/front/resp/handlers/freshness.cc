@@ -95,13 +95,15 @@ Result<void> region(Turn& turn) {
         return refuse("ERR REGION takes at most one argument, a region");
     }
     if (turn.words.size() == 1) {
-        const service::Region region =
-            turn.client.region ? *turn.client.region : cluster.region_of_client(turn.client.peer);
-        turn.out.bulk(region.name.empty() ? cluster.region_of(turn.service.world().node())
-                                          : region.name);
+        const service::Region region = turn.client.region
+                                           ? *turn.client.region
+                                           : cluster.topology().region_of_client(turn.client.peer);
+        turn.out.bulk(region.name.empty()
+                          ? cluster.topology().region_of(turn.service.world().node())
+                          : region.name);
         return {};
     }
-    turn.client.region = TRY(cluster.find_region(turn.words[1]));
+    turn.client.region = TRY(cluster.topology().find_region(turn.words[1]));
     say_ok(turn);
     return {};
 }

@@ -139,9 +139,10 @@ Result<service::Keyspace> keyspace_to_select(const Turn& turn, std::optional<std
                                                               turn.client.login.user())
                                      : std::string(turn.words[1]);
         TRY(check_may_select(turn, name, name));
-        return cluster.find_keyspace(name);
+        return cluster.topology().find_keyspace(name);
     }
-    Result<service::Keyspace> found = cluster.find_numbered(static_cast<std::uint64_t>(*number));
+    Result<service::Keyspace> found =
+        cluster.topology().find_numbered(static_cast<std::uint64_t>(*number));
     if (!found && found.error().code == Errc::kNotFound) {
         return refuse("ERR DB index is out of range");
     }
@@ -187,7 +188,8 @@ Task<Result<void>> hello(Turn& turn) {
     if (hello.name) {
         turn.client.name = *hello.name;
     }
-    const std::string zone = turn.service.cluster().region_of(turn.service.world().node());
+    const std::string zone =
+        turn.service.cluster().topology().region_of(turn.service.world().node());
     turn.out.map(zone.empty() ? 7 : 8);
     say_values(turn.out, "server", "distkv", "version", commands::kRedisVersion);
     say_values(turn.out, "proto", std::to_underlying(hello.version), "id", turn.client.id);

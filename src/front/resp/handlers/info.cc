@@ -67,7 +67,7 @@ std::string server(const Facts& facts) {
     return line("redis_version", commands::kRedisVersion) +
            line("redis_mode", facts.turn.client.chooses_nodes ? "cluster" : "standalone") +
            line("distkv_version", facts.node.version) + line("node_id", facts.node.id.value) +
-           line("availability_zone", service.cluster().region_of(facts.node.id)) +
+           line("availability_zone", service.cluster().topology().region_of(facts.node.id)) +
            line("reactors", service.world().reactor_count()) +
            line("arch_bits", 8 * sizeof(void*)) +
            (facts.process ? line("process_id", facts.process->id) : "") +
@@ -115,7 +115,8 @@ std::string memory(const Facts& facts) {
 
 // Clients wait until a server that is loading has its data.
 std::string persistence(const Facts& facts) {
-    const auto found = facts.turn.service.cluster().find_keyspace(service::kDefaultKeyspace);
+    const auto found =
+        facts.turn.service.cluster().topology().find_keyspace(service::kDefaultKeyspace);
     const Result<std::int64_t> backup = last_backup_of(facts.turn);
     return line("loading", !found && found.error().code == Errc::kRetry ? 1 : 0) +
            line("rdb_bgsave_in_progress", 0) + (backup ? line("rdb_last_save_time", *backup) : "") +
@@ -273,7 +274,7 @@ Task<void> count_keys(Facts& facts) {
         context.level = turn.client.wanted_consistency().level_in(keyspace.level);
         context.budget = budget;
         context.session = nullptr;  // INFO never tells of a loss.
-        return all.count_keys(std::move(context));
+        return all.scans().count_keys(std::move(context));
     };
     if (selected && (is_wanted(turn, "Memory") || is_wanted(turn, "Stats"))) {
         if (const auto count = co_await count_in(*turn.client.keyspace)) {
@@ -285,10 +286,10 @@ Task<void> count_keys(Facts& facts) {
         numbers.push_back(*own);
     }
     for (const std::uint64_t number : numbers) {
-        const auto database =
-            number < service::kDatabases
-                ? all.find_keyspace(service::database_name(number, turn.client.login.user()))
-                : all.find_numbered(number);
+        const auto database = number < service::kDatabases
+                                  ? all.topology().find_keyspace(
+                                        service::database_name(number, turn.client.login.user()))
+                                  : all.topology().find_numbered(number);
         if (!database || !is_wanted(turn, "Keyspace") ||
             std::ranges::none_of(turn.client.login.user().rights,
                                  [&](const auto& grant) { return grant.covers(database->name); })) {

@@ -49,7 +49,7 @@ void note_seen(Turn& turn, Hlc at) {
 }
 
 Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
-    note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(context)));
+    note_seen(turn, CO_TRY(co_await turn.service.cluster().scans().flush(context)));
     turn.service.tell_all(turn.client, [id = context.keyspace](RespService& there) {
         there.sequences().lapse_all(id);
     });
@@ -59,7 +59,8 @@ Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
 Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
     service::Cluster& cluster = turn.service.cluster();
     if (!turn.client.own_keyspace.empty()) {
-        const service::Keyspace own = CO_TRY(cluster.find_keyspace(turn.client.own_keyspace));
+        const service::Keyspace own =
+            CO_TRY(cluster.topology().find_keyspace(turn.client.own_keyspace));
         context.keyspace = own.id;
         context.level = turn.client.wanted_consistency().level_in(own.level);
         co_return co_await flush_selected(turn, context);
@@ -72,7 +73,8 @@ Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
         databases = cluster.facts().databases;
     }
     for (const std::uint64_t number : databases) {
-        context.keyspace = CO_TRY(cluster.find_keyspace(service::database_name(number))).id;
+        context.keyspace =
+            CO_TRY(cluster.topology().find_keyspace(service::database_name(number))).id;
         const Result<void> done = co_await flush_selected(turn, context);
         if (!done && number != databases.front()) {
             co_return fail(Errc::kUnknown, "some keys were deleted; " + done.error().detail);
@@ -105,7 +107,8 @@ Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
     ScanWords scan = CO_TRY(scan_words(given));
     scan.from.hidden = kind;
     const model::Context context = CO_TRY(context_of(turn));
-    const service::ScanPage page = CO_TRY(co_await turn.service.cluster().scan(context, scan.from));
+    const service::ScanPage page =
+        CO_TRY(co_await turn.service.cluster().scans().scan(context, scan.from));
     std::vector<model::Op> shows;
     for (const service::ScannedKey& each : page.keys) {
         const ByteView words[] = {turn.words[0], "show", model::name_in(each.key)};
@@ -121,7 +124,7 @@ Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
         }
     }
     std::vector<model::OpReply> shown;
-    auto results = co_await turn.service.cluster().run_each(context, shows);
+    auto results = co_await turn.service.cluster().keys().run_each(context, shows);
     for (Result<model::Done>& each : results) {
         model::Done done = CO_TRY(std::move(each));
         note_seen(turn, done.at);
@@ -142,7 +145,7 @@ Task<Result<void>> list_hidden(Turn& turn, model::Hidden kind) {
 Task<Result<void>> scan(Turn& turn) {
     const auto scan = CO_TRY(scan_words(turn.words));
     const auto context = CO_TRY(context_of(turn));
-    auto page = CO_TRY(co_await turn.service.cluster().scan(context, scan.from));
+    auto page = CO_TRY(co_await turn.service.cluster().scans().scan(context, scan.from));
     hide_keys(turn, page);
     note_seen(turn, page.at);
     std::erase_if(page.keys, [&](const auto& each) { return !fits(scan.options, each); });
@@ -153,7 +156,7 @@ Task<Result<void>> scan(Turn& turn) {
     for (const service::ScannedKey& each : page.keys) {
         turn.out.bulk(each.key);
         if (with_homes) {
-            turn.out.bulk(turn.service.cluster().home_of(context.keyspace, each.key));
+            turn.out.bulk(turn.service.cluster().topology().home_of(context.keyspace, each.key));
         }
     }
     if (with_homes) {
@@ -168,7 +171,7 @@ Task<Result<void>> keys(Turn& turn) {
     const auto pattern = CO_TRY(base::Glob::parse(turn.words[1]));
     std::vector<Bytes> found;
     std::size_t bytes = 0;
-    const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
+    const service::Scans::TakeKey take = [&](Bytes key) -> Result<void> {
         if (bytes <= base::limits::kRequestBytesMax && pattern.matches(key) &&
             turn.client.may_see(turn.command, turn.client.keyspace_name(), key)) {
             bytes += key.size() + sizeof(Bytes);
@@ -178,7 +181,7 @@ Task<Result<void>> keys(Turn& turn) {
                    ? Result<void>()
                    : refuse("ERR too many keys for one reply; use SCAN");
     };
-    note_seen(turn, CO_TRY(co_await turn.service.cluster().walk_keys(context, take)));
+    note_seen(turn, CO_TRY(co_await turn.service.cluster().scans().walk_keys(context, take)));
     std::ranges::sort(found);
     const auto twice = std::ranges::unique(found);
     found.erase(twice.begin(), twice.end());
@@ -188,7 +191,7 @@ Task<Result<void>> keys(Turn& turn) {
 
 Task<Result<void>> dbsize(Turn& turn) {
     const auto context = CO_TRY(context_of(turn));
-    const auto count = CO_TRY(co_await turn.service.cluster().count_keys(context));
+    const auto count = CO_TRY(co_await turn.service.cluster().scans().count_keys(context));
     note_seen(turn, count.at);
     turn.out.integer(static_cast<std::int64_t>(count.keys));
     co_return Result<void>();
@@ -197,7 +200,7 @@ Task<Result<void>> dbsize(Turn& turn) {
 // Like INFO, it leaves out what is not measured.
 Task<Result<void>> memory_stats(Turn& turn) {
     const auto context = CO_TRY(context_of(turn));
-    const auto count = CO_TRY(co_await turn.service.cluster().count_keys(context));
+    const auto count = CO_TRY(co_await turn.service.cluster().scans().count_keys(context));
     const std::uint64_t per_key = count.keys == 0 ? 0 : count.usage.bytes / count.keys;
     say_map(turn.out, "keys.count", count.keys, "keys.bytes-per-key", per_key, "dataset.bytes",
             count.usage.bytes);
@@ -207,7 +210,7 @@ Task<Result<void>> memory_stats(Turn& turn) {
 Task<Result<void>> randomkey(Turn& turn) {
     const auto context = CO_TRY(context_of(turn));
     const service::ScanFrom from{.keys_max = 16, .is_anywhere = true};
-    auto page = CO_TRY(co_await turn.service.cluster().scan(context, from));
+    auto page = CO_TRY(co_await turn.service.cluster().scans().scan(context, from));
     hide_keys(turn, page);
     note_seen(turn, page.at);
     if (page.keys.empty()) {

@@ -47,7 +47,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
     };
     out.map((certificate.write_level ? 12 : 10) + (certificate.vector.empty() ? 0 : 1));
     say_values(out, "level", name_of(certificate.level), "age_ms", millis(certificate.age_us));
-    say_values(out, "region", cluster.region_of(certificate.node), "node",
+    say_values(out, "region", cluster.topology().region_of(certificate.node), "node",
                to_string(certificate.node));
     say_values(out, "time", to_string(certificate.at), "epsilon_ms",
                millis(certificate.epsilon_us));

@@ -40,10 +40,11 @@ Result<std::int64_t> other_synced_replicas(const Turn& turn) {
                               : "ERR timeout is not an integer or out of range");
     }
     service::Cluster& cluster = turn.service.cluster();
-    const auto first = cluster.find_keyspace(service::database_name(0, turn.client.login.user()));
-    std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
+    const auto first =
+        cluster.topology().find_keyspace(service::database_name(0, turn.client.login.user()));
+    std::uint64_t copies = first ? cluster.topology().copies_certain(first->id) : 1;
     for (const KeyspaceId keyspace : turn.client.selected) {
-        copies = std::min(copies, cluster.copies_certain(keyspace));
+        copies = std::min(copies, cluster.topology().copies_certain(keyspace));
     }
     return static_cast<std::int64_t>(copies) - 1;
 }
@@ -80,7 +81,7 @@ void role(Turn& turn) {
 Result<std::int64_t> last_backup_of(const Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     const KeyspaceId selected = TRY(keyspace_of(turn));
-    const Result<service::Journal> known = cluster.journal_of(selected);
+    const Result<service::Journal> known = cluster.topology().journal_of(selected);
     if (!known && known.error().code == Errc::kRetry) {
         return std::unexpected(known.error());
     }

@@ -63,7 +63,7 @@ Task<Result<void>> begin_snapshot(Turn& turn, OpenSnapshot& open) {
         co_return refuse("ERR BEGIN after WATCH is not allowed; it checks its keys by itself");
     }
     model::Context context = CO_TRY(context_of(turn));
-    open.snapshot = CO_TRY(co_await turn.service.cluster().begin(std::move(context)));
+    open.snapshot = CO_TRY(co_await turn.service.cluster().keys().begin(std::move(context)));
     co_return Result<void>();
 }
 

@@ -129,10 +129,10 @@ Task<void> say_replies(Turn& turn, const Transaction& transaction, const Reply& 
 
 // No transaction reaches the keys of children, or the other partitions of an active keyspace.
 bool reaches_all_keys(service::Cluster& cluster, KeyspaceId keyspace) {
-    const Result<service::Journal> facts = cluster.journal_of(keyspace);
-    return cluster.children(keyspace).empty() &&
+    const Result<service::Journal> facts = cluster.topology().journal_of(keyspace);
+    return cluster.topology().children(keyspace).empty() &&
            (!facts || rules_of(facts->mode).has_transactions ||
-            cluster.partitions(keyspace).size() == 1);
+            cluster.topology().partitions(keyspace).size() == 1);
 }
 
 // Plans KEYS, SCAN, RANDOMKEY, DBSIZE or INFO, which run at the partition as they do for a script.
@@ -275,7 +275,8 @@ Task<void> exec(Turn& turn) {
     note_level(turn, context->level, writes);
     std::vector<Bytes> awaited;
     turn.service.waiters().note_awaited(context->keyspace, ops, awaited);
-    const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
+    const auto reply =
+        co_await turn.service.cluster().keys().run(*context, std::move(ops), watched);
     if (!awaited.empty()) {
         co_await turn.service.waiters().offer(context->keyspace, std::move(awaited));
     }
@@ -315,7 +316,7 @@ Task<Result<void>> watch(Turn& turn) {
         looks.push_back({Bytes(key), model::Look{}});
     }
     // A missing key needs the stamp of its own partition. Another's may be ahead of its next write.
-    const auto seen = co_await turn.service.cluster().run_each(context, looks);
+    const auto seen = co_await turn.service.cluster().keys().run_each(context, looks);
     CHECK(seen.size() == keys.size());
     for (const Result<model::Done>& each : seen) {
         static_cast<void>(CO_TRY(each));

@@ -20,7 +20,7 @@ constexpr std::int64_t kIndexCountMax = 1000;
 // Rights were checked in the selected keyspace, so they must not open another one's view. It goes
 // by the id: a new keyspace may have the name of a source that was dropped.
 Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
-    const auto selected = turn.service.cluster().journal_of(TRY(keyspace_of(turn)));
+    const auto selected = turn.service.cluster().topology().journal_of(TRY(keyspace_of(turn)));
     if (!selected && selected.error().code == Errc::kRetry) {
         return std::unexpected(selected.error());
     }

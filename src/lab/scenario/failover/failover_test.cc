@@ -247,7 +247,7 @@ Task<void> probe(node::Running& running, std::string& row) {
     const auto cell = [&](model::Level level, model::OnPartition on_partition,
                           model::Action action) -> Task<void> {
         model::Certificate reached;
-        const auto reply = co_await running.served.run(
+        const auto reply = co_await running.served.keys().run(
             {.keyspace = {1},
              .level = level,
              .age_max_ms = 2000,
@@ -271,7 +271,7 @@ Task<void> probe(node::Running& running, std::string& row) {
 
 // The page tells the worst case: the partition is written just as the fault begins.
 Task<void> write_beside_the_probe(node::Running& running) {
-    static_cast<void>(co_await running.served.run(
+    static_cast<void>(co_await running.served.keys().run(
         {.keyspace = {1}, .budget = time::Budget::starting(running.world.mono_now(), 1s)},
         {{"{probe}beside", model::Increment{1}}}, {}));
 }

@@ -372,7 +372,8 @@ TEST(Orphans, ValuesDeletionsAndLifetimesComeBack) {
         directory::DropKeyspace drop{clerk.context().keyspace};
         const std::string list = "_orphans." + to_string(drop.keyspace);
         EXPECT_TRUE(clerk.node.directory.state().keyspace_named(list));
-        EXPECT_FALSE(clerk.node.service.cluster().find_keyspace(list)) << "clients could spoil it";
+        EXPECT_FALSE(clerk.node.service.cluster().topology().find_keyspace(list))
+            << "clients could spoil it";
         const admin::HttpQuestion evict{.method = "PUT",
                                         .target = "/v1/keyspaces/" + list + "/maxmemory",
                                         .body = R"({"maxmemory":1})",

@@ -250,8 +250,9 @@ TEST(Fills, OneRegionGrantsTheUnitsOfAnEscrowCounter) {
         const Fill batch{1, 0, 1, {{1, commands::write_piece(seats)}}};
         const auto send = [&](node::Running& node) -> Task<void> {
             service::Cluster& cluster = node.service.cluster();
-            const model::Context context{.keyspace = cluster.find_keyspace("to").value().id,
-                                         .level = model::Level::kSession};
+            const model::Context context{
+                .keyspace = cluster.topology().find_keyspace("to").value().id,
+                .level = model::Level::kSession};
             EXPECT_TRUE(co_await service::fill(node.world, cluster, context, batch));
         };
         for (std::uint64_t node = 1; node <= kServers; ++node) {
@@ -350,8 +351,9 @@ TEST(Copies, ARunningSagaEndsOnceItsNewKeyspaceIsOpen) {
                              {}});
         }
         resp::RespService& service = talk.planet.running(1)->service;
-        model::Context context{.keyspace = service.cluster().find_keyspace("from").value().id,
-                               .budget = time::Budget::starting(talk.world.mono_now(), 5s)};
+        model::Context context{
+            .keyspace = service.cluster().topology().find_keyspace("from").value().id,
+            .budget = time::Budget::starting(talk.world.mono_now(), 5s)};
         const auto begun = co_await service.sagas().send(
             context, commands::saga_move::begin("s", "digest", "default", std::move(steps)));
         EXPECT_TRUE(co_await service.sagas().send(

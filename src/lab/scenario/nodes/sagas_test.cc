@@ -25,7 +25,7 @@ Task<std::string> ask_about_sagas(World& world, std::uint64_t node, std::string 
 }
 
 model::Context context_for_sagas(node::Running& node, Duration timeout = 5s) {
-    return {.keyspace = node.service.cluster().find_keyspace("default").value().id,
+    return {.keyspace = node.service.cluster().topology().find_keyspace("default").value().id,
             .budget = time::Budget::starting(node.world.mono_now(), timeout)};
 }
 
@@ -45,7 +45,8 @@ Task<Saga> begin_increments(node::Running& node, std::string id, std::vector<std
 }
 
 std::uint64_t leader_of_saga(node::Running& node, ByteView id) {
-    const auto all = node.service.cluster().topology(context_for_sagas(node).keyspace).value();
+    const auto all =
+        node.service.cluster().topology().slot_map(context_for_sagas(node).keyspace).value();
     const auto its = std::ranges::find_if(
         all, [id](const auto& each) { return model::slot_of(id) < each.slots.until; });
     return its->members.front().id.value;
@@ -128,8 +129,8 @@ TEST(SagasOnNodes, AStepDoesNotFailOnAWriteThatNeverCommits) {
         planet.cut({1}, {2});
         planet.cut({1}, {3});
         std::vector<model::Op> spoils{{keys[0], model::Set{.value = "no number"}}};
-        EXPECT_FALSE(co_await node.service.cluster().run(context_for_sagas(node, 20ms),
-                                                         std::move(spoils), {}));
+        EXPECT_FALSE(co_await node.service.cluster().keys().run(context_for_sagas(node, 20ms),
+                                                                std::move(spoils), {}));
         model::Context context = context_for_sagas(node, 3s);
         const auto ran = co_await node.service.sagas().send(context, saga_move::advance(id, begun));
         EXPECT_TRUE(!ran && ran.error().code != Errc::kInvalid);

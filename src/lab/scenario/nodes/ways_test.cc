@@ -72,8 +72,8 @@ struct WayClient {
     // Returns the stamp of the key's last write, without touching the session.
     Task<Hlc> version_of(std::string key) {
         const auto budget = time::Budget::starting(observer.world.mono_now(), 5s);
-        const auto reply = co_await observer.served.run({.keyspace = {1}, .budget = budget},
-                                                        {{prefix + key, model::Look{}}}, {});
+        const auto reply = co_await observer.served.keys().run({.keyspace = {1}, .budget = budget},
+                                                               {{prefix + key, model::Look{}}}, {});
         co_return reply.value().answers.at(0).version.hlc;
     }
 

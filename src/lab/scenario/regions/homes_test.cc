@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kChild = R"("name":"eu","parent":"default","prefix":"eu:","home":"eu-west")";
 
 std::string home_of_key(const Globetrotter& here, const std::string& key) {
-    return here.node.served.home_of(kDefaultKeyspace, key);
+    return here.node.served.topology().home_of(kDefaultKeyspace, key);
 }
 
 TEST(Children, ClientsSeeOneKeyspace) {

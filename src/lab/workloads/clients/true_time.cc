@@ -156,7 +156,7 @@ private:
     Task<void> read_snapshot(node::Running& running) {
         const Shown before = shown_;
         const model::Context context = context_at(running);
-        const auto snapshot = co_await running.served.begin(context);
+        const auto snapshot = co_await running.served.keys().begin(context);
         if (!snapshot) {
             co_return;
         }

@@ -1,0 +1,275 @@
+// Answers questions about keyspaces, partitions and regions from the reactor's copy of the directory.
+
+#include "directory/branch.h"
+#include "directory/region_names.h"
+#include "directory/splits/splits.h"
+#include "directory/spread.h"
+#include "directory/views.h"
+#include "model/slot.h"
+#include "node/clients/served_cluster.h"
+#include "orphans/list.h"
+#include "service/database.h"
+#include "world/stream.h"
+
+namespace distkv::node {
+
+namespace {
+
+// A majority of the voters has each write. Those on their way out may have been among them.
+std::uint64_t copies_in(const directory::Branch& branch) {
+    std::int64_t voters = 0;
+    std::int64_t leaving = 0;
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.role == directory::Role::kVoter || replica.role == directory::Role::kOutgoing) {
+            ++voters;
+            leaving += replica.is_wanted() ? 0 : 1;
+        }
+    }
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
+}
+
+}  // namespace
+
+Result<service::Keyspace> ServedTopology::find_keyspace(ByteView name) {
+    if (parts_.probes.is_removed()) {
+        return fail(Errc::kRetry, "this node has been removed from its cluster; use another");
+    }
+    const directory::State& directory = parts_.state();
+    if (!directory.exists()) {
+        return fail(Errc::kRetry, "this node does not know its cluster yet");
+    }
+    if (const auto number = service::database_named(name); number && *number != 0) {
+        const KeyspaceId alias = Databases::alias(*number);
+        const auto known = parts_.databases.known(alias);
+        return service::Keyspace{
+            .id = alias,
+            .name = std::string(name),
+            .level = known
+                         ? directory.find(*known)->level
+                         : directory::default_level(directory::regions_with_data(directory).size()),
+            .on_partition = known ? directory.find(*known)->on_partition : model::OnPartition()};
+    }
+    const auto found = directory.keyspace_named(name);
+    if (!found && !parts_.directory.copy().was_current_since(MonoTime::min())) {
+        return fail(Errc::kRetry, "this node has just started, and may not know all keyspaces");
+    }
+    if (!found || directory.find(*found)->state != directory::KeyspaceState::kLive ||
+        name.starts_with(directory::kViewPrefix)) {
+        return fail(Errc::kNotFound,
+                    "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
+    }
+    if (orphans::listed_by(*directory.find(*found))) {
+        return fail(Errc::kNotFound,
+                    "'" + std::string(name) + "' is closed to clients; use distkv orphans list");
+    }
+    return service::Keyspace{.id = *found,
+                             .name = std::string(name),
+                             .level = directory.find(*found)->level,
+                             .on_partition = directory.find(*found)->on_partition,
+                             .is_view = !directory.find(*found)->view.empty()};
+}
+
+Result<service::Keyspace> ServedTopology::find_numbered(std::uint64_t database) {
+    if (const auto found = parts_.state().keyspace_numbered(database)) {
+        return find_keyspace(parts_.state().find(*found)->name);
+    }
+    if (!parts_.directory.copy().was_current_since(MonoTime::min())) {
+        return fail(Errc::kRetry, "this node has just started, and may not know all keyspaces");
+    }
+    return fail(Errc::kNotFound, "no keyspace has that number");
+}
+
+std::vector<KeyspaceId> ServedTopology::children(KeyspaceId chosen) {
+    std::vector<KeyspaceId> here;
+    if (const auto* const parent =
+            parts_.state().find(parts_.databases.known(chosen).value_or(chosen))) {
+        for (const auto& [number, child] : parent->children) {
+            if (parts_.txn.coordinator.border().admits(parts_.world.node(), child)) {
+                here.push_back(child);
+            }
+        }
+    }
+    return here;
+}
+
+std::string ServedTopology::home_of(KeyspaceId chosen, ByteView key) {
+    const directory::State& state = parts_.state();
+    const KeyspaceId id = state.holder_of(parts_.databases.known(chosen).value_or(chosen), key);
+    const auto group = state.branch_of(id, model::slot_of(key));
+    if (!group || !state.find(*group)->is_sole_home() || state.find(id)->places().empty()) {
+        return {};
+    }
+    const directory::Keyspace& keyspace = *state.find(id);
+    const auto region =
+        keyspace.regions.empty() ? keyspace.span().front() : state.find(*group)->region;
+    return state.cluster().regions.at(region).name;
+}
+
+std::vector<model::SlotRange> ServedTopology::partitions(KeyspaceId chosen) {
+    const auto keyspace = parts_.databases.known(chosen);
+    if (!keyspace) {
+        return {{.from = {0}, .until = {model::kSlots}}};
+    }
+    std::vector<model::SlotRange> slots;
+    for (const GroupId group : parts_.state().branches_in(*keyspace)) {
+        slots.push_back(parts_.state().find(group)->slots);
+    }
+    return slots;
+}
+
+// The partition that begins in the middle may have split again, but it keeps that stamp.
+std::optional<Hlc> ServedTopology::split_at(KeyspaceId chosen, model::SlotRange slots) {
+    const auto keyspace = parts_.databases.known(chosen);
+    const SlotId middle = directory::upper_half(slots).from;
+    const auto upper = keyspace ? parts_.state().branch_of(*keyspace, middle) : std::nullopt;
+    const directory::Branch* const branch = upper ? parts_.state().find(*upper) : nullptr;
+    return branch != nullptr && branch->slots.from > slots.from ? std::optional(branch->split_at)
+                                                                : std::nullopt;
+}
+
+Result<service::Journal> ServedTopology::journal_of(KeyspaceId chosen) {
+    const KeyspaceId id = parts_.databases.known(chosen).value_or(KeyspaceId());
+    const directory::Keyspace* const keyspace = parts_.state().find(id);
+    if ((keyspace == nullptr || keyspace->journal_ms == 0) &&
+        !parts_.directory.copy().was_current_since(MonoTime::min())) {
+        return fail(Errc::kRetry, "this node has just started, and may not know all settings");
+    }
+    if (keyspace == nullptr) {
+        return fail(Errc::kNotFound, "the keyspace does not exist, so it has no journal");
+    }
+    service::Journal journal{id, keyspace->name, parts_.state().revision(),
+                             keyspace->strictest_mode()};
+    if (keyspace->journal_ms == 0) {
+        journal.is_kept = fail(Errc::kInvalid,
+                               "keyspace '{0}' has no journal; `distkv keyspace set {0} "
+                               "journal=24h` begins one",
+                               keyspace->name);
+    } else if (rules_of(journal.mode).merges) {
+        const auto homes = parts_.state().branches_in(id);
+        const auto active = std::ranges::count_if(
+            homes, [this](GroupId home) { return parts_.state().find(home)->rules().merges; });
+        if (active == std::ssize(homes)) {
+            journal.regions = keyspace->regions;
+            std::ranges::rotate(
+                journal.regions,
+                std::ranges::find(journal.regions, parts_.txn.coordinator.active_region(id)));
+        } else if (active > 0) {
+            journal.is_kept =
+                fail(Errc::kInvalid,
+                     "TRYAGAIN the keyspace is changing its mode; feeds go on after that");
+        }
+    }
+    for (const auto& [number, child] : keyspace->children) {
+        const directory::Keyspace& its = *parts_.state().find(child);
+        journal.children.emplace_back(its.name, its.prefix);
+    }
+    return journal;
+}
+
+ByteView ServedTopology::view_of(KeyspaceId keyspace) {
+    const directory::Keyspace* const found = parts_.state().find(keyspace);
+    return found == nullptr ? ByteView() : found->view;
+}
+
+// A node that does not hear the directory cannot know whether replicas have been taken away.
+std::uint64_t ServedTopology::copies_certain(KeyspaceId chosen) {
+    if (parts_.probes.leader_of(directory::kDirectoryGroup) == NodeId()) {
+        return 1;
+    }
+    std::uint64_t copies = directory::kReplicationFactorMax;
+    for (const KeyspaceId child : children(chosen)) {
+        copies = std::min(copies, copies_certain(child));
+    }
+    const KeyspaceId keyspace = parts_.databases.known(chosen).value_or(KeyspaceId());
+    for (const GroupId group : parts_.state().branches_in(keyspace)) {
+        copies = std::min(copies, copies_in(*parts_.state().find(group)));
+        for (const GroupId peer : parts_.state().peers_of(group)) {
+            copies = std::min(copies, copies_in(*parts_.state().find(peer)));
+        }
+    }
+    return copies;
+}
+
+// Returns nullopt for a node that serves no clients: they could not ask it.
+std::optional<service::Member> ServedTopology::member(NodeId node) {
+    const directory::Member* const member = parts_.state().find(node);
+    if (member == nullptr) {
+        return std::nullopt;
+    }
+    const directory::Endpoints& at = member->info.endpoints;
+    // Clients of Redis Cluster expect an IPv6 address without brackets.
+    const auto endpoint = world::parse_endpoint(at.cluster.empty() ? at.resp : at.cluster);
+    if (!endpoint) {
+        return std::nullopt;
+    }
+    return service::Member{
+        .id = node, .host = endpoint->host, .port = endpoint->port, .region = region_of(node)};
+}
+
+// A database that was never written to has the topology of the default keyspace. The node that gets
+// the first write creates it.
+Result<std::vector<service::ServedSlots>> ServedTopology::slot_map(KeyspaceId chosen) {
+    std::vector<service::ServedSlots> topology;
+    auto keyspace = parts_.databases.known(chosen);
+    if (!keyspace) {
+        keyspace = parts_.state().keyspace_named(service::kDefaultKeyspace);
+    }
+    for (const GroupId home : parts_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
+        const GroupId group = parts_.state().writer_for(home, parts_.world.node());
+        const directory::Branch& home_branch = *parts_.state().find(group);
+        const NodeId leader = parts_.probes.leader_of(group);
+        service::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
+        if (auto first = member(leader)) {
+            served.members.push_back(*std::move(first));
+            served.led = true;
+        }
+        const auto add_replicas = [&](const directory::Branch& its) {
+            for (const auto& [id, replica] : its.replicas) {
+                auto other = replica.is_wanted() && replica.node != leader ? member(replica.node)
+                                                                           : std::nullopt;
+                if (other) {
+                    served.members.push_back(*std::move(other));
+                }
+            }
+        };
+        add_replicas(home_branch);
+        for (const GroupId branch : parts_.state().followers_of(group)) {
+            add_replicas(*parts_.state().find(branch));  // Clients read where they are.
+        }
+        topology.push_back(std::move(served));
+    }
+    if (topology.empty()) {
+        return fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
+    return topology;
+}
+
+std::optional<service::Member> ServedTopology::led_elsewhere(KeyspaceId chosen, SlotId slot) {
+    const auto keyspace = parts_.databases.known(chosen);
+    const auto group = keyspace ? parts_.state().branch_of(*keyspace, slot) : std::nullopt;
+    const NodeId leader =
+        group ? parts_.probes.leader_of(parts_.state().writer_for(*group, parts_.world.node()))
+              : NodeId();
+    return leader == NodeId() || leader == parts_.world.node() ? std::nullopt : member(leader);
+}
+
+std::string ServedTopology::region_of(NodeId node) {
+    const directory::Member* const member = parts_.state().find(node);
+    return member == nullptr ? "" : parts_.state().cluster().regions.at(member->region).name;
+}
+
+Result<service::Region> ServedTopology::find_region(ByteView name) {
+    const model::RegionId id = TRY(directory::nearest_region(parts_.state(), name));
+    return service::Region{.id = id, .name = parts_.state().cluster().regions.at(id).name};
+}
+
+service::Region ServedTopology::region_of_client(ByteView address) {
+    const std::string_view name = node::region_of_client(networks_, address);
+    return name.empty() ? service::Region() : find_region(name).value_or(service::Region());
+}
+
+bool ServedTopology::was_dropped(KeyspaceId chosen, model::Origin origin) {
+    return parts_.state().was_dropped(parts_.databases.known(chosen).value_or(chosen), origin);
+}
+
+}  // namespace distkv::node
