@@ -7,7 +7,7 @@
 #include "admin/status/backups_due.h"
 #include "admin/status/held_keys.h"
 #include "base/version.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {

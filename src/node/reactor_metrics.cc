@@ -2,7 +2,7 @@
 #include <limits>
 
 #include "admin/status/held_keys.h"
-#include "directory/views.h"
+#include "directory/contents.h"
 #include "node/clients/saga_resumer.h"
 #include "node/node_metrics.h"
 #include "orphans/list.h"

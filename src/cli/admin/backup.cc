@@ -12,7 +12,7 @@
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
 #include "cli/text/table.h"
-#include "directory/words.h"
+#include "directory/check.h"
 #include "time/text.h"
 
 namespace distkv::cli {

@@ -5,7 +5,7 @@
 #include "admin/api/requests.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/table.h"
-#include "directory/words.h"
+#include "directory/check.h"
 #include "resp/command_table.h"
 
 namespace distkv::cli {

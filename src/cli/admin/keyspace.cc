@@ -10,8 +10,8 @@
 #include "cli/read_file.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
+#include "directory/check.h"
 #include "directory/contents.h"
-#include "directory/words.h"
 #include "service/database.h"
 
 namespace distkv::cli {

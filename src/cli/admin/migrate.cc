@@ -11,7 +11,7 @@
 #include "cli/text/progress.h"
 #include "cli/text/stopwatch.h"
 #include "cli/text/table.h"
-#include "directory/words.h"
+#include "directory/check.h"
 #include "migrate/export.h"
 #include "migrate/import.h"
 

@@ -9,7 +9,7 @@
 #include "cli/physics/physics.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
-#include "directory/words.h"
+#include "directory/check.h"
 
 namespace distkv::cli::advise {
 

@@ -7,7 +7,7 @@
 
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"
-#include "directory/words.h"
+#include "directory/check.h"
 #include "os/tls/certificates.h"
 
 namespace distkv::cli {

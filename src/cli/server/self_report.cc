@@ -4,7 +4,7 @@
 
 #include "admin/api/operation.h"
 #include "base/version.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 namespace distkv::cli {
 

@@ -1,7 +1,7 @@
 #include "control/directory_client.h"
 
 #include "control/probes/peer_clocks.h"
-#include "directory/feature_level.h"
+#include "directory/state.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 

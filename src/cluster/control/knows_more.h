@@ -6,7 +6,7 @@
 
 namespace distkv::control {
 
-// It knows decisions that the cluster has forgotten (directory/rejoin.cc).
+// It knows decisions that the cluster has forgotten (directory/apply/rejoin.cc).
 inline constexpr std::string_view kKnowsMore =
     "this node knows changes of keyspaces, users or nodes that the others have lost, as after a "
     "start on an old disk. It stops, and keeps its data. See \"Disks that fail\" in "

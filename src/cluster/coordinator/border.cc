@@ -1,6 +1,6 @@
 #include "coordinator/border.h"
 
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 namespace distkv::coordinator {
 

@@ -3,7 +3,7 @@
 #include "commands/scripts.h"
 #include "commands/table.h"
 #include "coordinator/retrying_call.h"
-#include "directory/places/freed_prefixes.h"
+#include "directory/contents.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
 #include "time/text.h"
@@ -46,7 +46,7 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 }
 
 // The past of a prefix does not move between a parent and its child. A partition cannot tell that,
-// and would answer that the key did not exist. directory/places/freed_prefixes.h notes the drops.
+// and would answer that the key did not exist. directory/contents.h notes the drops.
 Result<void> check_past_of_prefixes(const directory::State& directory, const Request& request) {
     const Hlc as_of = request.context.as_of.value();
     const auto refuse = [as_of](Hlc since, std::string_view what) {

@@ -1,4 +1,3 @@
 distkv_module(directory
-  PUBLIC branch.h command.h contents.h duty.h feature_level.h global.h next_change.h overview.h
-    places/freed_prefixes.h places/pins.h places/rules.h protection.h recover.h region_names.h
-    splits/splits.h spread.h state.h views.h voters.h weight.h words.h)
+  PUBLIC branch.h check.h command.h contents.h duty.h global.h next_change.h overview.h pins.h policy.h
+    policy_checks.h recover.h region_names.h splits.h spread.h state.h voters.h)

@@ -1,5 +1,7 @@
 #include "directory/branch.h"
 
+#include "model/slot.h"
+
 namespace distkv::directory {
 namespace {
 
@@ -127,6 +129,11 @@ raft::Membership founding_membership(const Branch& branch) {
         membership.voters.push_back({.id = id});
     }
     return membership;
+}
+
+bool has_tag(const Branch& branch, const std::string& tag) {
+    const SlotId slot = model::slot_of(tag);
+    return branch.slots.from <= slot && slot < branch.slots.until;
 }
 
 bool may_be_dropped(const Keyspace& keyspace, const model::Origin& origin) {

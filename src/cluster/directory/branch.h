@@ -52,6 +52,9 @@ namespace distkv::directory {
 // Returns a group's first membership. It depends on nothing that changes, so all founders agree.
 [[nodiscard]] raft::Membership founding_membership(const Branch& branch);
 
+// Whether the keys with this hash tag lie in the branch's partition.
+[[nodiscard]] bool has_tag(const Branch& branch, const std::string& tag);
+
 // Each branch of an active keyspace writes as an origin of its own. A region that is added again,
 // or rebuilt, has new groups, and so never repeats a dot.
 inline model::Origin origin_of(GroupId group, const Branch& branch) {

@@ -157,7 +157,7 @@ struct RenameKeyspace {
     bool operator==(const RenameKeyspace&) const = default;
 };
 
-// A rebuilt view takes the name of the one before it (views.h).
+// A rebuilt view takes the name of the one before it (contents.h).
 struct ReplaceView {
     KeyspaceId old;
     KeyspaceId rebuilt;
@@ -217,7 +217,7 @@ struct PauseRegion {
     bool operator==(const PauseRegion&) const = default;
 };
 
-// The node keeps the pin of that policy version from now on, also after a crash (places/pins.h).
+// The node keeps the pin of that policy version from now on, also after a crash (pins.h).
 struct ConfirmPin {
     KeyspaceId keyspace;
     std::uint64_t policy_version = 0;

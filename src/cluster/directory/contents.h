@@ -1,12 +1,12 @@
 // What the whole cluster agrees on, as plain data: who belongs to it, which keyspaces there are,
-// and which replicas their partitions have. state.h changes it; check.h says what always holds.
+// and which replicas their partitions have. check.h says what always holds.
 //
 // A replica has two attributes. The directory decides what is *wanted* of it. The group's own log
 // decides its *role*, which the group's leader reports. Wanted goes from voter to gone and never
 // back, and no replica id is ever reused, in any group:
 //
-//                   PlaceReplica, ReplicaLost             PlaceReplica, Remove, ...          ReplicaGone
-//     (no such id) ───────────────────► voter ─────────────────────► gone ───────────────► erased
+//                  PlaceReplica, ReplicaLost       PlaceReplica, Remove, ...      ReplicaGone
+//     (no such id) ───────────────────────► voter ───────────────────────► gone ──────────► erased
 //
 // So even in an old copy of the directory, the id of a gone replica can only mean that same dead
 // replica. duty.h (nodes) and next_change.h (leaders) have the rules for acting on a copy.
@@ -238,7 +238,7 @@ struct Keyspace : Policy {
     std::uint64_t changing = 0;            // The partitions that do not have the policy's mode yet.
     bool was_active = false;               // The policy has been active, and then primary.
     std::vector<PinRecord> pins = {};      // Oldest first. The last one has the policy's pin.
-    std::vector<NodeId> unconfirmed = {};  // They may still break the pin (places/pins.h).
+    std::vector<NodeId> unconfirmed = {};  // They may still break the pin (pins.h).
     Hlc sun_moved = {};                    // When the sun last moved the home.
     std::map<std::uint64_t, KeyspaceId> children = {};  // By their number in a scan, from 1.
     bool is_opening = false;  // A child serves nobody until its parent has been searched.
@@ -361,7 +361,7 @@ enum class EventKind : std::uint8_t {
     kChange = 4,  // A user has changed something.
 };
 
-// Something that operators may want to look up later (events/events.cc).
+// Something that operators may want to look up later (apply/commands.cc).
 struct Event {
     Hlc at;
     EventKind kind = EventKind::kChange;
@@ -387,12 +387,56 @@ struct Contents {
     bool operator==(const Contents&) const = default;
 
     //     byte    feature level of the format: the cluster's
-    //     then fields as encode_contents.cc lists them
+    //     then fields as encode.cc lists them
     [[nodiscard]] Bytes encode() const;
 
     // Also refuses contents that fail check(). kInvalid: their level is above `level_known`.
     static Result<Contents> decode(ByteView bytes,
                                    std::uint64_t level_known = model::kFeatureLevelKnown);
 };
+
+// ---- Weights
+//
+// A node of weight 0 may vote in the directory, but never has a replica of a partition.
+
+inline bool holds_no_data(const Member& member) {
+    return member.info.weight == 0;
+}
+
+inline bool takes_replicas(const Member& member) {
+    return member.state == MemberState::kServing && !holds_no_data(member);
+}
+
+// ---- Views
+//
+// A view is a keyspace whose policy says what fills it (docs/decisions/0048-views.md). A rebuild
+// fills a second keyspace, the *successor*. ReplaceView then changes both names at once:
+//
+//     old        totals          ──►  _view.old.7     It is dropped soon after.
+//     successor  _view.next.7    ──►  totals
+//
+// Names are unique, so a view has at most one successor.
+
+// The directory is written whole, and each view has its code in it. Successors count too.
+inline constexpr std::size_t kViewsMax = 64;
+
+inline constexpr std::string_view kViewPrefix = "_view.";  // No client selects such a keyspace.
+
+inline std::string name_of_successor(KeyspaceId view) {
+    return std::string(kViewPrefix) + "next." + to_string(view);
+}
+
+inline std::string name_when_replaced(KeyspaceId view) {
+    return std::string(kViewPrefix) + "old." + to_string(view);
+}
+
+// ---- The past of a prefix
+//
+// A dropped child takes the past of its prefix along. A shared setting notes when that was, so that
+// coordinator/execute.cc can refuse to read an earlier moment in the parent:
+//
+//     freed-prefix:<id of the parent>:<prefix>    the stamp of the drop, as text
+
+inline constexpr std::string_view kFreedPrefix = "freed-prefix:";
 
 }  // namespace distkv::directory

@@ -26,6 +26,8 @@ inline constexpr std::size_t kSpanMin = 3;  // The fewest regions of which any o
 // Whether the branch has a region, and a voter or a wanted replica outside it.
 [[nodiscard]] bool has_outliers(const State& state, const Branch& branch);
 
+// Whether the branch must keep its voters in other regions, because it has no standby yet.
+[[nodiscard]] bool needs_outliers(const State& state, GroupId group);
 // Whether it is a home of a global keyspace, or of one that becomes global.
 [[nodiscard]] bool must_span(const State& state, const Branch& branch);
 

@@ -3,15 +3,164 @@
 #pragma once
 
 #include "base/fields.h"
-#include "directory/places/rules.h"
-#include "directory/protection.h"
 #include "model/feature_level.h"
 #include "model/level.h"
 #include "model/memory_limit.h"
 #include "model/mode.h"
+#include "model/origin.h"
 #include "model/prefixes.h"
+#include "time/hlc.h"
 
 namespace distkv::directory {
+
+// ---- Protection
+//
+// A keyspace's settings for the loss of a region, and the record of its failovers.
+
+// Which other regions must have a write before it is acknowledged.
+enum class Acknowledge : std::uint8_t {
+    kAsync = 0,     // None.
+    kSemiSync = 1,  // One; none while no other region keeps up.
+    kSync = 2,      // All that keep up, and always at least one.
+};
+
+// When another region takes over from a silent home without being asked to.
+enum class FailoverRule : std::uint8_t {
+    kLossless = 0,  // Only if no acknowledged write can be lost.
+    kAlways = 1,
+    kManual = 2,
+};
+
+// What becomes of an orphan: a write that a former home has, and its successor never received.
+enum class OrphanRule : std::uint8_t {
+    kReview = 0,
+    kNewest = 1,
+    kFirstWrite = 2,
+    kSum = 3,
+    kMinimum = 4,
+    kUnion = 5,
+    kSaga = 6,  // Runs Policy::compensation for it.
+};
+
+struct Protection {
+    Acknowledge acknowledge = Acknowledge::kSemiSync;
+    model::RegionId standby;  // The preferred one; 0: the nearest.
+    FailoverRule failover = FailoverRule::kLossless;
+    bool fails_back = false;  // A region that returns becomes the home again.
+    OrphanRule orphans = OrphanRule::kReview;
+    // Only strong writes must survive. Some branch has each of them, so the keyspace also fails
+    // over without a standby, if all its branches answer. Lists of orphans are such keyspaces.
+    bool strong_only = false;
+
+    bool operator==(const Protection&) const = default;
+};
+
+// The branches that must have a write before the home of a partition acknowledges it. The home
+// copies `wanted` into its own log, and obeys that. Both lists ascend, and may name a branch whose
+// region the keyspace has left.
+struct Standbys {
+    std::uint64_t version = 0;  // The version of `wanted`.
+    std::vector<GroupId> wanted;
+    // A subset of `wanted`. Each has every acknowledged write, and the home waits for it.
+    std::vector<GroupId> confirmed;
+
+    bool operator==(const Standbys&) const = default;
+};
+
+// A deposed home has lost its epoch, and has no successor yet.
+enum class Deposed : std::uint8_t {
+    kNo = 0,
+    kLossless = 1,  // The successor needs every acknowledged write, unless the rule is kAlways.
+    kAtAnyCost = 2,
+};
+
+enum class FailoverCause : std::uint8_t {
+    kSilence = 0,  // The cluster decided it.
+    kForced = 1,   // An operator did, and accepted loss.
+    kPlanned = 2,  // An operator did, while the region lived: its homes hand over by themselves.
+    kOldDisk = 3,  // The home lacked writes that a branch had from it.
+    kCannotWrite = 4,  // The home's disks hung, were full, or had lost its replicas.
+};
+
+// One failover of one keyspace.
+struct Failover {
+    std::uint64_t id = 0;  // The directory's revision; the same for keyspaces that moved together.
+    FailoverCause cause = FailoverCause::kSilence;
+    model::RegionId from;
+    model::RegionId to;           // The region of the first home that moved; `from` if none did.
+    std::uint64_t silent_ms = 0;  // How long the home was silent before the decision.
+    Hlc decided;
+    Hlc finished;  // When the last of `settled` got its home.
+    std::uint64_t partitions = 0;
+    std::uint64_t settled = 0;  // Partitions that have a home again.
+    std::uint64_t lossy = 0;    // Settled ones that may have lost acknowledged writes.
+    Hlc kept_until;             // If any is lossy: no write up to this stamp was lost.
+    bool is_cut = false;        // All settled partitions keep exactly the writes up to that stamp.
+    // Set if a standby has taken over from a home that did not hand over. It has every protected
+    // write, but may lack those at the level quorum above this stamp.
+    std::optional<Hlc> quorum_kept_until = {};
+    std::uint64_t loss_revision = 0;  // The directory's revision when the loss last grew.
+    // The standby has not caught up with the home since it started. If it was started on an older
+    // copy of its disk, protected writes are lost too, and no survivor can tell.
+    bool is_unverified = false;
+
+    [[nodiscard]] bool is_finished() const { return settled >= partitions; }
+    // Whether it only records writes that an old disk has lost. `from` is the region that had them.
+    [[nodiscard]] bool is_of_forgotten_writes() const {
+        return cause == FailoverCause::kOldDisk && from == to && lossy > 0;
+    }
+    bool operator==(const Failover&) const = default;
+};
+inline constexpr std::size_t kFailoversMax = 16;  // A keyspace remembers the latest ones.
+
+// ---- Places
+//
+// The settings that say where a keyspace may be, and where its homes should be (decisions 51, 53).
+
+// No key or value of a *pinned* keyspace leaves these regions.
+struct Pin {
+    std::vector<model::RegionId> regions = {};  // Ascending. Empty: it is not pinned.
+    Hlc since = {};                             // When a user asked for it.
+
+    [[nodiscard]] bool is_set() const { return !regions.empty(); }
+    [[nodiscard]] bool allows(model::RegionId region) const {
+        return !is_set() || std::ranges::binary_search(regions, region);
+    }
+    bool operator==(const Pin&) const = default;
+};
+
+// The partition of each hash tag has its home in that region, with all its other keys.
+using Tags = std::map<std::string, model::RegionId>;
+inline constexpr std::size_t kTagsMax = 64;
+inline constexpr std::size_t kTagBytesMax = 64;
+
+inline constexpr std::uint64_t kMinutesOfDay = std::uint64_t{24} * 60;
+inline constexpr std::size_t kSunStopsMax = 24;
+
+// Moves the home by the time of day, or to where the writes come from.
+struct Sun {
+    std::map<std::uint64_t, model::RegionId> schedule = {};  // By the minute of the day, in UTC.
+    bool follows_load = false;                               // Then there is no schedule.
+    bool is_dry_run = false;                                 // A move is only logged.
+    bool is_paused = false;                                  // An operator has moved the home.
+    // How long a region must have kept up, or have been the better home, before it gets the home.
+    std::uint64_t patience_ms = 300'000;
+
+    [[nodiscard]] bool is_set() const { return follows_load || !schedule.empty(); }
+    void pause() { is_paused = is_set(); }
+    bool operator==(const Sun&) const = default;
+};
+
+void fields(auto& f, base::Like<Pin> auto& pin) {
+    f.list(pin.regions, model::kRegionIdMax, "region");
+    f(pin.since);
+}
+
+void fields(auto& f, base::Like<Sun> auto& sun) {
+    f.table(sun.schedule, kSunStopsMax, "time of day");
+    f.bits(sun.follows_load, sun.is_dry_run, sun.is_paused);
+    f(sun.patience_ms);
+}
 
 // The history_ms or journal_ms of a keyspace that keeps all.
 inline constexpr std::uint64_t kForEver = UINT64_MAX;
@@ -70,7 +219,7 @@ struct Policy {
     std::uint64_t journal_ms = 0;  // How long the journal reaches back. 0: there is none.
     model::Access access = model::Access::kReadWrite;
     bool is_audited = false;  // Nodes sign the journal.
-    Bytes view = {};          // If not empty, what fills the keyspace (views.h). It never changes.
+    Bytes view = {};  // If not empty, what fills the keyspace (contents.h). It never changes.
     Pin pin = {};
     // If not 0, this view or list of orphans has data of that keyspace, and so has its pin.
     KeyspaceId source = {};

@@ -1,7 +1,7 @@
 #include "directory/recover.h"
 
 #include "directory/branch.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 
 namespace distkv::directory {
 namespace {

@@ -3,7 +3,7 @@
 #include <limits>
 
 #include "base/suggestion.h"
-#include "directory/words.h"
+#include "directory/check.h"
 
 namespace distkv::directory {
 

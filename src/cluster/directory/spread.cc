@@ -1,7 +1,7 @@
 #include "directory/spread.h"
 
 #include "directory/branch.h"
-#include "directory/weight.h"
+#include "directory/contents.h"
 #include "model/feature_level.h"
 
 namespace distkv::directory {

@@ -6,7 +6,6 @@
 
 #include "directory/branch.h"
 #include "directory/check.h"
-#include "directory/feature_level.h"
 #include "directory/history_test.h"
 
 namespace distkv::directory::test {

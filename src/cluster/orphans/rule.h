@@ -1,7 +1,7 @@
 // What a rule makes of the orphans of one key. Pure. docs/operate/orphans.md has the table.
 #pragma once
 
-#include "directory/protection.h"
+#include "directory/policy.h"
 #include "orphans/orphan.h"
 
 namespace distkv::orphans {

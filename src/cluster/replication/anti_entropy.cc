@@ -1,6 +1,6 @@
 #include "replication/anti_entropy.h"
 
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "partition/write/ticks.h"
 
 namespace distkv::replication {

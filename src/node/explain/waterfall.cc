@@ -1,6 +1,6 @@
 #include "node/explain/waterfall.h"
 
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "directory/region_names.h"
 #include "time/text.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/crc32c.h"
 #include "base/digits.h"
-#include "directory/words.h"
+#include "directory/check.h"
 #include "geo/geography.h"
 
 namespace distkv::node {

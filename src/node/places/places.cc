@@ -2,7 +2,7 @@
 
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/keyspaces/prefix_search.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 

@@ -1,7 +1,7 @@
 // The leader of the directory gathers what the choosers of homes need, and carries out their moves.
 #include <ranges>
 
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "model/slot.h"
 #include "node/places/home_chooser.h"
 #include "node/places/places.h"

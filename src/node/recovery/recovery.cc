@@ -1,7 +1,7 @@
 #include "node/recovery/recovery.h"
 
 #include "base/fields.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "multiraft/machine.h"
 
 namespace distkv::node {

@@ -1,7 +1,7 @@
 #include "node/recovery/routes.h"
 
 #include "admin/api/operation.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "node/recovery/file.h"
 
 namespace distkv::node {

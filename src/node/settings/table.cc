@@ -3,8 +3,8 @@
 #include <charconv>
 
 #include "base/overloaded.h"
+#include "directory/check.h"
 #include "directory/region_names.h"
-#include "directory/words.h"
 #include "geo/geography.h"
 #include "node/settings/memory.h"
 #include "time/clock_sources.h"

@@ -2,7 +2,7 @@
 
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/status/safety.h"
-#include "directory/views.h"
+#include "directory/contents.h"
 
 namespace distkv::node {
 

@@ -2,7 +2,7 @@
 
 #include "admin/keyspaces/new_keyspace.h"
 #include "commands/words.h"
-#include "directory/views.h"
+#include "directory/contents.h"
 #include "model/slot.h"
 #include "node/views/build.h"
 #include "node/views/steps.h"

@@ -1,4 +1,4 @@
-// Notes the events that follow from no command of the directory (directory/events/events.cc): what
+// Notes the events that follow from no command of the directory (directory/apply/commands.cc): what
 // users have changed, and how the nodes are. Nothing waits for a note, so an event never delays or
 // fails the change itself. The price is that a node that crashes right after a change may lose it.
 #pragma once

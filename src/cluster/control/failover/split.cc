@@ -1,4 +1,4 @@
-// What the leader of a home does while its partition has twins (directory/splits/splits.h):
+// What the leader of a home does while its partition has twins (directory/splits.h):
 //
 //     all branches and twins keep up ──► the transactions here end ──► sealed: no more writes
 //         ──► all have the whole log ──► directory: Split
@@ -12,7 +12,7 @@
 // there. If the twins vanish under the seal, move_home() lifts it.
 
 #include "control/reconcile/reconciler.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "time/text.h"
 
 namespace distkv::control {

@@ -1,9 +1,9 @@
 #include "control/reconcile/cluster_view.h"
 
 #include "directory/branch.h"
+#include "directory/contents.h"
 #include "directory/global.h"
 #include "directory/spread.h"
-#include "directory/weight.h"
 #include "placement/planner.h"
 
 namespace distkv::control {

@@ -2,8 +2,8 @@
 
 #include <ranges>
 
-#include "directory/splits/splits.h"
-#include "directory/weight.h"
+#include "directory/contents.h"
+#include "directory/splits.h"
 
 namespace distkv::control {
 

@@ -3,7 +3,7 @@
 //
 //     cause      a keyspace with `auto` becomes sharded if     a sharded partition splits if
 //     load       its partition is hot                          it is hot
-//     machines   it is large, and some node has no replica     (directory/splits/splits.h)
+//     machines   it is large, and some node has no replica     (directory/splits.h)
 //     size       it is large, and takes a quarter of its disk  it is large
 //
 // A split makes a write to two slots a transaction, which costs up to three times as much. So a

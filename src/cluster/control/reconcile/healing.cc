@@ -1,7 +1,7 @@
 #include "control/reconcile/healing.h"
 
 #include "directory/branch.h"
-#include "directory/weight.h"
+#include "directory/contents.h"
 
 namespace distkv::control {
 

@@ -3,7 +3,7 @@
 #include "control/reconcile/reconciler.h"
 #include "directory/branch.h"
 #include "directory/next_change.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "world/deadline.h"
 
 namespace distkv::control {

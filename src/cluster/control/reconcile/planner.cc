@@ -2,8 +2,8 @@
 
 #include "control/reconcile/spans.h"
 #include "directory/branch.h"
-#include "directory/feature_level.h"
 #include "directory/spread.h"
+#include "directory/state.h"
 #include "directory/voters.h"
 #include "placement/leaders.h"
 #include "placement/planner.h"

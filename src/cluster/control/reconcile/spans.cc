@@ -88,7 +88,8 @@ public:
         const auto gathers = [this](GroupId group) {
             const Branch& branch = *state_.find(group);
             return directory::has_outliers(state_, branch) &&
-                   !directory::must_span(state_, branch) && !state_.needs_outliers(group) &&
+                   !directory::must_span(state_, branch) &&
+                   !directory::needs_outliers(state_, group) &&
                    (may_change(state_, branch) || dead_newcomer(state_, branch));
         };
         if (std::ranges::none_of(groups, gathers)) {

@@ -2,7 +2,7 @@
 
 #include "control/reconcile/cluster_view.h"
 #include "directory/global.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 
 namespace distkv::control {
 

@@ -1,4 +1,4 @@
-// When the directory's leader begins the splits that keyspaces want (directory/splits/splits.h).
+// When the directory's leader begins the splits that keyspaces want (directory/splits.h).
 // The leader of each home takes them from there (failover/split.cc).
 #pragma once
 

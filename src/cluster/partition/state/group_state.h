@@ -79,7 +79,7 @@ struct GroupState {
     model::Access access = model::Access::kReadWrite;
     bool is_global = false;         // Every majority of its voters reaches into two regions.
     model::Prefixes prefixes = {};  // Clients may use only the keys that these let pass.
-    // At a home: groups follow it that are to take half of its slots (directory/splits/splits.h).
+    // At a home: groups follow it that are to take half of its slots (directory/splits.h).
     bool has_twins = false;
     std::optional<Uncounted> uncounted = {};
 

@@ -4,9 +4,9 @@
 #include "control/failover/succession.h"
 #include "control/reconcile/cluster_view.h"
 #include "control/reconcile/spans.h"
+#include "directory/contents.h"
+#include "directory/policy_checks.h"
 #include "directory/spread.h"
-#include "directory/views.h"
-#include "directory/weight.h"
 #include "placement/planner.h"
 
 namespace distkv::admin {
@@ -132,7 +132,7 @@ Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableCloc
         .spreads = spreads && home != directory::RegionId{}};
     if (wanted.is_global) {
         create.policy.set_mode(directory::Global{std::exchange(create.regions, {})});
-        TRY(directory.check_span(create.policy));
+        TRY(directory::check_span(directory, create.policy));
         create.placement = control::plan_span(directory, probes, directory.cluster().next_keyspace,
                                               create.policy, wanted.partitions);
         return create;

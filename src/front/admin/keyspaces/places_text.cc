@@ -5,7 +5,7 @@
 #include "admin/keyspaces/history_text.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {

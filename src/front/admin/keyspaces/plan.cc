@@ -4,7 +4,8 @@
 #include "admin/routes/handlers.h"
 #include "admin/status/cluster_status.h"
 #include "commands/active/siblings.h"
-#include "directory/splits/splits.h"
+#include "directory/policy_checks.h"
+#include "directory/splits.h"
 #include "directory/spread.h"
 #include "lua/interpreter.h"
 #include "orphans/list.h"
@@ -100,7 +101,7 @@ Result<void> give_new_mode(const directory::Keyspace& keyspace, KeyspaceDraft& d
     const Mode from = policy.is_global() ? keyspace.strictest_mode() : keyspace.mode();
     if (policy.is_global() && from == Mode::kPrimary) {
         policy.set_mode(directory::Global{keyspace.regions});
-        return draft.state.check_span(policy);
+        return directory::check_span(draft.state, policy);
     }
     if (from == Mode::kActive || policy.mode() == Mode::kActive) {
         policy.level = keyspace.level_is_named ? keyspace.level : model::Level::kSession;

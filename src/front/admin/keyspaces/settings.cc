@@ -8,7 +8,7 @@
 #include "commands/active/siblings.h"
 #include "consistency/need.h"
 #include "directory/region_names.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 
 namespace distkv::admin {
 

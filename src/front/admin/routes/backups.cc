@@ -5,9 +5,9 @@
 #include "admin/routes/handlers.h"
 #include "admin/status/backups_due.h"
 #include "base/log.h"
-#include "directory/places/freed_prefixes.h"
-#include "directory/places/pins.h"
-#include "directory/splits/splits.h"
+#include "directory/contents.h"
+#include "directory/pins.h"
+#include "directory/splits.h"
 #include "http/caller.h"
 #include "service/last_backup.h"
 

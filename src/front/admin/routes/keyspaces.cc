@@ -11,11 +11,11 @@
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
 #include "control/reconcile/splits.h"
+#include "directory/contents.h"
 #include "directory/global.h"
 #include "directory/overview.h"
-#include "directory/places/freed_prefixes.h"
-#include "directory/places/pins.h"
-#include "directory/splits/splits.h"
+#include "directory/pins.h"
+#include "directory/splits.h"
 
 namespace distkv::admin {
 

@@ -3,7 +3,7 @@
 #include "admin/api/transactions.h"
 #include "admin/routes/handlers.h"
 #include "base/log.h"
-#include "directory/views.h"
+#include "directory/contents.h"
 #include "http/caller.h"
 #include "model/feature_level.h"
 #include "service/views.h"

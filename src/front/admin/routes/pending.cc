@@ -4,8 +4,8 @@
 
 #include "admin/routes/handlers.h"
 #include "directory/global.h"
-#include "directory/places/pins.h"
-#include "directory/splits/splits.h"
+#include "directory/pins.h"
+#include "directory/splits.h"
 #include "directory/spread.h"
 
 namespace distkv::admin {

@@ -3,7 +3,7 @@
 
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 namespace distkv::admin {
 

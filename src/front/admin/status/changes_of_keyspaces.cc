@@ -1,7 +1,7 @@
 // What status says about keyspaces that change their mode, or split.
 #include "admin/status/cluster_status.h"
 #include "directory/global.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 
 namespace distkv::admin {
 

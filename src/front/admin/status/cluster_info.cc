@@ -4,9 +4,9 @@
 #include "admin/status/cluster_status.h"
 #include "admin/status/region_info.h"
 #include "control/reconcile/cluster_view.h"
-#include "directory/feature_level.h"
 #include "directory/global.h"
 #include "directory/overview.h"
+#include "directory/state.h"
 #include "placement/hot.h"
 
 namespace distkv::admin {

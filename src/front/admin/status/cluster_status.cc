@@ -4,11 +4,11 @@
 #include "admin/status/failover_advice.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
+#include "directory/contents.h"
 #include "directory/global.h"
 #include "directory/overview.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "directory/voters.h"
-#include "directory/weight.h"
 
 namespace distkv::admin {
 

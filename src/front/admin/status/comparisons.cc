@@ -4,7 +4,7 @@
 // question begins a few more. So there is no queue, and the work ends soon after the questions do.
 
 #include "admin/status/region_watch.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 namespace distkv::admin {
 

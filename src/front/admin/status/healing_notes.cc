@@ -4,8 +4,8 @@
 #include "admin/status/cluster_status.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
+#include "directory/contents.h"
 #include "directory/global.h"
-#include "directory/weight.h"
 #include "placement/planner.h"
 
 namespace distkv::admin {

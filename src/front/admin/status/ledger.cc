@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "admin/status/region_watch.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 namespace distkv::admin {
 

@@ -4,7 +4,7 @@
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
 #include "directory/next_change.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "directory/voters.h"
 #include "world/scope.h"
 

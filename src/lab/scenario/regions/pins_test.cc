@@ -1,5 +1,5 @@
 // Pinned keyspaces (decision 51), story by story. Node 3, in Tokyo, is outside.
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 #include <gtest/gtest.h>
 

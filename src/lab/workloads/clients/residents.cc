@@ -5,7 +5,7 @@
 //  - Once it is pinned, no disk outside has the marker.
 //  - No key that is written from then on is in a frame from or to a node outside.
 //  - No log line has the marker.
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 #include "workloads/support/customs.h"
 #include "workloads/support/depositing.h"
 

@@ -7,7 +7,7 @@
 
 #include <bit>
 
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {

@@ -4,7 +4,7 @@
 #include "directory/branch.h"
 #include "directory/history_test.h"
 #include "directory/next_change.h"
-#include "directory/places/pins.h"
+#include "directory/pins.h"
 
 namespace distkv::directory::test {
 namespace {

@@ -1,16 +1,17 @@
+// Applies one command, and notes the events that follow from it.
+//
 // The directory keeps the latest events, so that they outlast restarts and every node has them.
 // Failovers, splits and starts (members.cc) follow from their commands, and so are noted exactly
-// once. All else comes by NoteEvent.
-//
-// Nothing acts on an event. So one is safe to forget (rejoin.cc), and two releases may word it
-// differently.
+// once. All else comes by NoteEvent. Nothing acts on an event. So one is safe to forget
+// (rejoin.cc), and two releases may word it differently.
 
-#include "directory/state.h"
+#include "directory/apply/commands.h"
 
 namespace distkv::directory {
+
 namespace {
 
-void add(std::vector<Event>& all, Event event) {
+void add_event(std::vector<Event>& all, Event event) {
     event.text.resize(std::min(event.text.size(), kEventBytesMax));
     if (std::cmp_greater_equal(std::ranges::count(all, event.kind, &Event::kind), kEventsMax)) {
         all.erase(std::ranges::find(all, event.kind, &Event::kind));
@@ -42,40 +43,57 @@ std::string news_of(const State& state, const Keyspace& keyspace, const Failover
                        failover.lossy > 0 ? "; acknowledged writes may be lost" : "");
 }
 
-}  // namespace
-
-Result<Answer> State::run(const NoteEvent& command) {
-    if (!std::ranges::contains(contents_.events, command.event)) {  // Else it is a retry.
-        add(contents_.events, command.event);
-    }
-    return Answer{};
-}
-
 // Call it for a command that has changed something, when the revision has grown.
-void State::note_events(const Command& command) {
-    if (cluster().feature_level < model::kFeatureLevel2) {
+void note_events(Editor& state, const Command& command) {
+    if (state.cluster().feature_level < model::kFeatureLevel2) {
         return;
     }
-    std::vector<Event>& all = contents_.events;
+    std::vector<Event>& all = state.contents().events;
     const auto note_failovers = [&](const Keyspace& keyspace, Hlc at) {
         for (const Failover& failover : keyspace.failovers) {
-            if (std::string text = news_of(*this, keyspace, failover, at); !text.empty()) {
-                add(all, {at, EventKind::kFailover, std::move(text)});
+            if (std::string text = news_of(state, keyspace, failover, at); !text.empty()) {
+                add_event(all, {at, EventKind::kFailover, std::move(text)});
             }
         }
     };
     if (const auto* const begun = std::get_if<FailOver>(&command)) {
-        for (const auto& [id, keyspace] : contents_.keyspaces) {
+        for (const auto& [id, keyspace] : state.contents().keyspaces) {
             note_failovers(keyspace, begun->at);
         }
     } else if (const auto* const move = std::get_if<MoveHome>(&command)) {
-        note_failovers(*find(find(move->to)->keyspace), move->at);
+        note_failovers(*state.find(state.find(move->to)->keyspace), move->at);
     } else if (const auto* const split = std::get_if<Split>(&command)) {
-        const Keyspace& keyspace = *find(find(split->group)->keyspace);
-        add(all, {split->after, EventKind::kSplit,
-                  fmt::format("a partition of keyspace '{}' has split; it now has {}",
-                              keyspace.name, keyspace.partitions)});
+        const Keyspace& keyspace = *state.find(state.find(split->group)->keyspace);
+        add_event(all, {split->after, EventKind::kSplit,
+                        fmt::format("a partition of keyspace '{}' has split; it now has {}",
+                                    keyspace.name, keyspace.partitions)});
     }
+}
+
+}  // namespace
+
+Result<Answer> run(Editor& state, const NoteEvent& command) {
+    if (!std::ranges::contains(state.contents().events, command.event)) {  // Else it is a retry.
+        add_event(state.contents().events, command.event);
+    }
+    return Answer{};
+}
+
+Result<Answer> State::apply(const Command& command) {
+    if (!exists() && !std::holds_alternative<Bootstrap>(command)) {
+        return fail(Errc::kInvalid, "there is no cluster yet: bootstrap it first");
+    }
+    TRY(check_feature_level(*this, command));
+    Editor state(std::move(*this));
+    Result<Answer> answer = std::visit([&](const auto& one) { return run(state, one); }, command);
+    if (answer && answer->changed) {
+        drop_outdated_twins(state);
+        ++state.contents().cluster.revision;
+        note_decision(state, command);
+        note_events(state, command);
+    }
+    *this = std::move(state);
+    return answer;
 }
 
 }  // namespace distkv::directory

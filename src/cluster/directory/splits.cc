@@ -1,10 +1,10 @@
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 
 #include <bit>
 
+#include "directory/apply/commands.h"
 #include "directory/branch.h"
 #include "directory/global.h"
-#include "directory/weight.h"
 #include "model/slot.h"
 
 namespace distkv::directory {
@@ -156,8 +156,8 @@ std::string_view explain(SplitTrouble trouble) {
 Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
     // The origins of active writes, the chains of the audit, and the cursors of a view all belong
     // to their partitions. A tag names the home of its whole partition.
-    const bool is_active = rules_of(policy.wanted_mode()).has_peers;
-    const char* const what = is_active              ? "with mode=active"
+    const bool has_peers = rules_of(policy.wanted_mode()).has_peers;
+    const char* const what = has_peers              ? "with mode=active"
                              : policy.is_audited    ? "with audit=on"
                              : !policy.tags.empty() ? "with tags"
                              : !policy.view.empty() || policy.source != KeyspaceId{}
@@ -171,7 +171,7 @@ Result<void> check_growth(const Policy& policy, std::uint64_t partitions) {
                 "a keyspace {} cannot split, and needs a fixed number of partitions; "
                 "first set partitions={} or more{}, and let it finish growing",
                 what, std::bit_ceil(partitions),
-                is_active && policy.is_atomic ? " and atomic=partition" : "");
+                has_peers && policy.is_atomic ? " and atomic=partition" : "");
 }
 
 Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& next) {
@@ -219,9 +219,9 @@ Result<void> check_new_number(const State& state, KeyspaceId id, const Policy& n
 
 // ---- Commands
 
-Result<Answer> State::run(const AskForSplit& command) {
-    const Branch& home = *TRY(home_at(command.group, command.epoch));
-    Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
+Result<Answer> run(Editor& state, const AskForSplit& command) {
+    const Branch& home = *TRY(state.home_at(command.group, command.epoch));
+    Keyspace& keyspace = state.at(home.keyspace);
     if (keyspace.growth == Growth::kFixed || width_of(home.slots) == 1) {
         return fail(Errc::kInvalid, "the partition does not split by itself");
     }
@@ -235,120 +235,123 @@ Result<Answer> State::run(const AskForSplit& command) {
         ++keyspace.policy_version;
     }
     keyspace.split_trouble = SplitTrouble::kNone;
-    for (const GroupId group : home_and_followers(*this, command.group)) {
-        contents_.branches.at(group).wants_split = command.cause;
+    for (const GroupId group : home_and_followers(state, command.group)) {
+        state.at(group).wants_split = command.cause;
     }
     return Answer{.changed = true};
 }
 
-Result<Answer> State::run(const BeginSplit& command) {
-    const Branch home = *TRY(home_at(command.group, command.epoch));
-    if (!twins_of(command.group).empty()) {
+Result<Answer> run(Editor& state, const BeginSplit& command) {
+    const Branch home = *TRY(state.home_at(command.group, command.epoch));
+    if (!state.twins_of(command.group).empty()) {
         return Answer{};
     }
-    TRY(check_can_split(*this, command.group));
-    for (const GroupId group : home_and_followers(*this, command.group)) {
-        add_branch({.keyspace = home.keyspace,
-                    .slots = home.slots,
-                    .epoch = home.epoch,
-                    .region = find(group)->region,
-                    .follows = command.group,
-                    .splits = home.splits,
-                    .twin_since = find(home.keyspace)->policy_version},
-                   wanted_nodes(*find(group)));
+    TRY(check_can_split(state, command.group));
+    for (const GroupId group : home_and_followers(state, command.group)) {
+        state.add_branch({.keyspace = home.keyspace,
+                          .slots = home.slots,
+                          .epoch = home.epoch,
+                          .region = state.find(group)->region,
+                          .follows = command.group,
+                          .splits = home.splits,
+                          .twin_since = state.find(home.keyspace)->policy_version},
+                         wanted_nodes(*state.find(group)));
     }
     return Answer{.changed = true};
 }
 
-Result<Answer> State::run(const Split& command) {
-    if (const Branch* const first = command.twins.empty() ? nullptr : find(command.twins.front());
+Result<Answer> run(Editor& state, const Split& command) {
+    if (const Branch* const first =
+            command.twins.empty() ? nullptr : state.find(command.twins.front());
         first != nullptr && !first->is_twin() && first->epoch > command.epoch) {
         return Answer{};
     }
-    const Branch home = *TRY(home_at(command.group, command.epoch));
-    if (command.twins.empty() || !std::ranges::equal(command.twins, twins_of(command.group))) {
+    const Branch home = *TRY(state.home_at(command.group, command.epoch));
+    if (command.twins.empty() ||
+        !std::ranges::equal(command.twins, state.twins_of(command.group))) {
         return fail(Errc::kInvalid, "the split of partition {} has been given up", command.group);
     }
     std::map<RegionId, GroupId> twin_in;
     for (const GroupId twin : command.twins) {
-        twin_in[find(twin)->region] = twin;
+        twin_in[state.find(twin)->region] = twin;
     }
     const GroupId new_home = twin_in.at(home.region);
     const model::SlotRange upper = upper_half(home.slots);
-    for (const GroupId group : home_and_followers(*this, command.group)) {
-        Branch& lower = contents_.branches.at(group);
+    for (const GroupId group : home_and_followers(state, command.group)) {
+        Branch& lower = state.at(group);
         lower.slots.until = upper.from;
         lower.wants_split = SplitCause::kNone;
         ++lower.splits;
     }
-    begin_epoch(command.group, command.group);
+    state.begin_epoch(command.group, command.group);
     for (const GroupId group : command.twins) {
-        forget(group, *find(group));
+        state.index().remove(group, *state.find(group));
     }
     for (const GroupId group : command.twins) {
-        Branch& twin = contents_.branches.at(group);
+        Branch& twin = state.at(group);
         twin.twin_since = 0;
         twin.slots = upper;
         twin.epoch = home.epoch + 1;
         twin.splits = home.splits + 1;
         twin.split_at = command.split_at;
         twin.follows = group == new_home ? GroupId{} : new_home;
-        index(group, twin);
+        state.index().add(group, twin);
     }
     // The new home must wait for the same regions from its first write on. A standby whose region
     // has left stays as it is: it never answers, until the home replaces it.
     const auto twins_for = [&](std::vector<GroupId> groups) {
         for (GroupId& group : groups) {
-            group = find(group) != nullptr ? twin_in.at(find(group)->region) : group;
+            group = state.find(group) != nullptr ? twin_in.at(state.find(group)->region) : group;
         }
         std::ranges::sort(groups);
         return groups;
     };
-    Branch& next = contents_.branches.at(new_home);
+    Branch& next = state.at(new_home);
     next.after = std::max(command.after, home.after);
     next.inherits = command.split_at;
     if (!MUTANT(directory_splits_without_standbys)) {
         next.standbys = {.wanted = twins_for(home.standbys.wanted),
                          .confirmed = twins_for(home.standbys.confirmed)};
     }
-    Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
+    Keyspace& keyspace = state.at(home.keyspace);
     ++keyspace.partitions;
-    ++keyspace.splits[cause_of_split(*this, home)];
+    ++keyspace.splits[cause_of_split(state, home)];
     keyspace.split_trouble = SplitTrouble::kNone;
     return Answer{.changed = true};
 }
 
-Result<Answer> State::run(const GiveUpSplit& command) {
-    const Branch& home = *TRY(home_at(command.group, command.epoch));
-    if (twins_of(command.group).empty()) {
+Result<Answer> run(Editor& state, const GiveUpSplit& command) {
+    const Branch& home = *TRY(state.home_at(command.group, command.epoch));
+    if (state.twins_of(command.group).empty()) {
         return Answer{};
     }
-    contents_.keyspaces.at(home.keyspace).split_trouble = command.why;
-    begin_epoch(command.group, command.group);
+    state.at(home.keyspace).split_trouble = command.why;
+    state.begin_epoch(command.group, command.group);
     return Answer{.changed = true};
 }
 
 // It runs after every command, so no other command needs to know about twins.
-void State::drop_outdated_twins() {
-    const auto is_current = [this](GroupId group, const std::set<GroupId>& twins) {
-        const Branch* const home = find(group);
+void drop_outdated_twins(Editor& state) {
+    const auto is_current = [&](GroupId group, const std::set<GroupId>& twins) {
+        const Branch* const home = state.find(group);
         const auto fits = [&](GroupId one) {
-            const Branch& twin = *find(one);
+            const Branch& twin = *state.find(one);
             return twin.epoch == home->epoch &&
-                   twin.twin_since == find(twin.keyspace)->policy_version &&
-                   has_all_its_replicas(*this, twin);
+                   twin.twin_since == state.find(twin.keyspace)->policy_version &&
+                   has_all_its_replicas(state, twin);
         };
         return home != nullptr && home->is_home() && std::ranges::all_of(twins, fits) &&
-               twins.size() == followers_of(group).size() + 1 && check_can_go_on(*this, group);
+               twins.size() == state.followers_of(group).size() + 1 &&
+               check_can_go_on(state, group);
     };
     std::vector<GroupId> outdated;
-    for (const auto& [home, twins] : twins_) {
+    for (const auto& [home, twins] : state.index().twins) {
         if (!is_current(home, twins)) {
             outdated.insert(outdated.end(), twins.begin(), twins.end());
         }
     }
     for (const GroupId twin : outdated) {
-        forget_branch(twin);
+        state.forget_branch(twin);
     }
 }
 

@@ -1,4 +1,4 @@
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 
 #include <gtest/gtest.h>
 

@@ -9,6 +9,11 @@
 
 namespace distkv::directory {
 
+// Returns the live keyspace whose pin a view or a list of orphans has, or else null.
+[[nodiscard]] const Keyspace* source_of(const State& state, const Policy& policy);
+// Returns the pin that a new keyspace gets: that of its source, or else its own.
+[[nodiscard]] Pin pin_for(const State& state, const Policy& policy);
+
 // Whether keys and values of the keyspace may reach that node.
 [[nodiscard]] bool may_hold(const State& state, const Keyspace& keyspace, NodeId node);
 

@@ -9,10 +9,10 @@
 // must stop.
 
 #include "base/crc32c.h"
-#include "directory/settings/backup_notes.h"
-#include "directory/state.h"
+#include "directory/apply/commands.h"
 
 namespace distkv::directory {
+
 namespace {
 
 template <class... Kinds>
@@ -36,13 +36,13 @@ bool is_decision(const Command& command) {
 }  // namespace
 
 // Each digest includes the one before, so the last one stands for all earlier decisions.
-void State::note_decision(const Command& command) {
-    if (cluster().feature_level < model::kFeatureLevel2 || !is_decision(command)) {
+void note_decision(Editor& state, const Command& command) {
+    if (state.cluster().feature_level < model::kFeatureLevel2 || !is_decision(command)) {
         return;
     }
-    std::vector<std::uint64_t>& all = contents_.decisions;
+    std::vector<std::uint64_t>& all = state.contents().decisions;
     const auto before = static_cast<std::uint32_t>(all.empty() ? 0 : all.back());
-    all.push_back(revision() << 32U | base::crc32c(directory::encode(command), before));
+    all.push_back(state.revision() << 32U | base::crc32c(directory::encode(command), before));
     if (all.size() > kDecisionsMax) {
         all.erase(all.begin());
     }
@@ -60,28 +60,28 @@ Rejoin Rejoin::of(NodeId node, const Contents& known) {
     return command;
 }
 
-Result<Answer> State::run(const Rejoin& command) {
-    Member& member = *TRY(member_at(command.node));
-    if (std::ranges::count(contents_.decisions, command.last_decision) == 0) {
+Result<Answer> run(Editor& state, const Rejoin& command) {
+    Member& member = *TRY(state.member_at(command.node));
+    if (std::ranges::count(state.contents().decisions, command.last_decision) == 0) {
         return Answer{.changed = !std::exchange(member.knows_more, true)};
     }
     // A session hears of a loss only if that has a later revision than its token.
-    Answer answer{.changed = revision() < command.revision, .node = command.node};
-    contents_.cluster.revision = std::max(revision(), command.revision);
+    Answer answer{.changed = state.revision() < command.revision, .node = command.node};
+    state.contents().cluster.revision = std::max(state.revision(), command.revision);
     for (const auto& [group, epoch] : command.epochs) {
-        if (!live_branch(group) || find(group)->epoch > epoch) {
+        if (!state.live_branch(group) || state.find(group)->epoch > epoch) {
             continue;
         }
-        const GroupId home = find(group)->is_home() ? group : find(group)->follows;
-        const std::vector<GroupId> others = others_of(home);
+        const GroupId home = state.find(group)->is_home() ? group : state.find(group)->follows;
+        const std::vector<GroupId> others = state.others_of(home);
         if (others.empty()) {
             continue;  // No failover can have happened.
         }
-        contents_.branches.at(home).epoch = epoch;
+        state.at(home).epoch = epoch;
         for (const GroupId other : others) {
-            contents_.branches.at(other).epoch = epoch;
+            state.at(other).epoch = epoch;
         }
-        begin_epoch(home, home);
+        state.begin_epoch(home, home);
         answer.changed = true;
     }
     return answer;
