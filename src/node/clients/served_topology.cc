@@ -1,10 +1,10 @@
 // Answers questions about keyspaces, partitions and regions from the reactor's copy of the directory.
 
 #include "directory/branch.h"
+#include "directory/contents.h"
 #include "directory/region_names.h"
-#include "directory/splits/splits.h"
+#include "directory/splits.h"
 #include "directory/spread.h"
-#include "directory/views.h"
 #include "model/slot.h"
 #include "node/clients/served_cluster.h"
 #include "orphans/list.h"
