@@ -8,7 +8,7 @@
 #include "cli/read_file.h"
 #include "cli/server/node.h"
 #include "cli/server/private_file.h"
-#include "control/knows_more.h"
+#include "control/enrolment.h"
 
 namespace distkv::cli {
 

@@ -94,6 +94,12 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
     }
 }
 
+Task<Result<void>> DirectoryClient::submit_within(Duration timeout, directory::Command command) {
+    const auto budget = time::Budget::starting(world_.mono_now(), timeout);
+    static_cast<void>(CO_TRY(co_await submit(std::move(command), budget)));
+    co_return Result<void>();
+}
+
 Task<Result<Reply>> DirectoryClient::ask(NodeId node, const Bytes& question, time::Budget budget) {
     const Duration timeout = std::min(kCallTimeout, budget.left(world_.mono_now()));
     const Bytes answer = CO_TRY(co_await calls_.ask(world::control_address(node),

@@ -31,6 +31,9 @@ public:
     // directory's group.
     Task<Result<directory::Answer>> submit(directory::Command command, time::Budget budget);
 
+    // The same for a caller that needs no answer.
+    Task<Result<void>> submit_within(Duration timeout, directory::Command command);
+
     // Waits until the copy is at least as new as the directory was at the call. Without a budget it
     // tries once. With one it waits for an election, and fails with kRetry when that is spent.
     Task<Result<void>> catch_up();

@@ -1,7 +1,5 @@
 #include "control/enrolment.h"
 
-#include "control/knows_more.h"
-
 namespace distkv::control {
 
 namespace {
@@ -59,12 +57,10 @@ Task<Result<void>> Enrolment::update() {
                                           .incarnation = options_.incarnation,
                                           .info = options_.info,
                                           .said = said};
-    static_cast<void>(CO_TRY(
-        co_await client_.submit(command, time::Budget::starting(world_.mono_now(), kJoinTimeout))));
+    CO_TRY(co_await client_.submit_within(kJoinTimeout, command));
     if (!options_.place.empty()) {
-        const auto placed =
-            co_await client_.submit(directory::AddRegion{options_.region, options_.place},
-                                    time::Budget::starting(world_.mono_now(), kJoinTimeout));
+        const auto placed = co_await client_.submit_within(
+            kJoinTimeout, directory::AddRegion{options_.region, options_.place});
         if (!placed) {  // The node can serve without it.
             world_.log().warn("region_not_placed", {{"why", placed.error().detail}});
         }
@@ -119,9 +115,7 @@ Task<Result<void>> Enrolment::found() {
         bootstrap.feature_level < model::kFeatureLevel2) {
         bootstrap.partitions = directory::kFixedPartitionsDefault;
     }
-    static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinTimeout))));
-    co_return Result<void>();
+    co_return co_await client_.submit_within(kJoinTimeout, std::move(bootstrap));
 }
 
 Task<Result<void>> Enrolment::join() {

@@ -1,6 +1,6 @@
 #include "orphans/worker.h"
 
-#include "control/knows_more.h"
+#include "control/enrolment.h"
 #include "orphans/active/dropped.h"
 #include "orphans/fates.h"
 #include "orphans/resolve.h"

@@ -231,7 +231,7 @@ struct Leading {
     ActiveLead active;
     // Under a memory limit, while it has twins: the bytes of its larger half. Owner: Upkeep.
     std::optional<std::uint64_t> larger_half;
-    // One of its twins has long been behind, so its writes take rests. Owner: Reconciler::split().
+    // One of its twins has long been behind, so its writes take rests. Owner: control::split().
     bool twin_lags = false;
     // After a split it has found other keys than its log has counted. Owner: Upkeep.
     bool is_damaged = false;

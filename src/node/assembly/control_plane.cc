@@ -10,9 +10,10 @@ ControlPlane::ControlPlane(Knowledge& knowledge, ReactorStorage& reactor)
       directory(reactor.world, *reactor.host, reactor.calls, reactor.clock, knowledge.copy,
                 knowledge.addresses,
                 [this](NodeId from, const control::Probe& probe) { probes.take(from, probe); }),
+      parts{reactor.world,       *reactor.host, reactor.calls, reactor.clock,
+            *reactor.partitions, directory,     probes},
       planner(reactor.world, *reactor.host, directory, probes),
-      failovers({reactor.world, *reactor.host, reactor.calls, reactor.clock, *reactor.partitions,
-                 directory, probes}) {
+      failovers(parts) {
     knowledge.probes = &probes;
     reactor.partitions->writes.set_sender_check(
         [this](NodeId from) { return probes.light().admit_write(from); });

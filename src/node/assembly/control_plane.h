@@ -37,6 +37,7 @@ struct ControlPlane {
 
     control::Probes probes;
     control::DirectoryClient directory;
+    control::Parts parts;
     control::Planner planner;
     control::Failovers failovers;
 };

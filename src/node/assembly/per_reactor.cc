@@ -1,6 +1,6 @@
 #include "node/assembly/per_reactor.h"
 
-#include "control/directory_machine.h"
+#include "control/directory_copy.h"
 #include "directory/branch.h"
 #include "node/clients/renames.h"
 #include "node/clients/saga_resumer.h"
@@ -175,14 +175,10 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                   .directory = directory_in(storage.knowledge),
                   .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); }}),
       reconciler(
-          storage.world, *storage.host, storage.store, *storage.partitions, plane.directory,
-          plane.probes, storage.clock,
-          [this](GroupId follower) { return replicator.progress_of(follower); },
+          plane.parts, [this](GroupId follower) { return replicator.progress_of(follower); },
           std::move(options.watch)),
-      auditor(storage.world, *storage.host, storage.calls, *storage.partitions, plane.directory,
-              plane.probes, options.audit_every),
-      growth(storage.world, *storage.partitions, plane.directory, plane.probes,
-             options.split_thresholds),
+      auditor(plane.parts, options.audit_every),
+      growth(plane.parts, options.split_thresholds),
       compare_regions_every(options.compare_regions_every),
       coordinator({.world = storage.world,
                    .calls = storage.calls,

@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "control/directory_machine.h"
+#include "control/directory_copy.h"
 #include "multiraft/refound.h"
 
 namespace distkv::node {

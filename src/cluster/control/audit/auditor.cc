@@ -1,7 +1,6 @@
 #include "control/audit/auditor.h"
 
 #include "base/codec.h"
-#include "control/audit/checksum_verdict.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
@@ -24,18 +23,9 @@ constexpr Duration kSilentFor = 10s;
 
 }  // namespace
 
-Auditor::Auditor(World& world, multiraft::Host& host, peer::Calls& calls,
-                 partition::Partitions& partitions, DirectoryClient& client, const Probes& probes,
-                 Duration every)
-    : world_(world),
-      host_(host),
-      calls_(calls),
-      partitions_(partitions),
-      client_(client),
-      probes_(probes),
-      every_(every) {
-    calls_.serve(peer::Service::kAudits,
-                 [this](peer::Call&, Bytes question) { return serve(std::move(question)); });
+Auditor::Auditor(const Parts& parts, Duration every) : parts_(parts), every_(every) {
+    parts_.calls.serve(peer::Service::kAudits,
+                       [this](peer::Call&, Bytes question) { return serve(std::move(question)); });
 }
 
 Task<Result<Bytes>> Auditor::serve(Bytes question) const {
@@ -44,7 +34,7 @@ Task<Result<Bytes>> Auditor::serve(Bytes question) const {
     const GroupId group{CO_TRY(in.varint())};
     const std::uint64_t index = CO_TRY(in.varint());
     CO_TRY(in.finish());
-    const Result<Sum> sum = partitions_.upkeep.sum_at(group, index);
+    const Result<Sum> sum = parts_.partitions.upkeep.sum_at(group, index);
     if (!sum && sum.error().code == Errc::kRetry) {
         co_return Bytes();
     }
@@ -52,8 +42,8 @@ Task<Result<Bytes>> Auditor::serve(Bytes question) const {
 }
 
 std::optional<GroupId> Auditor::next_led(GroupId after) const {
-    for (const GroupId group : host_.groups()) {
-        if (group > after && group != kDirectoryGroup && host_.find(group)->is_leader()) {
+    for (const GroupId group : parts_.host.groups()) {
+        if (group > after && group != kDirectoryGroup && parts_.host.find(group)->is_leader()) {
             return group;
         }
     }
@@ -63,7 +53,8 @@ std::optional<GroupId> Auditor::next_led(GroupId after) const {
 Task<void> Auditor::run() {
     GroupId last = kDirectoryGroup;
     for (;;) {
-        const auto led = static_cast<std::int64_t>(std::max<std::size_t>(1, host_.groups().size()));
+        const auto led =
+            static_cast<std::int64_t>(std::max<std::size_t>(1, parts_.host.groups().size()));
         const MonoTime due = world_.mono_now() + std::max(kBusyAtLeast, every_ / led);
         // What has kept a damaged replica from being replaced may pass soon.
         while (unmended() > 0 && world_.mono_now() + kAuditAgainAfter < due) {
@@ -90,7 +81,7 @@ Task<void> Auditor::audit(GroupId group) {
 
 Task<Result<Sums>> Auditor::compare(GroupId group) {
     CHECK(group != kDirectoryGroup);
-    const std::uint64_t index = CO_TRY(co_await partitions_.upkeep.begin_audit(group));
+    const std::uint64_t index = CO_TRY(co_await parts_.partitions.upkeep.begin_audit(group));
     world_.log().debug("audit_started", {{"group", group}, {"index", index}});
     const Sums sums = co_await gather(group, index);
     world_.log().debug("checksums_gathered", {{"group", group}, {"replicas", sums.size()}});
@@ -102,15 +93,15 @@ Task<Result<Sums>> Auditor::compare(GroupId group) {
 
 Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) {
     if (node == world_.node()) {
-        co_return partitions_.upkeep.sum_at(group, index);
+        co_return parts_.partitions.upkeep.sum_at(group, index);
     }
     base::Encoder question;
     question.fixed(kVersion);
     question.varint(group.value);
     question.varint(index);
-    const auto answer =
-        co_await calls_.ask(world::replica_address(client_.state(), group, node),
-                            peer::Service::kAudits, std::move(question).take(), kPeerCallTimeout);
+    const auto answer = co_await parts_.calls.ask(
+        world::replica_address(client_.state(), group, node), peer::Service::kAudits,
+        std::move(question).take(), kPeerCallTimeout);
     if (!answer && answer.error().code != Errc::kNotFound) {
         // Even if the question was never sent: the audit must not wait for a dead node.
         co_return fail(Errc::kUnknown, answer.error().detail);
@@ -185,7 +176,7 @@ Task<Result<void>> Auditor::judge(GroupId group, std::uint64_t index, const Sums
         if (sum != sums.end() && (sum->second != verdict.right || !sum->second.is_sound())) {
             differ.push_back({.group = group, .replica = id, .node = replica.node});
         }
-        if (probes_.is_fit_to_lead(client_.state(), replica.node)) {
+        if (parts_.probes.is_fit_to_lead(client_.state(), replica.node)) {
             may_lead.insert(id);
         }
     }
@@ -201,8 +192,7 @@ Task<Result<void>> Auditor::judge(GroupId group, std::uint64_t index, const Sums
                                                {"node", one.node},
                                                {"is_replaced", is_replaced}});
         if (is_replaced) {
-            static_cast<void>(CO_TRY(co_await client_.submit(
-                one, time::Budget::starting(world_.mono_now(), kPeerCallTimeout))));
+            CO_TRY(co_await client_.submit_within(kPeerCallTimeout, one));
             ++counts_.replaced;
         }
     }
@@ -214,12 +204,75 @@ Task<Result<void>> Auditor::judge(GroupId group, std::uint64_t index, const Sums
 std::size_t Auditor::unmended() const {
     return static_cast<std::size_t>(std::ranges::count_if(damaged_, [this](const auto& at) {
         const directory::Branch* const branch = client_.state().find(at.first);
-        partition::StoreMachine* const machine = partitions_.replicas.store().find(at.first);
-        const multiraft::GroupView* const here = host_.find(at.first);
+        partition::StoreMachine* const machine = parts_.partitions.replicas.store().find(at.first);
+        const multiraft::GroupView* const here = parts_.host.find(at.first);
         const bool is_outdated = machine != nullptr && here != nullptr && !here->is_leader() &&
                                  machine->audited().index > at.second.index;
         return branch != nullptr && branch->change == at.second.change && !is_outdated;
     }));
+}
+
+// ---- The verdict
+
+ChecksumVerdict verdict_of(const Sums& sums, std::size_t voters) {
+    CHECK(!sums.empty());
+    // Counts the sums equal to this one; 0 if it is certainly damaged.
+    const auto agree_with = [&sums](const partition::Sum& one) {
+        return one.is_sound()
+                   ? std::ranges::count_if(sums, [&](const auto& at) { return at.second == one; })
+                   : 0;
+    };
+    const auto most =
+        std::ranges::max_element(sums, {}, [&](const auto& at) { return agree_with(at.second); });
+    const auto agree = static_cast<std::size_t>(agree_with(most->second));
+    return {
+        .right = most->second, .all_agree = agree == sums.size(), .is_decided = 2 * agree > voters};
+}
+
+std::size_t voters_of(const directory::Branch& branch) {
+    const auto voting =
+        std::ranges::count_if(branch.replicas, [](const auto& at) { return at.second.votes(); });
+    return std::max(directory::wanted_voters(branch), static_cast<std::size_t>(voting));
+}
+
+std::set<raft::ReplicaId> dispensable_of(directory::Branch branch, const Sums& sums,
+                                         const std::set<raft::ReplicaId>& may_lead) {
+    const ChecksumVerdict verdict = verdict_of(sums, voters_of(branch));
+    const auto can_mend = [&](const auto& at) {
+        return at.second.is_sound() && may_lead.contains(at.first);
+    };
+    if (!verdict.is_decided &&
+        (directory::is_changing(branch) || std::ranges::none_of(sums, can_mend))) {
+        return {};
+    }
+    // This copy of the branch shows what would be left. A voter without a sum may be dead.
+    for (auto& [id, replica] : branch.replicas) {
+        replica.lost = replica.lost || (replica.votes() && !sums.contains(id));
+    }
+    std::set<raft::ReplicaId> dispensable;
+    for (auto& [id, replica] : branch.replicas) {
+        const auto sum = sums.find(id);
+        if (sum == sums.end() || replica.lost) {
+            continue;
+        }
+        const bool is_wrong = verdict.is_decided ? sum->second != verdict.right
+                                                 : !sum->second.is_sound() && dispensable.empty();
+        replica.lost = is_wrong;
+        if (is_wrong && directory::has_lost_majority(branch)) {
+            replica.lost = false;
+        } else if (is_wrong) {
+            dispensable.insert(id);
+        }
+    }
+    return dispensable;
+}
+
+bool is_settled(const Sums& sums, std::size_t voters) {
+    if (sums.size() < 2) {
+        return false;
+    }
+    const ChecksumVerdict verdict = verdict_of(sums, voters);
+    return !verdict.all_agree && verdict.is_decided;
 }
 
 }  // namespace distkv::control

@@ -1,7 +1,7 @@
 // Tests which replica is replaced when the replicas of a partition differ.
-#include "control/audit/checksum_verdict.h"
-
 #include <gtest/gtest.h>
+
+#include "control/audit/auditor.h"
 
 namespace distkv::control {
 namespace {

@@ -7,69 +7,49 @@
 //
 // Only the directory lifts a seal, so no branch opens while another one gives up.
 
-#include "control/reconcile/reconciler.h"
+#include "control/reconcile/led_group.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
 
 namespace {
 
-constexpr Duration kNearlyLevel = 1s;  // No partition is sealed while a branch lags more.
 constexpr Duration kPromisesPassWithin = 700ms;
 constexpr Duration kSealedForMode = 2s;
 constexpr Duration kHomeGivesUpFirst = 500ms;
 constexpr Duration kLookAtBranches = 10ms;
 constexpr Duration kChangeModeAgainAfter = 10s;
 
-}  // namespace
-
-bool Reconciler::is_nearly_level(GroupId group) {
-    const directory::State& directory = client_.state();
-    const partition::Record& record = store_.find(group)->now();
+bool is_nearly_level(LedGroup& led) {
+    const directory::State& directory = led.directory();
+    const partition::Record& record = led.machine()->now();
     const directory::Keyspace& keyspace = *directory.find(record.state.keyspace);
-    if (directory.others_of(group).size() + 1 != keyspace.regions.size() ||
+    if (directory.others_of(led.id).size() + 1 != keyspace.regions.size() ||
         !keyspace.paused.empty()) {
         return false;
     }
     if (record.state.rules().has_peers) {
-        const auto leading = partitions_.replicas.lead_now(group);
+        const auto leading = led.partitions.replicas.lead_now(led.id);
         return leading && record.peering.is_whole(record.state) && !record.peering.is_outdated &&
                record.peering.backlog.kept == record.peering.backlog.end &&
                record.peering.renewals == 0 && (*leading)->active.news.is_fenced(record.state) &&
-               partitions_.replicas.age_of(group).value_or(Duration::max()) <= kNearlyLevel;
+               led.partitions.replicas.age_of(led.id).value_or(Duration::max()) <= kKeepsUpWithin;
     }
     // The coordinators begin no more transactions, and a sealed home could not end any.
     return record.transactions.bytes() == 0 &&
-           std::ranges::all_of(directory.followers_of(group), [this](GroupId branch) {
-               const auto place = place_of_(branch);
-               return place && place->caught_up && place->lag <= kNearlyLevel;
-           });
-}
-
-Task<Result<void>> Reconciler::seal_for_new_mode(GroupId group, std::uint64_t term) {
-    const partition::GroupState* const now = home_state(group, term);
-    if (now == nullptr || now->sealed ||
-        now->rules().has_peers == client_.state().find(now->keyspace)->rules().has_peers ||
-        world_.mono_now() < led_groups_[group].move_again || !is_nearly_level(group)) {
-        co_return Result<void>();
-    }
-    led_groups_[group].move_again = world_.mono_now() + kChangeModeAgainAfter;
-    const directory::SealPartition seal{group, now->epoch};
-    co_await partitions_.replicas.wind_down({group});
-    static_cast<void>(CO_TRY(co_await submit(seal)));
-    CO_TRY(co_await configure(group));
-    co_return co_await change_mode(group, term);
+           std::ranges::all_of(directory.followers_of(led.id),
+                               [&](GroupId branch) { return led.keeps_up(branch); });
 }
 
 // For the leader of a sealed home. Returns nullopt until all branches have the same writes.
-std::optional<directory::ChangeMode> Reconciler::new_mode_of(GroupId group) {
-    const auto promised = partitions_.writes.promised(group);
+std::optional<directory::ChangeMode> new_mode_of(LedGroup& led) {
+    const auto promised = led.partitions.writes.promised(led.id);
     if (!promised) {
         return std::nullopt;
     }
-    const partition::Record& record = store_.find(group)->now();
-    const partition::ActiveLead& lead = partitions_.replicas.last_led(group)->active;
-    directory::ChangeMode next{.group = group,
+    const partition::Record& record = led.machine()->now();
+    const partition::ActiveLead& lead = led.partitions.replicas.last_led(led.id)->active;
+    directory::ChangeMode next{.group = led.id,
                                .epoch = record.state.epoch,
                                .after = *promised,
                                .inherits = record.seen.newest()};
@@ -83,51 +63,66 @@ std::optional<directory::ChangeMode> Reconciler::new_mode_of(GroupId group) {
                                directory::group_of);
         std::ranges::sort(next.level);
     }
-    for (const GroupId branch : client_.state().followers_of(group)) {
-        const auto place = place_of_(branch);
-        is_level = is_level && place && place->taken >= place->committed;
+    for (const GroupId branch : led.directory().followers_of(led.id)) {
+        is_level = is_level && led.is_level(branch);
         next.level.push_back(branch);
     }
     return is_level || MUTANT(control_changes_the_mode_too_early) ? std::optional(next)
                                                                   : std::nullopt;
 }
 
-Task<Result<void>> Reconciler::change_mode(GroupId group, std::uint64_t term) {
-    const MonoTime began = world_.mono_now();
-    for (;; co_await world_.sleep_for(kLookAtBranches)) {
-        const directory::Branch* const branch = client_.state().find(group);
-        if (led(group, term) == nullptr || branch == nullptr) {
+}  // namespace
+
+Task<Result<void>> seal_for_new_mode(LedGroup& led) {
+    const partition::GroupState* const now = led.home_state();
+    if (now == nullptr || now->sealed ||
+        now->rules().has_peers == led.directory().find(now->keyspace)->rules().has_peers ||
+        led.now() < led.move_again || !is_nearly_level(led)) {
+        co_return Result<void>();
+    }
+    led.move_again = led.now() + kChangeModeAgainAfter;
+    const directory::SealPartition seal{led.id, now->epoch};
+    co_await led.partitions.replicas.wind_down({led.id});
+    CO_TRY(co_await led.submit(seal));
+    CO_TRY(co_await configure(led));
+    co_return co_await change_mode(led);
+}
+
+Task<Result<void>> change_mode(LedGroup& led) {
+    const MonoTime began = led.now();
+    for (;; co_await led.world.sleep_for(kLookAtBranches)) {
+        const directory::Branch* const branch = led.branch();
+        if (led.as_leader() == nullptr || branch == nullptr) {
             co_return Result<void>();
         }
         if (!branch->is_sealed) {
             break;
         }
-        if (auto next = home_state(group, term) != nullptr ? new_mode_of(group) : std::nullopt;
-            next && branch->mode != client_.state().find(branch->keyspace)->branch_mode()) {
+        if (auto next = led.home_state() != nullptr ? new_mode_of(led) : std::nullopt;
+            next && branch->mode != led.directory().find(branch->keyspace)->branch_mode()) {
             // Only the home has wound down. Its peers have promised time up to their own seals.
-            if (branch->rules().has_peers && world_.mono_now() - began < kPromisesPassWithin &&
-                next->after.physical() > clock_.stamping_wall() + kLookAtBranches) {
+            if (branch->rules().has_peers && led.now() - began < kPromisesPassWithin &&
+                next->after.physical() > led.clock.stamping_wall() + kLookAtBranches) {
                 continue;
             }
-            static_cast<void>(CO_TRY(co_await submit(*std::move(next))));
-            led_groups_[group].move_again = {};
-            world_.log().info("mode_changed", {{"group", group}});
+            CO_TRY(co_await led.submit(*std::move(next)));
+            led.move_again = {};
+            led.world.log().info("mode_changed", {{"group", led.id}});
             break;
         }
-        if (world_.mono_now() - began >
-            kSealedForMode + (branch->is_home() ? 0s : kHomeGivesUpFirst)) {
-            const GroupId home = branch->is_home() ? group : branch->follows;
-            world_.log().info("mode_stays", {{"group", group}, {"why", "a region lags"}});
-            static_cast<void>(CO_TRY(co_await submit(
-                directory::MoveHome{.group = home, .to = home, .epoch = branch->epoch})));
+        if (led.now() - began > kSealedForMode + (branch->is_home() ? 0s : kHomeGivesUpFirst)) {
+            const GroupId home = branch->is_home() ? led.id : branch->follows;
+            led.world.log().info("mode_stays", {{"group", led.id}, {"why", "a region lags"}});
+            CO_TRY(co_await led.submit(
+                directory::MoveHome{.group = home, .to = home, .epoch = branch->epoch}));
             break;
         }
     }
     // Clients wait, so do not wait for the next round.
-    if (led(group, term) == nullptr || lacks_inheritance(group)) {
+    if (led.as_leader() == nullptr || lacks_inheritance(led)) {
         co_return Result<void>();
     }
-    co_return co_await configure(group);
+    co_return co_await configure(led);
 }
 
 }  // namespace distkv::control

@@ -26,7 +26,7 @@ Failovers::Failovers(const Parts& parts) : parts_(parts) {
 Survivors Failovers::led_here() const {
     Survivors survivors;
     for (const GroupId group : parts_.host.groups()) {
-        const directory::State& state = parts_.directory.state();
+        const directory::State& state = parts_.client.state();
         const directory::Branch* const branch = state.find(group);
         const directory::Keyspace* const keyspace =
             branch == nullptr ? nullptr : state.find(branch->keyspace);
@@ -66,7 +66,7 @@ Task<Survivors> Failovers::ask_survivors() {
         }
     };
     world::Scope asking(parts_.world.scheduler());
-    for (const NodeId node : parts_.directory.addresses().others()) {
+    for (const NodeId node : parts_.client.addresses().others()) {
         if (parts_.probes.silence_of(node) < kFailoverSilence * 3 / 4) {
             asking.spawn("ask", ask(node));
         }
@@ -93,7 +93,7 @@ Duration Failovers::silence_of(const directory::Branch& branch) const {
 
 // Returns the homes that are silent, cannot write, or are deposed.
 std::vector<GroupId> Failovers::homes_in_doubt() {
-    const directory::State& state = parts_.directory.state();
+    const directory::State& state = parts_.client.state();
     std::vector<GroupId> homes;
     for (const auto& [group, branch] : state.contents().branches) {
         if (state.followers_of(group).empty() ||
@@ -116,7 +116,7 @@ std::vector<GroupId> Failovers::homes_in_doubt() {
 
 Task<void> Failovers::run() {
     for (;; co_await parts_.world.sleep_aligned(kWatchEvery)) {
-        if (parts_.directory.leads_in_term() != 0 && !parts_.clock.asks() &&
+        if (parts_.client.leads_in_term() != 0 && !parts_.clock.asks() &&
             !homes_in_doubt().empty()) {
             co_await decide(co_await ask_survivors());
         } else {
@@ -131,7 +131,7 @@ Task<void> Failovers::run() {
 bool Failovers::awaits_absent(const directory::MoveHome& move, const Survivors& survivors) {
     const MonoTime now = parts_.world.mono_now();
     bool waits = false;
-    for (const GroupId branch : parts_.directory.state().followers_of(move.group)) {
+    for (const GroupId branch : parts_.client.state().followers_of(move.group)) {
         if (survivors.contains(branch) && survivors.at(branch).epoch == move.epoch) {
             absent_.erase(branch);
         } else if (move.lossy) {
@@ -142,7 +142,7 @@ bool Failovers::awaits_absent(const directory::MoveHome& move, const Survivors& 
 }
 
 Task<void> Failovers::decide(Survivors survivors) {
-    const directory::State& state = parts_.directory.state();
+    const directory::State& state = parts_.client.state();
     directory::FailOver depose{.at = Hlc::at(parts_.clock.stamping_wall())};
     const CanWrite can_write = [&](GroupId group) {
         return parts_.probes.can_write(*state.find(group));
@@ -200,8 +200,7 @@ Task<void> Failovers::decide(Survivors survivors) {
 
 // Only logs a failure: the next round sees the outcome.
 Task<void> Failovers::submit(directory::Command command) {
-    const auto answer = co_await parts_.directory.submit(
-        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandTimeout));
+    const auto answer = co_await parts_.client.submit_within(kCommandTimeout, std::move(command));
     if (!answer) {
         parts_.world.log().info("failover_delayed", {{"why", answer.error()}});
     }

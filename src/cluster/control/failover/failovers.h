@@ -16,15 +16,6 @@ namespace distkv::control {
 
 class Failovers {
 public:
-    struct Parts {
-        World& world;
-        multiraft::Host& host;
-        peer::Calls& calls;
-        clock::DurableClock& clock;
-        partition::Partitions& partitions;
-        DirectoryClient& directory;
-        const Probes& probes;
-    };
     // Answers Service::kSurvivors from now on; the question is empty.
     explicit Failovers(const Parts& parts);
 

@@ -10,7 +10,7 @@
 
 #include "control/failover/standbys.h"
 #include "control/failover/succession.h"
-#include "control/reconcile/reconciler.h"
+#include "control/reconcile/led_group.h"
 #include "directory/global.h"
 #include "model/feature_level.h"
 
@@ -20,7 +20,6 @@ using partition::GroupState;
 
 namespace {
 
-constexpr Duration kNearlyAll = 1s;        // A branch that lags more does not become the home.
 constexpr Duration kHandOver = 2s;         // The longest that a handover blocks writes.
 constexpr Duration kNextStandbys = 500ms;  // The wait for the receipts of the next standbys.
 // Any other branch needs no copy if the last replication batch reaches it before the news of the move does.
@@ -82,185 +81,147 @@ std::optional<Hlc> whole_until(const directory::Branch& branch, const partition:
     return last <= branch.inherits ? last : record.reigns.last().inherited;
 }
 
-}  // namespace
-
-// Returns null unless the group is led here, and it and the directory agree that it is the home.
-const GroupState* Reconciler::home_state(GroupId group, std::uint64_t term) const {
-    const directory::Branch* const branch = client_.state().find(group);
-    const partition::StoreMachine* const machine = store_.find(group);
-    const bool is_home = branch != nullptr && machine != nullptr && led(group, term) != nullptr &&
-                         branch->is_home() && machine->now().state.epoch == branch->epoch;
-    return is_home ? &machine->now().state : nullptr;
-}
-
-// A home decides nothing from a log that its branches may contradict.
-Task<Result<void>> Reconciler::reconcile_home(GroupId group, std::uint64_t term) {
-    switch (partitions_.standbys.history_of(group)) {
-        case partition::History::kOutdated:
-            co_return co_await resign(group, term);
-        case partition::History::kAgreed:
-            if (const directory::Branch* const branch = client_.state().find(group);
-                branch != nullptr && branch->is_sealed) {
-                co_return co_await change_mode(group, term);
-            }
-            CO_TRY(co_await split(group, term));
-            CO_TRY(co_await move_home(group, term));
-            CO_TRY(co_await seal_for_new_mode(group, term));
-            co_return co_await reconcile_standbys(group, term);
-        case partition::History::kComparing:
-            co_return Result<void>();
-    }
-    std::unreachable();
-}
-
-// Whether the branch was chosen as the next home, and has lost writes since then. If it began a
-// reign, the other branches would take those writes for orphans.
-bool Reconciler::lacks_inheritance(GroupId group) const {
-    const directory::State& state = client_.state();
-    const directory::Branch* const branch = state.find(group);
-    const partition::StoreMachine* const machine = store_.find(group);
-    if (branch == nullptr || machine == nullptr || !branch->rules().has_home) {
-        return false;
-    }
-    const GroupState& now = machine->now().state;
-    // It was sealed when the mode changed. On an older disk it may have made newer writes since.
-    const bool lacks_seal = !now.rules().has_home && !now.sealed && branch->is_home();
-    if (!lacks_seal && !whole_until(*branch, machine->now())) {
-        return false;
-    }
-    const auto is_given_up = [&](GroupId other) {
-        return state.may_lose(*branch) &&
-               std::ranges::all_of(state.find(other)->replicas, [&](const auto& at) {
-                   return probes_.silence_of(at.second.node) >= kFailoverSilence;
-               });
-    };
-    return !std::ranges::all_of(state.followers_of(group), is_given_up);
-}
-
-// A home goes on without its inheritance if no other branch is left that could take over. Sessions,
-// feeds and the operator learn of that loss from the directory, so it comes before any new write.
-Task<Result<void>> Reconciler::report_lost_inheritance(GroupId group) {
-    const auto kept_until = [&] {
-        const directory::Branch* const branch = client_.state().find(group);
-        const partition::StoreMachine* const machine = store_.find(group);
-        return branch != nullptr && machine != nullptr ? whole_until(*branch, machine->now())
-                                                       : std::nullopt;
-    };
-    if (!kept_until() || led_groups_[group].has_reported_loss ||
-        client_.state().cluster().feature_level < model::kFeatureLevel2) {
-        co_return Result<void>();
-    }
-    // A new leader may lack only what it has not applied yet.
-    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
-    if (const std::optional<Hlc> last = kept_until()) {
-        const Hlc kept = std::min(*last, agrees_until(client_.state(), group, *last, *last));
-        // It may have gone on from an old disk before, and taken writes until a moment ago.
-        const Hlc now = Hlc::at(clock_.stamping_wall());
-        directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
-                                   .homes = {{group, 0}},
-                                   .to = client_.state().find(group)->region,
-                                   .at = now,
-                                   .forgotten_from = {kept.word + 1},
-                                   .forgotten_until = now};
-        static_cast<void>(CO_TRY(co_await submit(std::move(report))));
-        led_groups_[group].has_reported_loss = true;
-    }
-    co_return Result<void>();
-}
-
-// Has a home deposed that lacks what its branches have. The directory's leader picks the successor.
-Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
-    // The branches of a former leader are ahead of it too, so make sure that this one leads.
-    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
-    // A replica that has just started may have lacked only what it has applied during that wait.
-    const bool is_contradicted =
-        home_state(group, term) != nullptr &&
-        partitions_.standbys.history_of(group) == partition::History::kOutdated;
-    if (!is_contradicted && !lacks_inheritance(group)) {
-        co_return Result<void>();
-    }
-    const directory::Branch& home = *client_.state().find(group);
-    if (!std::exchange(led_groups_[group].has_logged_outdated, true)) {
-        world_.log().error(
-            "home_is_outdated",
-            {{"keyspace", client_.state().find(home.keyspace)->name},
-             {"group", group},
-             {"why",
-              "this home was started on an older copy of its disk, and lacks writes that another "
-              "region has; that region takes over, and this one is resynchronised"}});
-    }
-    // A home that was deposed for its silence would wait for a standby that it may not have.
-    const bool waits_in_vain =
-        home.deposed == directory::Deposed::kLossless && home.standbys.confirmed.empty();
-    if (home.deposed == directory::Deposed::kNo || waits_in_vain) {
-        directory::FailOver depose{.cause = directory::FailoverCause::kOldDisk,
-                                   .homes = {{group, home.epoch}},
-                                   .at = Hlc::at(clock_.stamping_wall())};
-        static_cast<void>(CO_TRY(co_await submit(std::move(depose))));
-    }
-    co_return Result<void>();
-}
-
 // Returns the branch that should take over from the home; nullopt if the home should stay.
-std::optional<GroupId> Reconciler::next_home(GroupId group) const {
-    const directory::State& state = client_.state();
-    CHECK(state.find(group) != nullptr);
-    const directory::Branch& home = *state.find(group);
+std::optional<GroupId> next_home(LedGroup& led) {
+    const directory::State& state = led.directory();
+    CHECK(state.find(led.id) != nullptr);
+    const directory::Branch& home = *state.find(led.id);
     std::vector<GroupId> branches;
-    if (home.deposed != directory::Deposed::kNo && !probes_.can_write(home)) {
-        branches.assign(state.followers_of(group).begin(), state.followers_of(group).end());
-        sort_as_standbys(state, group, branches);
+    if (home.deposed != directory::Deposed::kNo && !led.probes.can_write(home)) {
+        branches.assign_range(state.followers_of(led.id));
+        sort_as_standbys(state, led.id, branches);
     }
-    if (const auto wanted = state.home_wanted(group)) {
+    if (const auto wanted = state.home_wanted(led.id)) {
         branches.insert(branches.begin(), *wanted);
     }
     const auto next = std::ranges::find_if(branches, [&](GroupId branch) {
         const directory::Branch& its = *state.find(branch);
-        return probes_.can_write(its) && !state.is_paused(its) && !probes_.runs_ahead(its);
+        return led.probes.can_write(its) && !state.is_paused(its) && !led.probes.runs_ahead(its);
     });
     return next == branches.end() ? std::nullopt : std::optional(*next);
 }
 
-Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t term) {
-    const directory::State& directory = client_.state();
-    const GroupState* const now = home_state(group, term);
+// If the target does not catch up in time, the group hands over to itself, and stays the home.
+Task<Result<void>> hand_home_over(LedGroup& led, GroupId to) {
+    const MonoTime began = led.now();
+    const auto has_all = [&](GroupId branch) { return led.is_level(branch); };
+    for (;; co_await led.world.sleep_for(kLook)) {
+        if (led.home_state() == nullptr) {
+            co_return Result<void>();
+        }
+        const Duration waited = led.now() - began;
+        if (waited > kHandOver || led.directory().find(to) == nullptr) {
+            to = led.id;
+        }
+        if (to == led.id || MUTANT(control_moves_a_home_too_early)) {
+            break;
+        }
+        const std::vector<GroupId> awaited = waited > kOthers
+                                                 ? next_standbys(led.directory(), led.id, to)
+                                                 : led.directory().others_of(led.id);
+        if (has_all(to) && (waited > kNextStandbys || std::ranges::all_of(awaited, has_all))) {
+            break;
+        }
+    }
+    const std::uint64_t epoch = led.home_state()->epoch;
+    const bool stays = to == led.id;
+    directory::MoveHome moves{.group = led.id,
+                              .to = to,
+                              .epoch = epoch,
+                              .after = CO_TRY(led.partitions.writes.promised(led.id)),
+                              .at = Hlc::at(led.clock.stamping_wall())};
+    CHECK(led.home_state()->sealed, "a home stops writing before it hands over");
+    CHECK(stays || has_all(to) || MUTANT(control_moves_a_home_too_early),
+          "a handover loses no write");
+    if (!stays) {
+        moves.level = {led.id};
+        moves.inherits = has_all(to) ? led.machine()->now().seen.newest() : Hlc{};
+        std::ranges::copy_if(led.directory().followers_of(led.id), std::back_inserter(moves.level),
+                             [&](GroupId branch) { return branch != to && has_all(branch); });
+        sort_as_standbys(led.directory(), to, moves.level);
+    }
+    CO_TRY(co_await led.submit(moves));
+    led.world.log().info(stays ? "home_stays" : "home_moved",
+                         {{"group", led.id}, {"to", to}, {"epoch", epoch}});
+    co_return stays ? fail(Errc::kRetry, "the home could not move") : Result<void>();
+}
+
+Task<Result<void>> move_home(LedGroup& led) {
+    if (led.home_state() == nullptr) {
+        co_return Result<void>();
+    }
+    const GroupState now = *led.home_state();
+    const auto to = next_home(led);
+    if (!now.sealed) {
+        if (!to || !led.keeps_up(*to) || led.now() < led.move_again) {
+            co_return Result<void>();
+        }
+        // Only the directory can lift a seal, so check that it is reachable and still wants this.
+        // Far clients already wait for the move, so a recent answer spares them that round trip.
+        if (!led.client.is_fresh() ||
+            !led.client.copy().was_current_since(led.now() - kRecentAnswer)) {
+            CO_TRY(co_await led.client.catch_up());
+        }
+        // The handover takes a round trip for the last receipt, about one for the directory's
+        // commit, and half of one for the news. Far clients wait already, so that time is not
+        // waited for twice.
+        const auto trip =
+            led.host.measured_round_trip(world::control_address(led.probes.leader_of(*to)));
+        co_await led.partitions.replicas.wind_down({led.id}, trip.value_or(0s) * 5 / 2);
+        if (led.home_state() == nullptr || *led.home_state() != now || led.branch() == nullptr ||
+            led.directory().home_wanted(led.id) != to) {
+            co_return Result<void>();
+        }
+        GroupState sealed = now;
+        sealed.sealed = true;
+        CO_TRY(co_await led.partitions.writes.configure(led.id, sealed));
+    }
+    const Result<void> moved = co_await hand_home_over(led, to.value_or(led.id));
+    if (!moved) {
+        led.move_again = led.now() + kMoveAgainAfter;
+        co_return moved;
+    }
+    // The new home writes only once its standby follows it, so do not wait for the next round.
+    co_return co_await configure_if_led(led);
+}
+
+Task<Result<void>> reconcile_standbys(LedGroup& led) {
+    const directory::State& directory = led.directory();
+    const GroupState* const now = led.home_state();
     if (now == nullptr || now->sealed || !now->rules().has_home) {
         co_return Result<void>();
     }
-    const directory::Branch& home = *directory.find(group);
+    const directory::Branch& home = *directory.find(led.id);
     directory::Acknowledge acknowledge = directory.find(home.keyspace)->protection.acknowledge;
-    if (directory::has_outliers(directory,
-                                home)) {  // Even an async home keeps them until it has one.
+    // Even an async home keeps its voters in other regions until it has a standby.
+    if (directory::has_outliers(directory, home)) {
         acknowledge = std::max(acknowledge, directory::Acknowledge::kSemiSync);
     }
     if (now->standbys_version != home.standbys.version ||
         (acknowledge == directory::Acknowledge::kAsync && !now->has_standbys)) {
         co_return Result<void>();
     }
-    LedGroup& led_group = led_groups_[group];
     const std::pair standbys(now->epoch, now->standbys_version);
-    if (std::exchange(led_group.standbys, standbys) != standbys) {
-        led_group.standbys_index = store_.find(group)->now().mark.at.index;
+    if (std::exchange(led.standbys, standbys) != standbys) {
+        led.standbys_index = led.machine()->now().mark.at.index;
     }
-    std::vector branches(directory.followers_of(group).begin(),
-                         directory.followers_of(group).end());
-    sort_as_standbys(directory, group, branches);
+    std::vector branches(std::from_range, directory.followers_of(led.id));
+    sort_as_standbys(directory, led.id, branches);
     directory::SetStandbys next{
-        .group = group, .epoch = now->epoch, .version = now->standbys_version};
+        .group = led.id, .epoch = now->epoch, .version = now->standbys_version};
     std::vector<Candidate> followers;
     for (const GroupId branch : branches) {
         // A branch with a full disk seems to keep up until the next write, which it would block.
         const directory::Branch& its = *directory.find(branch);
         Candidate& one = followers.emplace_back(
             Candidate{.group = branch,
-                      .progress = place_of_(branch).value_or(partition::Progress{}),
+                      .progress = led.progress_of(branch).value_or(partition::Progress{}),
                       .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
                       .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
-                      .is_paused = cannot_stand_by(directory, its) || !probes_.can_write(its) ||
-                                   probes_.runs_ahead(its)});
+                      .is_paused = cannot_stand_by(directory, its) || !led.probes.can_write(its) ||
+                                   led.probes.runs_ahead(its)});
         if (one.is_wanted && !one.is_confirmed &&
-            (one.progress.taken >= led_group.standbys_index ||
-             MUTANT(control_confirms_too_early))) {
+            (one.progress.taken >= led.standbys_index || MUTANT(control_confirms_too_early))) {
             one.is_confirmed = true;
             next.confirms.push_back(branch);
         }
@@ -276,104 +237,123 @@ Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t t
     if (MUTANT(control_narrows_at_home_first)) {
         GroupState narrowed = *now;
         narrowed.standbys = next.wanted;
-        CO_TRY(co_await partitions_.writes.configure(group, narrowed));
+        CO_TRY(co_await led.partitions.writes.configure(led.id, narrowed));
     }
-    static_cast<void>(CO_TRY(co_await submit(next)));
-    world_.log().debug(
+    CO_TRY(co_await led.submit(next));
+    led.world.log().debug(
         "standbys_changed",
-        {{"group", group}, {"wanted", next.wanted.size()}, {"confirms", next.confirms.size()}});
+        {{"group", led.id}, {"wanted", next.wanted.size()}, {"confirms", next.confirms.size()}});
     co_return Result<void>();
 }
 
-Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
-    if (home_state(group, term) == nullptr) {
-        co_return Result<void>();
-    }
-    const GroupState now = *home_state(group, term);
-    const auto to = next_home(group);
-    if (!now.sealed) {
-        const auto place = to ? place_of_(*to) : std::nullopt;
-        if (!place || !place->caught_up || place->lag > kNearlyAll ||
-            world_.mono_now() < led_groups_[group].move_again) {
+}  // namespace
+
+// A home decides nothing from a log that its branches may contradict.
+Task<Result<void>> reconcile_home(LedGroup& led) {
+    switch (led.partitions.standbys.history_of(led.id)) {
+        case partition::History::kOutdated:
+            co_return co_await resign(led);
+        case partition::History::kAgreed:
+            if (const directory::Branch* const branch = led.branch();
+                branch != nullptr && branch->is_sealed) {
+                co_return co_await change_mode(led);
+            }
+            CO_TRY(co_await split(led));
+            CO_TRY(co_await move_home(led));
+            CO_TRY(co_await seal_for_new_mode(led));
+            co_return co_await reconcile_standbys(led);
+        case partition::History::kComparing:
             co_return Result<void>();
-        }
-        // Only the directory can lift a seal, so check that it is reachable and still wants this.
-        // Far clients already wait for the move, so a recent answer spares them that round trip.
-        if (!client_.is_fresh() ||
-            !client_.copy().was_current_since(world_.mono_now() - kRecentAnswer)) {
-            CO_TRY(co_await client_.catch_up());
-        }
-        // The handover takes a round trip for the last receipt, about one for the directory's
-        // commit, and half of one for the news. Far clients wait already, so that time is not
-        // waited for twice.
-        const auto trip = host_.measured_round_trip(world::control_address(probes_.leader_of(*to)));
-        co_await partitions_.replicas.wind_down({group}, trip.value_or(0s) * 5 / 2);
-        if (home_state(group, term) == nullptr || *home_state(group, term) != now ||
-            client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
-            co_return Result<void>();
-        }
-        GroupState sealed = now;
-        sealed.sealed = true;
-        CO_TRY(co_await partitions_.writes.configure(group, sealed));
     }
-    const Result<void> moved = co_await hand_home_over(group, to.value_or(group), term);
-    if (!moved) {
-        led_groups_[group].move_again = world_.mono_now() + kMoveAgainAfter;
-        co_return moved;
-    }
-    // The new home writes only once its standby follows it, so do not wait for the next round.
-    if (led(group, term) == nullptr) {
-        co_return moved;
-    }
-    co_return co_await configure(group);
+    std::unreachable();
 }
 
-// If the target does not catch up in time, the group hands over to itself, and stays the home.
-Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
-    const MonoTime began = world_.mono_now();
-    const auto has_all = [this](GroupId branch) {
-        const auto place = place_of_(branch);
-        return place && place->taken >= place->committed;
+// Whether the branch was chosen as the next home, and has lost writes since then. If it began a
+// reign, the other branches would take those writes for orphans.
+bool lacks_inheritance(LedGroup& led) {
+    const directory::State& state = led.directory();
+    const directory::Branch* const branch = state.find(led.id);
+    const partition::StoreMachine* const machine = led.machine();
+    if (branch == nullptr || machine == nullptr || !branch->rules().has_home) {
+        return false;
+    }
+    const GroupState& now = machine->now().state;
+    // It was sealed when the mode changed. On an older disk it may have made newer writes since.
+    const bool lacks_seal = !now.rules().has_home && !now.sealed && branch->is_home();
+    if (!lacks_seal && !whole_until(*branch, machine->now())) {
+        return false;
+    }
+    const auto is_given_up = [&](GroupId other) {
+        return state.may_lose(*branch) &&
+               std::ranges::all_of(state.find(other)->replicas, [&](const auto& at) {
+                   return led.probes.silence_of(at.second.node) >= kFailoverSilence;
+               });
     };
-    for (;; co_await world_.sleep_for(kLook)) {
-        if (home_state(group, term) == nullptr) {
-            co_return Result<void>();
-        }
-        const Duration waited = world_.mono_now() - began;
-        if (waited > kHandOver || client_.state().find(to) == nullptr) {
-            to = group;
-        }
-        if (to == group || MUTANT(control_moves_a_home_too_early)) {
-            break;
-        }
-        const std::vector<GroupId> awaited = waited > kOthers
-                                                 ? next_standbys(client_.state(), group, to)
-                                                 : client_.state().others_of(group);
-        if (has_all(to) && (waited > kNextStandbys || std::ranges::all_of(awaited, has_all))) {
-            break;
-        }
+    return !std::ranges::all_of(state.followers_of(led.id), is_given_up);
+}
+
+// A home goes on without its inheritance if no other branch is left that could take over. Sessions,
+// feeds and the operator learn of that loss from the directory, so it comes before any new write.
+Task<Result<void>> report_lost_inheritance(LedGroup& led) {
+    const auto kept_until = [&] {
+        const directory::Branch* const branch = led.branch();
+        const partition::StoreMachine* const machine = led.machine();
+        return branch != nullptr && machine != nullptr ? whole_until(*branch, machine->now())
+                                                       : std::nullopt;
+    };
+    if (!kept_until() || led.has_reported_loss ||
+        led.directory().cluster().feature_level < model::kFeatureLevel2) {
+        co_return Result<void>();
     }
-    const std::uint64_t epoch = home_state(group, term)->epoch;
-    const bool stays = to == group;
-    directory::MoveHome moves{.group = group,
-                              .to = to,
-                              .epoch = epoch,
-                              .after = CO_TRY(partitions_.writes.promised(group)),
-                              .at = Hlc::at(clock_.stamping_wall())};
-    CHECK(home_state(group, term)->sealed, "a home stops writing before it hands over");
-    CHECK(stays || has_all(to) || MUTANT(control_moves_a_home_too_early),
-          "a handover loses no write");
-    if (!stays) {
-        moves.level = {group};
-        moves.inherits = has_all(to) ? store_.find(group)->now().seen.newest() : Hlc{};
-        std::ranges::copy_if(client_.state().followers_of(group), std::back_inserter(moves.level),
-                             [&](GroupId branch) { return branch != to && has_all(branch); });
-        sort_as_standbys(client_.state(), to, moves.level);
+    // A new leader may lack only what it has not applied yet.
+    static_cast<void>(CO_TRY(co_await led.host.read(led.id, multiraft::ReadKind::kReadIndex)));
+    if (const std::optional<Hlc> last = kept_until()) {
+        const Hlc kept = std::min(*last, agrees_until(led.directory(), led.id, *last, *last));
+        // It may have gone on from an old disk before, and taken writes until a moment ago.
+        const Hlc now = Hlc::at(led.clock.stamping_wall());
+        directory::FailOver report{.cause = directory::FailoverCause::kOldDisk,
+                                   .homes = {{led.id, 0}},
+                                   .to = led.branch()->region,
+                                   .at = now,
+                                   .forgotten_from = {kept.word + 1},
+                                   .forgotten_until = now};
+        CO_TRY(co_await led.submit(std::move(report)));
+        led.has_reported_loss = true;
     }
-    static_cast<void>(CO_TRY(co_await submit(moves)));
-    world_.log().info(stays ? "home_stays" : "home_moved",
-                      {{"group", group}, {"to", to}, {"epoch", epoch}});
-    co_return stays ? fail(Errc::kRetry, "the home could not move") : Result<void>();
+    co_return Result<void>();
+}
+
+// Has a home deposed that lacks what its branches have. The directory's leader picks the successor.
+Task<Result<void>> resign(LedGroup& led) {
+    // The branches of a former leader are ahead of it too, so make sure that this one leads.
+    static_cast<void>(CO_TRY(co_await led.host.read(led.id, multiraft::ReadKind::kReadIndex)));
+    // A replica that has just started may have lacked only what it has applied during that wait.
+    const bool is_contradicted =
+        led.home_state() != nullptr &&
+        led.partitions.standbys.history_of(led.id) == partition::History::kOutdated;
+    if (!is_contradicted && !lacks_inheritance(led)) {
+        co_return Result<void>();
+    }
+    const directory::Branch& home = *led.branch();
+    if (!std::exchange(led.has_logged_outdated, true)) {
+        led.world.log().error(
+            "home_is_outdated",
+            {{"keyspace", led.directory().find(home.keyspace)->name},
+             {"group", led.id},
+             {"why",
+              "this home was started on an older copy of its disk, and lacks writes that another "
+              "region has; that region takes over, and this one is resynchronised"}});
+    }
+    // A home that was deposed for its silence would wait for a standby that it may not have.
+    const bool waits_in_vain =
+        home.deposed == directory::Deposed::kLossless && home.standbys.confirmed.empty();
+    if (home.deposed == directory::Deposed::kNo || waits_in_vain) {
+        directory::FailOver depose{.cause = directory::FailoverCause::kOldDisk,
+                                   .homes = {{led.id, home.epoch}},
+                                   .at = Hlc::at(led.clock.stamping_wall())};
+        CO_TRY(co_await led.submit(std::move(depose)));
+    }
+    co_return Result<void>();
 }
 
 }  // namespace distkv::control

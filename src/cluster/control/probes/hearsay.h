@@ -10,7 +10,7 @@
 //             the list in hearsay.cc
 #pragma once
 
-#include "control/probes/news.h"
+#include "control/probes/address_gossip.h"
 
 namespace distkv::control {
 

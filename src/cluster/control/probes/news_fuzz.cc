@@ -1,5 +1,5 @@
 // Any bytes decode as news or are refused, without a crash. News encodes to the same bytes.
-#include "control/probes/news.h"
+#include "control/probes/address_gossip.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;

@@ -1,7 +1,7 @@
 // The encoding of news: old bytes must stay readable, and damaged bytes must be refused.
-#include "control/probes/news.h"
-
 #include <gtest/gtest.h>
+
+#include "control/probes/address_gossip.h"
 
 namespace distkv::control {
 namespace {

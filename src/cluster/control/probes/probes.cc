@@ -1,5 +1,6 @@
 #include "control/probes/probes.h"
 
+#include "directory/branch.h"
 #include "model/feature_level.h"
 #include "world/deadline.h"
 
@@ -443,6 +444,125 @@ void Probes::take(base::ReactorId from, Report report) {
 
 bool Probes::any_reports(bool Report::* what) const {
     return std::ranges::any_of(std::views::values(reports_), what);
+}
+
+// ---- Stamps that are ahead
+//
+// Finds stamps that a wrong clock has left ahead of the time, so that they do not spread
+// (decision 61).
+
+// A branch that follows has only the stamps of its home, which reports them.
+StampsAhead Probes::find_ahead() const {
+    clock::DurableClock& clock = partitions_.replicas.clock();
+    if (clock.asks() || clock.lags()) {
+        return {};
+    }
+    const Hlc limit = Hlc::at(clock.stamping_wall()).ahead_by(clock::kAheadFrom);
+    StampsAhead found{.of_clock = clock.last() > limit ? clock.last() : Hlc{}};
+    for (const auto& [group, rate] : led_here_) {
+        const auto here = partitions_.replicas.here(group);
+        if (!here || !here->machine.now().state.is_home()) {
+            continue;
+        }
+        const partition::Record& record = here->machine.now();
+        const Hlc reached =
+            std::max({record.seen.newest(), record.state.after, here->group.core.stamp_floor(),
+                      here->group.core.ceiling(), partitions_.replicas.ahead_until(group)});
+        if (reached > limit) {
+            found.join({.group = group, .of_group = reached});
+        }
+    }
+    return found;
+}
+
+StampsAhead Probes::stamps_ahead_on(NodeId node) const {
+    if (node == here()) {
+        return ahead_;
+    }
+    return is_up(node) ? heard_.at(node).ahead : StampsAhead{};
+}
+
+bool Probes::runs_ahead(NodeId node) const {
+    const auto is_ahead = [this](NodeId one) { return conditions_of(one).has(Condition::kAhead); };
+    return is_ahead(node) &&
+           !(is_ahead(here()) && std::ranges::all_of(addresses_.others(), is_ahead));
+}
+
+bool Probes::runs_ahead(const directory::Branch& branch) const {
+    bool has_such_voter = false;
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.votes() && runs_ahead(replica.node)) {
+            has_such_voter = true;
+        } else if (replica.votes() && is_up(replica.node)) {
+            return false;
+        }
+    }
+    return has_such_voter;
+}
+
+bool Probes::is_fit_to_lead(const directory::State& state, NodeId node) const {
+    const directory::Member* const member = state.find(node);
+    return member != nullptr && member->state == directory::MemberState::kServing &&
+           !conditions_of(node).bar_leading() && !clocks_.off().contains(node);
+}
+
+bool Probes::has_other_leader(const directory::State& state, GroupId group) const {
+    const auto is_fit = [&](const auto& at) {
+        const NodeId node = at.second.node;
+        const bool may_be_up = is_up(node) || silence_of(node) == Duration::zero();
+        return node != here() && at.second.votes() && at.second.is_wanted() && may_be_up &&
+               is_fit_to_lead(state, node);
+    };
+    const directory::Branch* const branch = state.find(group);
+    return branch != nullptr && std::ranges::any_of(branch->replicas, is_fit);
+}
+
+// ---- Disks
+//
+// What the conditions of the nodes' disks mean for their groups.
+
+void Probes::note_room(NodeId node, Conditions conditions) {
+    if (conditions.has(Condition::kDiskLow)) {
+        full_.insert(node);
+    } else {
+        full_.erase(node);
+    }
+}
+
+bool Probes::has_room(GroupId id, const AddressBook& addresses) const {
+    const multiraft::GroupView* const group = host_.find(id);
+    if (full_.empty() || group == nullptr) {
+        return true;  // As always.
+    }
+    const auto& voters = group->core.membership().voters;
+    const auto full = std::ranges::count_if(voters, [&](const raft::Member& voter) {
+        const auto at = addresses.address_of(id, voter.id);
+        return at && full_.contains(at->node);
+    });
+    return 2 * static_cast<std::size_t>(full) < voters.size();
+}
+
+bool Probes::can_write(const directory::Branch& branch) const {
+    int able_lead = 0;
+    bool has_trouble = false;
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.votes()) {
+            const bool is_troubled = reports(replica.node, Condition::kDiskLow) ||
+                                     reports(replica.node, Condition::kDiskHangs);
+            has_trouble = has_trouble || is_troubled;
+            able_lead += !is_troubled && is_up(replica.node) ? 1 : -1;
+        }
+    }
+    return !directory::has_lost_majority(branch) && (!has_trouble || able_lead > 0);
+}
+
+bool Probes::lacks_changes(const directory::State& copy) const {
+    return std::ranges::any_of(
+        heard_, [&](const auto& at) { return at.second.revision > copy.revision(); });
+}
+
+bool Probes::is_left_behind(const directory::State& copy) const {
+    return conditions_.has(Condition::kDiskFull) && lacks_changes(copy);
 }
 
 }  // namespace distkv::control

@@ -225,4 +225,15 @@ private:
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };
 
+// What the tasks that act on the directory and on the probes work with. Each reactor has its own.
+struct Parts {
+    World& world;
+    multiraft::Host& host;
+    peer::Calls& calls;
+    clock::DurableClock& clock;
+    partition::Partitions& partitions;
+    DirectoryClient& client;
+    const Probes& probes;
+};
+
 }  // namespace distkv::control

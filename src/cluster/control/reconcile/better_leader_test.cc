@@ -1,7 +1,7 @@
 // Who leads a group when members come, go, and turn out to be damaged.
-#include "control/reconcile/better_leader.h"
-
 #include <gtest/gtest.h>
+
+#include "control/reconcile/hand_over.h"
 
 namespace distkv::control {
 namespace {

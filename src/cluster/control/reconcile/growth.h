@@ -1,5 +1,5 @@
 // Finds the partitions that should split by themselves, among those whose home is led on this
-// reactor (decision 76). It only asks the directory; splits.h has what follows.
+// reactor (decision 76). It only asks the directory; SplitSchedule does what follows.
 //
 //     cause      a keyspace with `auto` becomes sharded if     a sharded partition splits if
 //     load       its partition is hot                          it is hot
@@ -12,7 +12,6 @@
 #pragma once
 
 #include "control/probes/probes.h"
-#include "partition/partitions.h"
 
 namespace distkv::control {
 
@@ -23,13 +22,8 @@ struct SplitThresholds {
 
 class GrowthWatch {
 public:
-    GrowthWatch(World& world, partition::Partitions& partitions, DirectoryClient& client,
-                const Probes& probes, SplitThresholds thresholds)
-        : world_(world),
-          partitions_(partitions),
-          client_(client),
-          probes_(probes),
-          thresholds_(thresholds) {}
+    GrowthWatch(const Parts& parts, SplitThresholds thresholds)
+        : parts_(parts), thresholds_(thresholds) {}
 
     // Runs until it is cancelled.
     Task<void> run();
@@ -51,12 +45,40 @@ private:
     Task<Result<directory::AskForSplit>> judge(GroupId group, Watched watched);
     [[nodiscard]] bool has_idle_reactor(GroupId group) const;
 
-    World& world_;
-    partition::Partitions& partitions_;
-    DirectoryClient& client_;
-    const Probes& probes_;
+    Parts parts_;
+    World& world_ = parts_.world;
+    DirectoryClient& client_ = parts_.client;
     SplitThresholds thresholds_;
     std::map<GroupId, Watched> watched_;
+};
+
+// ---- When a split begins
+//
+// When the directory's leader begins the splits that keyspaces want (directory/splits.h).
+// The leader of each home takes them from there (failover/split.cc).
+
+// Tells an operator why a keyspace splits, and what holds that up. Returns nullopt if it
+// has all the partitions that it wants.
+[[nodiscard]] std::optional<std::string> progress_of_splits(const directory::State& state,
+                                                            const Probes& probes, KeyspaceId id);
+
+// For a keyspace that grows by itself and wants no split now: why not. Else nullopt.
+[[nodiscard]] std::optional<std::string> why_no_split(const directory::State& state, KeyspaceId id);
+
+// Each try copies the partition, and may hold up its writes. So the pauses between tries double. A
+// new leader of the directory begins with short ones again.
+class SplitSchedule {
+public:
+    std::vector<directory::BeginSplit> due(const directory::State& state, const Probes& probes,
+                                           MonoTime now);
+
+private:
+    struct Tries {
+        int count = 0;
+        MonoTime again{};
+    };
+    // By the home and its version. A new policy may have removed what held the split up.
+    std::map<std::pair<GroupId, std::uint64_t>, Tries> tries_;
 };
 
 }  // namespace distkv::control

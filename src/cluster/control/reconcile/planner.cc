@@ -140,16 +140,10 @@ Task<Result<void>> Planner::step() {
     co_return Result<void>();
 }
 
-Task<Result<void>> Planner::submit(directory::Command command) {
-    static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(command), time::Budget::starting(world_.mono_now(), kPlanTimeout))));
-    co_return Result<void>();
-}
-
 // Submits one step of a plan. A step that the directory refuses must not block the others.
 Task<Result<void>> Planner::propose(directory::Command command) {
     const std::string name(directory::name_of(command));
-    Result<void> done = co_await submit(std::move(command));
+    Result<void> done = co_await client_.submit_within(kPlanTimeout, std::move(command));
     if (!done && (done.error().code == Errc::kInvalid)) {
         world_.log().warn("plan_refused", {{"what", name}, {"why", done.error().detail}});
         co_return Result<void>();
@@ -163,7 +157,7 @@ Task<Result<void>> Planner::raise_feature_level() {
     if (possible <= client_.state().cluster().feature_level) {
         co_return Result<void>();
     }
-    CO_TRY(co_await submit(directory::SetFeatureLevel{possible}));
+    CO_TRY(co_await client_.submit_within(kPlanTimeout, directory::SetFeatureLevel{possible}));
     world_.log().info("feature_level_raised", {{"to", possible}});
     co_return Result<void>();
 }
@@ -179,7 +173,7 @@ Task<Result<void>> Planner::admit_members() {
         }
     }
     for (const NodeId node : ready) {
-        CO_TRY(co_await submit(directory::StartServing{node}));
+        CO_TRY(co_await client_.submit_within(kPlanTimeout, directory::StartServing{node}));
     }
     co_return Result<void>();
 }
@@ -206,7 +200,7 @@ Task<Result<void>> Planner::judge_silent_nodes() {
     const std::vector<directory::SetDead> verdicts =
         deaths_.look(client_.state(), sight_of(client_.state(), probes_), world_.mono_now());
     for (const directory::SetDead& verdict : verdicts) {
-        CO_TRY(co_await submit(verdict));
+        CO_TRY(co_await client_.submit_within(kPlanTimeout, verdict));
         world_.log().warn(verdict.is_dead ? "node_is_dead" : "dead_node_returned",
                           {{"node", verdict.node}});
     }

@@ -8,7 +8,7 @@
 
 #include "control/probes/probes.h"
 #include "control/reconcile/cluster_view.h"
-#include "control/reconcile/splits.h"
+#include "control/reconcile/growth.h"
 
 namespace distkv::control {
 
@@ -35,7 +35,6 @@ private:
     Task<Result<void>> balance_leaders(directory::RegionId region);
     [[nodiscard]] bool lacks_branches(KeyspaceId id, directory::RegionId region) const;
     [[nodiscard]] std::vector<directory::PreferLeader> settle(const ClusterView& view) const;
-    Task<Result<void>> submit(directory::Command command);
     Task<Result<void>> propose(directory::Command command);
 
     World& world_;

@@ -10,7 +10,7 @@ using directory::Duty;
 namespace {
 
 constexpr Duration kReconcileEvery = 250ms;
-constexpr Duration kReconcileTimeout = 3s;
+constexpr Duration kLeadTimeout = 5s;
 
 // A node on an older disk may lack a reactor. The first one then reports its replicas as lost.
 std::vector<Duty> duties_here(const directory::State& state, const World& world) {
@@ -71,21 +71,6 @@ bool may_have_orphans(const directory::State& directory, GroupId group,
             (keyspace->may_have_conflicts() || state.rules().has_peers));
 }
 
-Reconciler::Reconciler(World& world, multiraft::Host& host, partition::Store& store,
-                       partition::Partitions& partitions, DirectoryClient& client,
-                       const Probes& probes, clock::DurableClock& clock, FollowerPlaces place_of,
-                       ReconcilerWatch watch)
-    : world_(world),
-      host_(host),
-      store_(store),
-      partitions_(partitions),
-      client_(client),
-      probes_(probes),
-      clock_(clock),
-      place_of_(std::move(place_of)),
-      watch_(std::move(watch)),
-      tasks_(world.scheduler()) {}
-
 Task<void> Reconciler::run() {
     const auto changed = [this]() -> Task<Result<void>> {
         co_await client_.copy().changed();
@@ -109,12 +94,42 @@ Task<void> Reconciler::run() {
     }
 }
 
-Task<Result<directory::Answer>> Reconciler::submit(directory::Command command) {
-    co_return co_await client_.submit(std::move(command),
-                                      time::Budget::starting(world_.mono_now(), kReconcileTimeout));
+// ---- The groups that are led here
+
+LedGroup& Reconciler::led_group(GroupId group) {
+    return led_groups_.try_emplace(group, LedGroup{parts_, progress_of_, group}).first->second;
 }
 
-// ---- duties
+void Reconciler::reconcile_led_groups() {
+    for (const GroupId group : host_.groups()) {
+        const multiraft::GroupView* here = host_.find(group);
+        if (here != nullptr && here->is_leader() && !std::exchange(led_group(group).busy, true)) {
+            tasks_.spawn("reconcile", reconcile(led_group(group)));
+        }
+    }
+}
+
+Task<void> Reconciler::reconcile(LedGroup& led) {
+    const multiraft::GroupView* here = host_.find(led.id);
+    if (here != nullptr && here->is_leader()) {
+        const std::uint64_t term = here->core.term();
+        const Result<void> done = co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + kLeadTimeout, lead(led, term));
+        if (!done) {
+            world_.log().debug("reconcile_failed",
+                               {{"group", led.id}, {"why", to_string(done.error())}});
+        }
+    }
+    CHECK(led.busy);
+    led.busy = false;
+}
+
+// ---- Duties
+
+Task<Result<void>> Reconciler::report_lost(GroupId group, raft::ReplicaId replica) {
+    return client_.submit_within(kReconcileTimeout,
+                                 directory::ReplicaLost{group, replica, world_.node()});
+}
 
 Task<void> Reconciler::do_duties() {
     if (!client_.is_fresh()) {
@@ -153,10 +168,8 @@ bool Reconciler::is_lost(GroupId group) const {
 Task<Result<void>> Reconciler::fulfil(Duty duty) {
     if (const multiraft::GroupView* const here = host_.find(duty.group);
         here != nullptr && client_.is_fresh() &&
-        is_stranded(client_.state(), probes_, duty, *here)) {
-        static_cast<void>(CO_TRY(co_await submit(directory::ReplicaLost{
-            .group = duty.group, .replica = duty.replica, .node = world_.node()})));
-        co_return Result<void>();
+        is_stranded(client_.state(), parts_.probes, duty, *here)) {
+        co_return co_await report_lost(duty.group, duty.replica);
     }
     switch (duty.task) {
         case directory::Task::kFound:
@@ -171,9 +184,7 @@ Task<Result<void>> Reconciler::fulfil(Duty duty) {
     if (host_.find(group) != nullptr || is_lost(group)) {
         co_return Result<void>();
     }
-    static_cast<void>(CO_TRY(co_await submit(directory::ReplicaLost{
-        .group = duty.group, .replica = duty.replica, .node = world_.node()})));
-    co_return Result<void>();
+    co_return co_await report_lost(duty.group, duty.replica);
 }
 
 Task<Result<void>> Reconciler::create(Duty duty) {
@@ -188,7 +199,7 @@ Task<Result<void>> Reconciler::create(Duty duty) {
     if (duty.task == directory::Task::kFound && branch->initial.size() == 1 &&
         branch->reported_change > 0 && branch->is_home() &&
         client_.state().others_of(group).empty()) {
-        if (!std::exchange(led_groups_[group].has_logged_outdated, true)) {
+        if (!std::exchange(led_group(group).has_logged_outdated, true)) {
             world_.log().error(
                 "only_replica_is_missing",
                 {{"group", group},
@@ -221,9 +232,8 @@ Task<Result<void>> Reconciler::destroy(Duty duty) {
         world_.log().info("replica_destroyed", {{"group", group}, {"replica", duty.replica}});
     }
     watch_.destroyed(group, duty.replica);
-    static_cast<void>(CO_TRY(co_await submit(directory::ReplicaGone{
-        .group = duty.group, .replica = duty.replica, .node = world_.node()})));
-    co_return Result<void>();
+    const directory::ReplicaGone gone{group, duty.replica, world_.node()};
+    co_return co_await client_.submit_within(kReconcileTimeout, gone);
 }
 
 // The host cannot tell which replica was lost. It is this node's oldest that is not destroyed,
@@ -245,8 +255,7 @@ Task<Result<void>> Reconciler::report_lost(GroupId group) {
             continue;
         }
         if (!replica.lost) {
-            static_cast<void>(CO_TRY(co_await submit(
-                directory::ReplicaLost{.group = group, .replica = id, .node = world_.node()})));
+            CO_TRY(co_await report_lost(group, id));
         }
         break;
     }
@@ -260,7 +269,8 @@ Task<void> Reconciler::sweep() {
     }
     for (const GroupId group : host_.groups()) {
         const multiraft::GroupView* here = host_.find(group);
-        const partition::StoreMachine* const machine = store_.find(group);
+        const partition::StoreMachine* const machine =
+            parts_.partitions.replicas.store().find(group);
         if (here != nullptr && directory::may_destroy(client_.state(), group, here->replica) &&
             (machine == nullptr ||
              !may_have_orphans(client_.state(), group, machine->now().state))) {

@@ -10,7 +10,7 @@
 #include "admin/keyspaces/rename.h"
 #include "admin/routes/handlers.h"
 #include "admin/status/region_info.h"
-#include "control/reconcile/splits.h"
+#include "control/reconcile/growth.h"
 #include "directory/contents.h"
 #include "directory/global.h"
 #include "directory/overview.h"

@@ -3,11 +3,11 @@
 //
 // In the end the keyspaces must have grown, and each half must have counted its keys. The checker
 // in checkers/audit.cc compares those counts with the rows.
-#include "control/reconcile/splits.h"
+#include "directory/splits.h"
 
 #include <bit>
 
-#include "directory/splits.h"
+#include "control/reconcile/growth.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
