@@ -1,16 +1,93 @@
 // Operations on many partitions, as a pipeline or an MGET has them. They are split into one request
 // for each partition, and their answers are put back in order.
+//
+// How a pipeline keeps the order of its writes over several partitions (decision 72).
+//
+// A *stage* is a part of a pipeline that can go to its partitions at once. Either its writes are
+// all in one partition, which keeps their order. Or they are a *run* of one command, each perhaps
+// with its EXPIRE. A run keeps its order only within a slot, so that bulk loads stay fast. Reads do
+// the same, and so never end a stage.
+//
+// Stages go in turn, and need no locks. The session stamps each above the one before. A pipeline
+// with many stages is one transaction instead, which takes two round trips however long it is.
 
+#include "commands/table.h"
 #include "coordinator/retrying_call.h"
-#include "coordinator/stages.h"
 #include "model/feature_level.h"
 #include "model/slot.h"
+
 namespace distkv::coordinator {
 
 using model::Done;
 using model::Op;
 using model::Reply;
 using model::Request;
+
+namespace {
+
+// Where an operation goes.
+struct OpTarget {
+    GroupId home;  // 0 if the directory knows none. The request then says why.
+    std::size_t op = 0;
+    SlotId slot;
+    bool writes = false;
+};
+
+// Messages make no run: a later message could name only one of them as its previous one.
+bool are_of_one_run(const Op& one, const Op& other) {
+    const auto* const call = std::get_if<model::Call>(&one.action);
+    return one.action.index() == other.action.index() &&
+           (call == nullptr || (call->words[0] == std::get<model::Call>(other.action).words[0] &&
+                                !model::is_message(one)));
+}
+
+// Whether it may use a partition besides that of its key. Such an operation is a stage by itself.
+// Nothing tells what a script will use.
+bool may_leave(const Op& op) {
+    if (!model::is_wide(op)) {
+        return false;
+    }
+    const commands::Command* const row = commands::row_for(std::get<model::Call>(op.action).words);
+    const auto is_elsewhere = [slot = model::slot_of(op.key)](ByteView key) {
+        return model::slot_of(key) != slot;
+    };
+    return row == nullptr || (row->flags & commands::flag::kAnyKeys) != 0 ||
+           std::ranges::any_of(commands::keys_named_by(op), is_elsewhere);
+}
+
+// Returns the index after the stage that begins at `from`. Each operation has its target, in order.
+std::size_t end_of_stage(std::span<const Op> ops, std::span<const OpTarget> places,
+                         std::size_t from) {
+    const OpTarget* first = nullptr;  // These two are writes.
+    const OpTarget* last = nullptr;
+    bool is_run = true;
+    bool is_in_one_partition = true;
+    for (const OpTarget& place : places.subspan(from)) {
+        const Op& op = ops[place.op];
+        if (may_leave(op)) {
+            return std::max(place.op, from + 1);
+        }
+        if (!place.writes) {
+            continue;
+        }
+        if (first == nullptr) {
+            first = last = &place;
+            continue;
+        }
+        is_in_one_partition = is_in_one_partition && place.home == first->home;
+        is_run =
+            is_run &&
+            (are_of_one_run(ops[first->op], op) ||
+             (std::holds_alternative<model::Expire>(op.action) && op.key == ops[last->op].key));
+        if (!is_run && !is_in_one_partition) {
+            return place.op;
+        }
+        last = &place;
+    }
+    return places.size();
+}
+
+}  // namespace
 
 struct Coordinator::Split {
     struct Part {  // The operations of one request.
@@ -35,7 +112,7 @@ struct Coordinator::Split {
     }
 
     [[nodiscard]] bool has_transactions() const {
-        return owner.route(context.keyspace, {}).value_or(Route()).rules().has_transactions;
+        return owner.router_.route(context.keyspace, {}).value_or(Route()).rules().has_transactions;
     }
 
     [[nodiscard]] bool has_feature_level_2() const {
@@ -108,7 +185,7 @@ struct Coordinator::Split {
     [[nodiscard]] bool is_near(const OpTarget& read) const {
         const bool needs_home = consistency::need_of(context).needs_home() ||
                                 owner.has_strong_script(context, ops.subspan(read.op, 1));
-        return !needs_home || owner.likely_leader(read.home) == owner.parts_.world.node();
+        return !needs_home || owner.router_.likely_leader(read.home) == owner.parts_.world.node();
     }
 
     // A read that shares a request with a write or a transaction becomes strong, shares its fate,
@@ -217,9 +294,9 @@ struct Coordinator::Split {
             return;
         }
         for (const Part& part : parts) {
-            const Result<Route> where = owner.route_write(context, part.places[0].slot);
+            const Result<Route> where = owner.router_.route_write(context, part.places[0].slot);
             if (where && where->rules().has_peers) {
-                return owner.prepare_for_active(context, *where);
+                return owner.sessions_.prepare_for_active(context, *where);
             }
         }
     }

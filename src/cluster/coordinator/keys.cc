@@ -1,9 +1,9 @@
 // Operations on all keys of a keyspace.
 
 #include "commands/copies/pieces.h"
-#include "coordinator/clear.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
+#include "coordinator/trip.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 #include "world/signal.h"
@@ -42,14 +42,14 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(KeyspaceId keys
         partitions.push_back(parts_.directory().find(group)->slots);
     }
     if (partitions.empty()) {
-        return std::unexpected(route(keyspace, {}).error());
+        return std::unexpected(router_.route(keyspace, {}).error());
     }
     std::ranges::sort(partitions, {}, &model::SlotRange::from);
     return partitions;
 }
 
 Result<model::SlotRange> Coordinator::slots_at(KeyspaceId keyspace, SlotId slot) const {
-    return parts_.directory().find(TRY(route(keyspace, slot)).group)->slots;
+    return parts_.directory().find(TRY(router_.route(keyspace, slot)).group)->slots;
 }
 
 // Returns a page of the slots below `until`, which were one partition when the caller listed them.
@@ -230,7 +230,7 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(GroupId group, time::Budg
                            .policy_version = parts_.directory().policy_version_of(*branch),
                            .from = ScanPlace::at(branch->slots.from),
                            .keys_min = 0};
-    Result<Answered> page = co_await ask(OnceAt{likely_leader(group), group}, scan, budget);
+    Result<Answered> page = co_await ask(OnceAt{router_.likely_leader(group), group}, scan, budget);
     co_return CO_TRY(answer_to<model::Scan>(std::move(page))).keys_there;
 }
 
@@ -254,7 +254,7 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
 Task<Result<void>> Coordinator::remove_all(model::Context context, model::SlotRange slots,
                                            Hlc& last) {
     constexpr std::uint64_t kRemovedAtOnce = 100;
-    const bool is_primary = CO_TRY(route(context.keyspace, slots.from)).rules().has_home;
+    const bool is_primary = CO_TRY(router_.route(context.keyspace, slots.from)).rules().has_home;
     consistency::make_strong(context);
     for (std::optional next = ScanPlace::at(slots.from); next;) {
         model::Scan scan{
@@ -311,7 +311,7 @@ Task<Result<Hlc>> Coordinator::clear(model::Context context) {
         co_return co_await remove_all(context, slots, last);
     };
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
-        if (CO_TRY(route(context.keyspace, slots.from)).rules().merges) {
+        if (CO_TRY(router_.route(context.keyspace, slots.from)).rules().merges) {
             if (context.passes_closed) {
                 co_return consistency::needs_primary("a fill that begins again");
             }

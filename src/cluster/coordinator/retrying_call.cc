@@ -1,7 +1,10 @@
 // Where a question goes from one attempt to the next, and what its answer adds to the session.
+
 #include "coordinator/retrying_call.h"
 
 #include "base/overloaded.h"
+#include "model/feature_level.h"
+#include "model/slot.h"
 #include "time/text.h"
 #include "world/deadline.h"
 
@@ -93,6 +96,69 @@ bool may_be_driven(const model::Request& request) {
 bool may_publish(const model::Op& op) {
     return std::holds_alternative<model::Call>(op.action) &&
            (model::is_wide(op) || model::is_message(op));
+}
+
+// For a fetch. Its driver must list the partitions again if this is false.
+bool has_all_keys(model::SlotRange slots, const partition::TxnCall& call) {
+    const auto* const fetch = std::get_if<partition::Fetch>(&call.step);
+    const auto is_there = [slots](const auto& wanted) {
+        const SlotId slot = model::slot_of(wanted.first);
+        return slots.from <= slot && slot < slots.until;
+    };
+    return std::ranges::all_of(
+        fetch != nullptr ? fetch->keys : std::get<partition::FetchPast>(call.step).keys, is_there);
+}
+
+// The timeout of one attempt, on top of the time that the distance takes. Then the coordinator asks
+// another node. A healthy leader is faster.
+constexpr Duration kAttempt = std::chrono::seconds(1);
+
+// One round trip to the leader, and two from there to a majority: for a ceiling, and for the write.
+// Those two count double: two replicas are at most as far apart as their distances from here added.
+constexpr int kRoundTrips = 5;
+
+// A large request takes long even at a healthy leader, and each retry would add to the load.
+Duration time_for_size(const Asked& asked) {
+    constexpr std::int64_t kOpsOfAttempt = 1000;
+    const auto* request = std::get_if<model::Request>(&asked);
+    return kAttempt * (request == nullptr ? 0 : std::ssize(request->ops) / kOpsOfAttempt);
+}
+
+bool may_do_without_home(const Asked& asked) {
+    const auto* const request = std::get_if<model::Request>(&asked);
+    const model::Context* const context = level_context_of(asked);
+    return context != nullptr && context->on_partition == model::OnPartition::kAvailable &&
+           (request == nullptr || !request->writes());
+}
+
+// Returns the answer if it has the type and the size that the query calls for.
+template <class Query>
+std::optional<Answered> match(const Query& query, Answer& answer) {
+    auto* const typed = std::get_if<AnswerTo<Query>>(&answer);
+    if constexpr (std::same_as<Query, model::Request>) {
+        if (typed != nullptr && !model::fits(*typed, query)) {
+            return std::nullopt;
+        }
+    }
+    return typed == nullptr ? std::nullopt : std::optional<Answered>(std::move(*typed));
+}
+
+bool has_replica_on(const directory::Branch* branch, NodeId node) {
+    const auto is_there = [node](const auto& at) {
+        return at.second.node == node && !at.second.lost && !at.second.destroyed;
+    };
+    return branch != nullptr && std::ranges::any_of(branch->replicas, is_there);
+}
+
+Duration timeout_for(const CoordinatorParts& parts, GroupId group) {
+    Duration farthest{};
+    if (const directory::Branch* branch = parts.directory().find(group)) {
+        for (const auto& [id, replica] : branch->replicas) {
+            farthest =
+                std::max(farthest, parts.host.round_trip(world::control_address(replica.node)));
+        }
+    }
+    return kAttempt + kRoundTrips * farthest;
 }
 
 }  // namespace
@@ -200,7 +266,7 @@ void RetryingCall::set_out() {
     level_ = context_->level;
     came_with_branch_ = context_->branch != GroupId{};
     needs_homes_ =
-        need.is_snapshot && request_ != nullptr && owner_.spans_partitions(*request_, slot_);
+        need.is_snapshot && request_ != nullptr && router_.spans_partitions(*request_, slot_);
     is_nearby_ = !need.needs_home() && !needs_homes_;
     if (request_ != nullptr && context_->explanation != nullptr) {
         whole_ = std::exchange(context_->explanation, &steps_);
@@ -225,11 +291,11 @@ void RetryingCall::attempt(MonoTime now) {
         name_previous_message();
     }
     check_home(now);
-    where_ = is_nearby_ ? owner_.nearby(*context_, slot_, *home) : *home;
+    where_ = is_nearby_ ? router_.nearby(*context_, slot_, *home) : *home;
     note_route(trip_->asked, where_.policy_version,
                context_ != nullptr ? where_.epoch_for(*context_) : 0);
     if (context_ != nullptr) {
-        Result<std::uint64_t> admitted = owner_.admit(*context_);
+        Result<std::uint64_t> admitted = sessions_.admit(*context_);
         if (!admitted) {
             last_ = std::move(admitted).error();
             return give_up();
@@ -239,7 +305,7 @@ void RetryingCall::attempt(MonoTime now) {
     send(pick(), now);
 }
 
-Result<RetryingCall::Route> RetryingCall::route_home() {
+Result<Route> RetryingCall::route_home() {
     if (context_ == nullptr) {
         return route_without_level(std::visit(KeyspaceOf{}, trip_->asked));
     }
@@ -247,7 +313,7 @@ Result<RetryingCall::Route> RetryingCall::route_home() {
     if (is_repeated && context_->branch == GroupId{}) {
         context_->branch = home_;
     }
-    const Route home = TRY(owner_.route_write(*context_, slot_));
+    const Route home = TRY(router_.route_write(*context_, slot_));
     if (context_->passes_closed && !home.is_closed && request_ != nullptr && request_->clears) {
         return fail(Errc::kInvalid, "only a keyspace with access=closed is emptied so");
     }
@@ -260,7 +326,7 @@ Result<RetryingCall::Route> RetryingCall::route_home() {
     if (home.rules().has_peers) {
         CHECK(context_->branch == GroupId{} || context_->branch == home.group,
               "only the region that may have run a write knows its id");
-        owner_.prepare_for_active(*context_, home);
+        sessions_.prepare_for_active(*context_, home);
     }
     return home;
 }
@@ -272,8 +338,8 @@ void RetryingCall::check_home(MonoTime now) {
         return;
     }
     home_asked_at_ = home_asked_at_.value_or(now);
-    if (now - *home_asked_at_ >= kHomeMissedAfter || owner_.is_out_of_reach(home_) ||
-        owner_.is_in_a_minority(home_)) {
+    if (now - *home_asked_at_ >= kHomeMissedAfter || router_.is_out_of_reach(home_) ||
+        router_.is_in_a_minority(home_)) {
         is_nearby_ = consistency::without_home(*context_) == Next::kNearby;
     }
 }
@@ -283,13 +349,13 @@ NodeId RetryingCall::pick() {
     const consistency::Need need = need_of(trip_->asked);
     const bool may_choose = is_nearby_ || need.needs_home();
     const bool is_first = !is_at_follower_ && failures_ == 0 && may_choose;
-    const auto follower = is_first ? owner_.follower_for(need, where_.group) : std::nullopt;
+    const auto follower = is_first ? router_.follower_for(need, where_.group) : std::nullopt;
     is_at_follower_ = follower.has_value();
     if (follower) {
         return *follower;
     }
-    return may_choose ? owner_.node_for(need, where_.group, failures_)
-                      : owner_.likely_leader(where_.group);
+    return may_choose ? router_.node_for(need, where_.group, failures_)
+                      : router_.likely_leader(where_.group);
 }
 
 // Every attempt ends here, whichever way it has gone.
@@ -323,16 +389,16 @@ void RetryingCall::record(const Answered& answer) const {
         if (writes_ && owns_id_) {
             calls_.first_->note(reply);
         }
-        owner_.certify(*request_, where_.group, node_, reply);
-        owner_.add_region(*context_, where_, reply.at, reply.vector);
-        owner_.add_answer(*context_, admitted_, reply.at, writes_);
-        Coordinator::add_snapshot(*context_, reply);
+        sessions_.certify(*request_, where_.group, node_, reply);
+        sessions_.add_region(*context_, where_, reply.at, reply.vector);
+        sessions_.add_answer(*context_, admitted_, reply.at, writes_);
+        Sessions::add_snapshot(*context_, reply);
         if (reply.has_published && request_->previous_message) {
             *context_->last_message = {context_->keyspace, {slot_, reply.at}};
         }
     } else if (const auto* const page = std::get_if<model::ScanPage>(&answer)) {
-        owner_.add_region(*context_, where_, page->at);
-        owner_.add_answer(*context_, admitted_, page->at, false);
+        sessions_.add_region(*context_, where_, page->at);
+        sessions_.add_answer(*context_, admitted_, page->at, false);
     }
     owner_.counts_.local += failures_ == 0 && node_ == world_.node() ? 1 : 0;
     owner_.counts_.downgrades +=
@@ -391,7 +457,7 @@ Task<void> RetryingCall::try_again(Duration took) {
     const bool is_redirect = last_.code == Errc::kRedirect;
     const GroupId group = where_.group;
     if (is_nearby_) {
-        const bool is_misled = is_first && is_redirect && owner_.likely_leader(group) != node_;
+        const bool is_misled = is_first && is_redirect && router_.likely_leader(group) != node_;
         const Next next = consistency::after_lag(*context_, group == home_, is_misled);
         if (next == Next::kFail) {
             co_return end(fail(Errc::kRedirect, last_.detail));
@@ -402,7 +468,7 @@ Task<void> RetryingCall::try_again(Duration took) {
         co_return attempt(world_.mono_now());
     }
     const auto route = [this] { return route_home(); };
-    const bool moved = is_redirect && owner_.likely_leader(group) == node_;
+    const bool moved = is_redirect && router_.likely_leader(group) == node_;
     const auto pause = std::max(backoff_.next(owner_.retries_), moved ? took : Duration{});
     const GroupId watched = moved ? group : GroupId{};
     co_await await_retry(world_, pause, budget_, watched, route);
@@ -423,8 +489,8 @@ bool RetryingCall::avoids_copying() {
         return false;
     }
     copying_.insert(where_.group);
-    const Result<Route> first = owner_.route(context_->keyspace, slot_);
-    const auto other = first ? owner_.nearest_branch(first->group, copying_) : std::nullopt;
+    const Result<Route> first = router_.route(context_->keyspace, slot_);
+    const auto other = first ? router_.nearest_branch(first->group, copying_) : std::nullopt;
     context_->branch = other.value_or(GroupId{});
     if (!other) {
         copying_.clear();
@@ -458,6 +524,205 @@ void RetryingCall::end(Result<Answered>&& answer) {
     if (--calls_.open_ == 0) {
         calls_.changed_.wake_all();
     }
+}
+
+// ---- Partitions
+//
+// What a call must mind because its keyspace has several partitions, or has come to have them.
+
+// A read whose keys have come to lie in two partitions needs their homes, as if it had begun so. A
+// write goes on whole and under its id. The partition of its first key makes a transaction of it.
+void RetryingCall::follow_split() {
+    if (is_nearby_ && request_ != nullptr && router_.spans_partitions(*request_, slot_)) {
+        if (!consistency::need_of(*context_).is_snapshot) {
+            consistency::make_strong(*context_);
+        }
+        needs_homes_ = true;
+        is_nearby_ = false;
+    }
+}
+
+// Transactions stop as soon as a keyspace is to become active, and those under way can end.
+Result<Route> RetryingCall::route_without_level(KeyspaceId keyspace) const {
+    const Route home = TRY(router_.route(keyspace, slot_));
+    const auto* const step = std::get_if<partition::TxnCall>(&trip_->asked);
+    if (step == nullptr) {
+        return home.rules().has_past ? Result<Route>(home)
+                                     : consistency::needs_primary("a read of the past");
+    }
+    const bool begins = std::holds_alternative<partition::Fetch>(step->step) ||
+                        std::holds_alternative<partition::FetchPast>(step->step);
+    if (begins && (!home.rules().has_transactions ||
+                   !owner_.parts_.directory().find(keyspace)->rules().has_transactions)) {
+        return consistency::needs_primary(
+            "a transaction over several partitions, as for keys or an idempotency key with "
+            "different {hash tags},");
+    }
+    if (begins && failures_ > 0 && !has_all_keys(TRY(owner_.slots_at(keyspace, slot_)), *step)) {
+        return fail(Errc::kRetry, "the partition has split");
+    }
+    return home;
+}
+
+// One partition keeps the order of its messages anyway, and the regions of an active keyspace have
+// no common stamps. Listeners rely on a message being stamped above the one that it names.
+void RetryingCall::name_previous_message() {
+    const directory::State& directory = owner_.parts_.directory();
+    const directory::Keyspace* const keyspace = directory.find(context_->keyspace);
+    if (context_->last_message == nullptr || context_->session == nullptr || keyspace == nullptr ||
+        keyspace->partitions == 1 || !keyspace->strictest_rules().has_transactions ||
+        directory.cluster().feature_level < model::kFeatureLevel2) {
+        return;
+    }
+    const model::LastMessage& last = *context_->last_message;
+    request_->previous_message =
+        last.keyspace == context_->keyspace ? last.place : model::MessagePlace();
+    context_->seen = std::max(context_->seen, request_->previous_message->at);
+}
+
+// ---- One attempt
+//
+// One attempt at a question: on this reactor, on another of this node, or on another node. Each
+// failure also corrects the guess of who leads.
+
+RetryingCall::~RetryingCall() {
+    if (trip_ != nullptr) {
+        trip_->sender = nullptr;
+    }
+}
+
+void RetryingCall::hold(std::shared_ptr<Trip> trip) {
+    trip_ = std::move(trip);
+    request_ = std::get_if<model::Request>(&trip_->asked);
+    context_ = level_context_of(trip_->asked);
+}
+
+void RetryingCall::send(NodeId node, MonoTime now) {
+    CHECK(node != NodeId{});
+    partition::Partitions& partitions = owner_.parts_.partitions;
+    node_ = node;
+    sent_ = whole_ != nullptr ? world_.mono_now() : now;
+    trip_->group = where_.group;
+    const world::Address to = world::replica_address(owner_.parts_.directory(), where_.group, node);
+    const bool is_here = to == world_.address();
+    if (is_here && read_at_once(partitions, *trip_)) {
+        return take(std::move(trip_->answer));
+    }
+    const Duration timeout = std::min(
+        timeout_for(owner_.parts_, where_.group) + time_for_size(trip_->asked), budget_.left(now));
+    if (node != world_.node() || to.reactor.value >= world_.reactor_count()) {
+        return task_.spawn("call", call(to, timeout));
+    }
+    due_ = now + timeout;
+    calls_.changed_.wake_all();
+    if (is_here) {
+        local_.emplace(partitions, *trip_, [this] { take_local({}); });
+    } else {
+        send_by_channel(to.reactor);
+    }
+}
+
+// The client may leave while the trip is away, so the trip must point to nothing of the client's.
+void RetryingCall::send_by_channel(base::ReactorId to) {
+    trip_->due = due_;
+    if (!owner_.channels_.send(to, trip_)) {
+        return take(fail(Errc::kRetry, "an event loop thread of this node is stuck or overloaded"));
+    }
+    trip_->sender = this;
+    if (context_ != nullptr) {
+        session_ = std::exchange(context_->session, nullptr);
+        certificate_ = std::exchange(context_->certificate, nullptr);
+        explanation_ = context_->explanation;
+        context_->explanation = explanation_ != nullptr ? &(trip_->how = {}) : nullptr;
+    }
+}
+
+void RetryingCall::leave_channel() {
+    trip_->sender = nullptr;
+    if (context_ != nullptr) {
+        context_->session = session_;
+        context_->certificate = certificate_;
+        context_->explanation = explanation_;
+    }
+}
+
+void RetryingCall::take_back() {
+    leave_channel();
+    if (whole_ != nullptr && trip_->answer) {
+        steps_.add_remote(std::move(trip_->how), model::Span::of(sent_, world_.mono_now()));
+    }
+    take_local(trip_->leader);
+}
+
+// A reactor that is stuck keeps the trip, and may still read it. So the call goes on with a copy.
+void RetryingCall::time_out() {
+    local_.reset();
+    if (std::exchange(trip_->sender, nullptr) != nullptr) {
+        hold(std::make_shared<Trip>(Trip{.asked = trip_->asked}));
+        leave_channel();
+    }
+    trip_->answer = fail(Errc::kUnknown, std::string(kNoAnswerInTime));
+    take_local({});
+}
+
+// A reactor that does not answer may have lost its leaderships to other nodes. One that does not
+// find the group may have given its replica away, and no answer would ever correct the guess.
+void RetryingCall::take_local(NodeId leader) {
+    if (!trip_->answer) {
+        const Errc code = trip_->answer.error().code;
+        if (code == Errc::kRedirect) {
+            router_.redirect_guess(where_.group, node_, leader);
+        } else if (code == Errc::kUnknown || code == Errc::kNotFound) {
+            router_.forget_guess(where_.group, node_);
+        }
+    }
+    take(std::move(trip_->answer));
+}
+
+Task<void> RetryingCall::call(world::Address to, Duration timeout) {
+    const Asked& asked = trip_->asked;
+    // Silence would use up the time in which the nearest replica could answer.
+    if (may_do_without_home(asked) && router_.is_out_of_reach(node_)) {
+        router_.forget_guess(where_.group, node_);
+        co_return take(fail(Errc::kRetry, "node {} is out of reach", node_));
+    }
+    take(read_answer(co_await owner_.parts_.calls.ask(to, peer::Service::kPartitions,
+                                                      encode(where_.group, asked), timeout,
+                                                      about(where_.group, asked))));
+}
+
+Result<Answered> RetryingCall::read_answer(const Result<Bytes>& bytes) {
+    const GroupId group = where_.group;
+    if (!bytes) {
+        // A busy leader says kRetry, and should be asked again. But so does a call that could not
+        // be sent. If the node is dead or removed, no answer would ever correct the guess.
+        if (bytes.error().code != Errc::kRetry || router_.is_out_of_reach(node_) ||
+            !has_replica_on(owner_.parts_.directory().find(group), node_)) {
+            router_.forget_guess(group, node_);
+        }
+        return std::unexpected(bytes.error());
+    }
+    Answer answer = TRY(decode_answer(*bytes));
+    if (auto* const elsewhere = std::get_if<Elsewhere>(&answer)) {
+        router_.redirect_guess(group, node_, elsewhere->node);
+        return fail(Errc::kRedirect, std::move(elsewhere->why));
+    }
+    if (auto* const explained = std::get_if<Explained>(&answer)) {
+        if (whole_ != nullptr) {
+            steps_.add_remote(std::move(explained->how), model::Span::of(sent_, world_.mono_now()));
+        }
+        answer = Answer(model::Reply(std::move(explained->reply)));
+    }
+    auto answered =
+        std::visit([&](const auto& query) { return match(query, answer); }, trip_->asked);
+    if (!answered) {
+        return fail(Errc::kCorrupt, "the reply of node {} does not match the request", node_);
+    }
+    // Any other answer may be a follower's.
+    if (need_of(trip_->asked).who == consistency::Answerer::kHomeLeader) {
+        router_.confirm_guess(group, node_);
+    }
+    return *std::move(answered);
 }
 
 }  // namespace distkv::coordinator

@@ -37,9 +37,8 @@ public:
 
 private:
     friend class RetryingCalls;
-    using Route = Coordinator::Route;
 
-    // retrying_call.cc
+    // From one attempt to the next.
     void begin();
     Task<void> await_stamp();
     void name(Hlc stamp);
@@ -59,7 +58,7 @@ private:
     void give_up();
     void end(Result<Answered>&& answer);
 
-    // attempt.cc
+    // One attempt.
     void hold(std::shared_ptr<Trip> trip);
     void send(NodeId node, MonoTime now);
     void send_by_channel(base::ReactorId to);
@@ -71,6 +70,8 @@ private:
 
     RetryingCalls& calls_;
     Coordinator& owner_;
+    Router& router_ = owner_.router_;
+    Sessions& sessions_ = owner_.sessions_;
     World& world_;
     const SlotId slot_;
     const time::Budget budget_;
@@ -100,7 +101,7 @@ private:
     GroupId home_;  // In an active keyspace the client's own branch counts as the home.
     Route where_;
     NodeId node_;
-    std::uint64_t admitted_ = 0;  // See Coordinator::admit().
+    std::uint64_t admitted_ = 0;  // See Sessions::admit().
     bool is_nearby_ = false;      // Else it goes to the home.
     bool is_at_follower_ = false;
     MonoTime sent_;

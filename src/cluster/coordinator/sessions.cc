@@ -1,6 +1,6 @@
-// Keeps a session from going on, untold, after a failover has lost what it saw (model/session_token.h).
+#include "coordinator/sessions.h"
 
-#include "coordinator/coordinator.h"
+#include "consistency/certify.h"
 
 namespace distkv::coordinator {
 
@@ -50,7 +50,7 @@ model::Losses losses_in(const directory::State& directory) {
 
 }  // namespace
 
-const model::Losses& Coordinator::losses() {
+const model::Losses& Sessions::losses() {
     const directory::State& directory = parts_.directory();
     if (losses_revision_ < directory.revision()) {
         losses_revision_ = directory.revision();
@@ -66,7 +66,7 @@ const model::Losses& Coordinator::losses() {
 }
 
 // Works on a copy: the session has been told only when the front passes the refusal on.
-Result<std::uint64_t> Coordinator::admit(const model::Context& context) {
+Result<std::uint64_t> Sessions::admit(const model::Context& context) {
     if (context.session == nullptr) {
         return 0;
     }
@@ -84,8 +84,8 @@ Result<std::uint64_t> Coordinator::admit(const model::Context& context) {
 }
 
 // An answer of the new home does not make the session one that has lost something.
-void Coordinator::add_answer(const model::Context& context, std::uint64_t admitted, Hlc at,
-                             bool writes) {
+void Sessions::add_answer(const model::Context& context, std::uint64_t admitted, Hlc at,
+                          bool writes) {
     if (context.session != nullptr) {
         const bool is_unprotected = writes && context.write_level == model::WriteLevel::kQuorum;
         *context.session = losses().join(
@@ -95,20 +95,20 @@ void Coordinator::add_answer(const model::Context& context, std::uint64_t admitt
     }
 }
 
-void Coordinator::add_snapshot(const model::Context& context, const model::Reply& reply) {
+void Sessions::add_snapshot(const model::Context& context, const model::Reply& reply) {
     if (context.session != nullptr && reply.holds_until != Hlc{}) {
         context.session->snapshot = std::max(context.session->snapshot, reply.at);
     }
 }
 
-model::RegionStamps Coordinator::seen_elsewhere(const model::Context& context, const Route& where) {
+model::RegionStamps Sessions::seen_elsewhere(const model::Context& context, const Route& where) {
     const consistency::Need need = consistency::need_of(context);
     const bool waits = context.session != nullptr && (need.keeps_session || need.needs_home());
     return waits ? context.session->regions.without(where.region) : model::RegionStamps();
 }
 
 // A causal read needs no snapshot there. It is a session's read, whose token also learns of causes.
-void Coordinator::prepare_for_active(model::Context& context, const Route& where) const {
+void Sessions::prepare_for_active(model::Context& context, const Route& where) const {
     using enum model::Level;
     if (!where.rules().has_peers) {
         return;
@@ -123,8 +123,8 @@ void Coordinator::prepare_for_active(model::Context& context, const Route& where
     context.was_active = true;
 }
 
-void Coordinator::add_region(const model::Context& context, const Route& where, Hlc at,
-                             const model::RegionStamps& vector) const {
+void Sessions::add_region(const model::Context& context, const Route& where, Hlc at,
+                          const model::RegionStamps& vector) const {
     if (context.session == nullptr) {
         return;
     }
@@ -142,6 +142,39 @@ void Coordinator::add_region(const model::Context& context, const Route& where, 
                 context.session->regions.raise(region, at);
             }
         }
+    }
+}
+
+void Sessions::certify(const model::Request& request, GroupId group, NodeId node,
+                       const model::Reply& reply) {
+    const model::Context& context = request.context;
+    if (context.certificate == nullptr) {
+        return;
+    }
+    consistency::Responder witness{.node = node, .epsilon = parts_.clock.epsilon()};
+    const directory::State& directory = parts_.directory();
+    if (const directory::Branch* const branch = directory.find(group)) {
+        witness.replicas = directory.replicas_wanted(*branch);
+        const directory::Member* const member = directory.find(node);
+        for (const auto& [id, region] : directory.cluster().regions) {
+            if ((member != nullptr && id == member->region) ||
+                (reply.replicated_to >> id.value & 1U) != 0) {
+                witness.regions.push_back(region.name);
+            }
+        }
+        std::ranges::sort(witness.regions);
+    }
+    consistency::add_part(*context.certificate,
+                          consistency::certify(request, reply, std::move(witness)));
+    // The leader of an active branch knows only its own region's writes for certain.
+    if (const directory::Branch* const branch = directory.find(group);
+        branch != nullptr && branch->rules().strongest_level != model::Level::kStrong &&
+        context.certificate->level == model::Level::kStrong) {
+        context.certificate->level = branch->rules().strongest_level;
+        context.certificate->age_us = reply.age_us;
+    }
+    if (context.is_causal && context.certificate->level == model::Level::kSession) {
+        context.certificate->level = model::Level::kCausal;
     }
 }
 

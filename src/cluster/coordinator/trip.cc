@@ -1,7 +1,6 @@
 #include "coordinator/trip.h"
 
 #include "base/overloaded.h"
-#include "coordinator/clear.h"
 
 namespace distkv::coordinator {
 
@@ -15,6 +14,20 @@ Task<Result<Answered>> as_answered(Task<Result<AnswerTo<Query>>> serving) {
 // Reads::read() refuses a write to the past.
 bool is_for_batch(const model::Request& request) {
     return !request.clears && !request.context.as_of && request.writes();
+}
+
+// Half the timeout of an attempt. A longer search would begin again with each attempt.
+constexpr Duration kCounterSearchMax = std::chrono::milliseconds(500);
+
+// A restore or an import empties a closed keyspace of its counters too.
+bool has_nothing_to_keep(partition::LocalReplicas& replicas, GroupId group,
+                         const model::Request& request) {
+    if (!replicas.lead_now(group)) {
+        return false;
+    }
+    const partition::Record& record = replicas.store().find(group)->now();
+    return record.state.policy_version >= request.policy_version &&
+           (record.counts.hidden == 0 || record.state.access == model::Access::kClosed);
 }
 
 }  // namespace
@@ -83,6 +96,29 @@ void explain_serving(World& world, GroupId group, MonoTime began, model::Explana
                     .node = world.node(),
                     .group = group,
                     .span = model::Span::of(began, world.mono_now())});
+}
+
+// Only a fill or an active partition makes counters, so none appears between the search and the
+// Clear.
+Task<Result<model::Reply>> clear_here(partition::Partitions& partitions, GroupId group,
+                                      const model::Request& request) {
+    partition::LocalReplicas& replicas = partitions.replicas;
+    const MonoTime due = replicas.world().mono_now() + kCounterSearchMax;
+    model::Scan search{
+        .context = {.keyspace = request.context.keyspace, .level = model::Level::kStrong},
+        .policy_version = request.policy_version,
+        .keys_min = 1,
+        .epoch = request.epoch,
+        .hidden = model::Hidden::kCounter};
+    model::ScanPage page{.next = model::ScanPlace::at(request.clears.value())};
+    while ((page.next || !page.keys.empty()) && !has_nothing_to_keep(replicas, group, request)) {
+        if (!page.keys.empty() || replicas.world().mono_now() > due) {
+            co_return fail(Errc::kInvalid, std::string(kMayHaveCounters));
+        }
+        search.from = *page.next;
+        page = CO_TRY(co_await partitions.reads.scan(group, search));
+    }
+    co_return co_await partitions.writes.submit(group, request);
 }
 
 }  // namespace distkv::coordinator

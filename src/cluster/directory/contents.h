@@ -433,7 +433,7 @@ inline std::string name_when_replaced(KeyspaceId view) {
 // ---- The past of a prefix
 //
 // A dropped child takes the past of its prefix along. A shared setting notes when that was, so that
-// coordinator/execute.cc can refuse to read an earlier moment in the parent:
+// coordinator/coordinator.cc can refuse to read an earlier moment in the parent:
 //
 //     freed-prefix:<id of the parent>:<prefix>    the stamp of the drop, as text
 

@@ -1,7 +1,7 @@
 #include "orphans/list.h"
 
 #include "crdt/counted.h"
-#include "orphans/together.h"
+#include "orphans/rule.h"
 
 namespace distkv::orphans {
 

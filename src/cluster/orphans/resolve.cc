@@ -6,7 +6,6 @@
 #include "model/hidden.h"
 #include "orphans/fates.h"
 #include "orphans/rule.h"
-#include "orphans/together.h"
 
 namespace distkv::orphans {
 

@@ -1,5 +1,5 @@
 // Resolves the orphans of one keyspace. Rules decide key by key, but the keys of one lost request
-// share their repair (together.h).
+// share their repair (rule.h).
 //
 //     open ── decide() ──► resolving ── the repair is written ──► applied
 //      │ ▲                     │

@@ -11,7 +11,7 @@
 #include "crdt/header.h"
 #include "crdt/types/sibling_values.h"
 #include "model/hidden.h"
-#include "orphans/together.h"
+#include "orphans/rule.h"
 #include "storage/version_walk.h"
 #include "time/offset.h"
 

@@ -1,6 +1,6 @@
-#include "peer/once.h"
-
 #include <gtest/gtest.h>
+
+#include "peer/calls.h"
 
 namespace distkv::peer {
 namespace {

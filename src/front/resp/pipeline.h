@@ -5,7 +5,7 @@
 //
 // What a client sees: its writes and messages take effect in the order in which they were sent.
 // Reads, and a run of one write command, keep their order only within a {hash tag}. The coordinator
-// sees to that (coordinator/stages.h). Replies always keep their order. So does everything at the
+// sees to that (coordinator/execute_each.cc). Replies always keep their order. So does everything at the
 // levels prefix and causal, where a write to another slot begins a new pipeline.
 //
 // A pipeline may take several *rounds* (model::Done::is_left). Reads that need not wait for its

@@ -51,7 +51,7 @@ struct Request {
     std::uint64_t epoch = 0;
     std::optional<Replay> replay = {};
     // The operations only travel together, as those of a pipeline do. So after a failover has lost
-    // them, each may be made again by itself (orphans/together.h). And the request may *end early*:
+    // them, each may be made again by itself (orphans/rule.h). And the request may *end early*:
     // the reply then has the first answers only, and the other operations have not run. It needs
     // feature level 2.
     bool is_pipeline = false;

@@ -1,8 +1,7 @@
-// Finds a request's partition, and the node that probably leads it.
+#include "coordinator/router.h"
 
 #include "commands/table.h"
-#include "consistency/certify.h"
-#include "coordinator/coordinator.h"
+#include "directory/branch.h"
 #include "model/slot.h"
 
 namespace distkv::coordinator {
@@ -16,7 +15,7 @@ std::unexpected<Error> closed_to_clients() {
 
 }  // namespace
 
-Result<Coordinator::Route> Coordinator::route(KeyspaceId keyspace, SlotId slot) const {
+Result<Route> Router::route(KeyspaceId keyspace, SlotId slot) const {
     const directory::State& directory = parts_.directory();
     const directory::Keyspace* found = directory.find(keyspace);
     const auto group = directory.branch_of(keyspace, slot);
@@ -40,8 +39,7 @@ Result<Coordinator::Route> Coordinator::route(KeyspaceId keyspace, SlotId slot) 
                                   : Route{*group, version, home.epoch, is_closed};
 }
 
-Result<Coordinator::Route> Coordinator::route_write(const model::Context& context,
-                                                    SlotId slot) const {
+Result<Route> Router::route_write(const model::Context& context, SlotId slot) const {
     Result<Route> home = route(context.keyspace, slot);
     if (home && home->is_closed && !context.passes_closed) {
         return closed_to_clients();
@@ -52,15 +50,8 @@ Result<Coordinator::Route> Coordinator::route_write(const model::Context& contex
     return home;
 }
 
-std::optional<GroupId> Coordinator::led_here(KeyspaceId keyspace, SlotId slot) const {
-    const auto home = parts_.directory().branch_of(keyspace, slot);
-    const multiraft::GroupView* const group = home ? parts_.host.find(*home) : nullptr;
-    return group != nullptr && group->leads ? home : std::nullopt;
-}
-
 // Each branch remembers only its own answers. A retry at another one would count an INCR twice.
-Result<Coordinator::Route> Coordinator::route_active(const model::Context& context, SlotId slot,
-                                                     Route first) const {
+Result<Route> Router::route_active(const model::Context& context, SlotId slot, Route first) const {
     const directory::State& directory = parts_.directory();
     if (const Result<void> allowed = consistency::check_for_active(context); !allowed) {
         // It may be primary already: a far node hears of that after the operator.
@@ -94,25 +85,18 @@ Result<Coordinator::Route> Coordinator::route_active(const model::Context& conte
     return Route{group, first.policy_version, 0, first.is_closed, first.mode, branch->region};
 }
 
-model::RegionId Coordinator::active_region(KeyspaceId keyspace) const {
-    const Result<Route> first = route_write({.keyspace = keyspace, .passes_closed = true}, {});
-    return first ? first->region : model::RegionId{};
-}
-
-model::RegionId Coordinator::region_of(const model::Context& context) const {
+model::RegionId Router::region_of(const model::Context& context) const {
     const directory::Member* const here = parts_.directory().find(parts_.world.node());
     return context.client.region != model::RegionId{} || here == nullptr ? context.client.region
                                                                          : here->region;
 }
 
-Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
-                                                   SlotId slot) const {
+Result<Route> Router::route_read(const model::Context& context, SlotId slot) const {
     const Route home = TRY(route_write(context, slot));
     return consistency::need_of(context).needs_home() ? home : nearby(context, slot, home);
 }
 
-Coordinator::Route Coordinator::nearby(const model::Context& context, SlotId slot,
-                                       Route home) const {
+Route Router::nearby(const model::Context& context, SlotId slot, Route home) const {
     if (home.rules().has_home) {
         const auto there = parts_.directory().branch_of(context.keyspace, slot, region_of(context));
         home.group = there ? *there : nearest_branch(home.group).value_or(home.group);
@@ -121,8 +105,7 @@ Coordinator::Route Coordinator::nearby(const model::Context& context, SlotId slo
 }
 
 // The answer passes through this node, so the round trips from here count.
-std::optional<GroupId> Coordinator::nearest_branch(GroupId home,
-                                                   const std::set<GroupId>& but) const {
+std::optional<GroupId> Router::nearest_branch(GroupId home, const std::set<GroupId>& but) const {
     const directory::State& directory = parts_.directory();
     const directory::Branch* const found = directory.find(home);
     CHECK(found != nullptr && found->is_home());
@@ -153,40 +136,7 @@ std::optional<GroupId> Coordinator::nearest_branch(GroupId home,
     return best;
 }
 
-void Coordinator::certify(const model::Request& request, GroupId group, NodeId node,
-                          const model::Reply& reply) {
-    const model::Context& context = request.context;
-    if (context.certificate == nullptr) {
-        return;
-    }
-    consistency::Responder witness{.node = node, .epsilon = parts_.clock.epsilon()};
-    const directory::State& directory = parts_.directory();
-    if (const directory::Branch* const branch = directory.find(group)) {
-        witness.replicas = directory.replicas_wanted(*branch);
-        const directory::Member* const member = directory.find(node);
-        for (const auto& [id, region] : directory.cluster().regions) {
-            if ((member != nullptr && id == member->region) ||
-                (reply.replicated_to >> id.value & 1U) != 0) {
-                witness.regions.push_back(region.name);
-            }
-        }
-        std::ranges::sort(witness.regions);
-    }
-    consistency::add_part(*context.certificate,
-                          consistency::certify(request, reply, std::move(witness)));
-    // The leader of an active branch knows only its own region's writes for certain.
-    if (const directory::Branch* const branch = directory.find(group);
-        branch != nullptr && branch->rules().strongest_level != model::Level::kStrong &&
-        context.certificate->level == model::Level::kStrong) {
-        context.certificate->level = branch->rules().strongest_level;
-        context.certificate->age_us = reply.age_us;
-    }
-    if (context.is_causal && context.certificate->level == model::Level::kSession) {
-        context.certificate->level = model::Level::kCausal;
-    }
-}
-
-bool Coordinator::spans_partitions(const model::Request& request, SlotId slot) const {
+bool Router::spans_partitions(const model::Request& request, SlotId slot) const {
     const directory::State& directory = parts_.directory();
     const auto is_elsewhere = [&](ByteView key) {
         const SlotId other = model::slot_of(key);
@@ -201,8 +151,16 @@ bool Coordinator::spans_partitions(const model::Request& request, SlotId slot) c
            });
 }
 
+NodeId Router::leader_of(GroupId id) const {
+    const multiraft::GroupView* group = parts_.host.find(id);
+    const directory::Branch* branch = parts_.directory().find(id);
+    return group == nullptr || branch == nullptr
+               ? NodeId()
+               : directory::node_of(*branch, group->core.leader());
+}
+
 // Prefers what the local replica knows, then the last guess, the preferred leader, and any replica.
-NodeId Coordinator::likely_leader(GroupId group) {
+NodeId Router::likely_leader(GroupId group) {
     const NodeId known = leader_of(group);
     if (known != NodeId{}) {
         return known;
@@ -225,7 +183,7 @@ NodeId Coordinator::likely_leader(GroupId group) {
     return guesses_[group] = any->second.node;
 }
 
-NodeId Coordinator::any_voter(GroupId group) const {
+NodeId Router::any_voter(GroupId group) const {
     const directory::Branch* branch = parts_.directory().find(group);
     const multiraft::GroupView* const here = parts_.host.find(group);
     if ((here != nullptr && here->core.membership().is_voter(here->replica)) || branch == nullptr ||
@@ -246,7 +204,7 @@ NodeId Coordinator::any_voter(GroupId group) const {
     return there.empty() ? parts_.world.node() : there[parts_.world.rng().below(there.size())];
 }
 
-std::optional<base::ReactorId> Coordinator::sibling_with(GroupId group) const {
+std::optional<base::ReactorId> Router::sibling_with(GroupId group) const {
     const World& here = parts_.world;
     const directory::Branch* const branch =
         here.reactor_count() == 1 ? nullptr : parts_.directory().find(group);
@@ -262,13 +220,13 @@ std::optional<base::ReactorId> Coordinator::sibling_with(GroupId group) const {
     return std::nullopt;
 }
 
-bool Coordinator::is_in_this_region(NodeId node) const {
+bool Router::is_in_this_region(NodeId node) const {
     const directory::Member* const here = parts_.directory().find(parts_.world.node());
     const directory::Member* const there = parts_.directory().find(node);
     return here != nullptr && there != nullptr && here->region == there->region;
 }
 
-NodeId Coordinator::node_for(const consistency::Need& need, GroupId group, int n) {
+NodeId Router::node_for(const consistency::Need& need, GroupId group, int n) {
     if (need.takes_anything()) {
         return any_voter(group);
     }
@@ -280,7 +238,7 @@ NodeId Coordinator::node_for(const consistency::Need& need, GroupId group, int n
 
 // A replica here answers for less than it costs to pass the read on. Otherwise the reads of a hot
 // partition go to all its replicas. The leader of a global one is far, so a near follower may try.
-std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, GroupId group) {
+std::optional<NodeId> Router::follower_for(const consistency::Need& need, GroupId group) {
     if (need.who == consistency::Answerer::kHomeLeader || need.takes_anything() ||
         need.counts_versions()) {
         return std::nullopt;
@@ -312,19 +270,19 @@ std::optional<NodeId> Coordinator::follower_for(const consistency::Need& need, G
     return node == likely_leader(group) ? std::nullopt : std::optional(node);
 }
 
-bool Coordinator::is_out_of_reach(NodeId node) const {
+bool Router::is_out_of_reach(NodeId node) const {
     const world::Address at = world::control_address(node);
     return node != parts_.world.node() && parts_.host.is_silent(at) && !parts_.calls.has_detour(at);
 }
 
-bool Coordinator::is_out_of_reach(GroupId group) const {
+bool Router::is_out_of_reach(GroupId group) const {
     const directory::Branch* const branch = parts_.directory().find(group);
     return branch != nullptr && std::ranges::all_of(branch->replicas, [this](const auto& at) {
                return is_out_of_reach(at.second.node);
            });
 }
 
-bool Coordinator::is_in_a_minority(GroupId group) const {
+bool Router::is_in_a_minority(GroupId group) const {
     const directory::Branch* const branch = parts_.directory().find(group);
     if (branch == nullptr || (parts_.host.find(group) == nullptr && !sibling_with(group))) {
         return false;
@@ -335,7 +293,7 @@ bool Coordinator::is_in_a_minority(GroupId group) const {
 }
 
 // `tried` has refused, and named `leader`, which may be 0.
-void Coordinator::redirect_guess(GroupId group, NodeId tried, NodeId leader) {
+void Router::redirect_guess(GroupId group, NodeId tried, NodeId leader) {
     if (leader != NodeId{} && leader != tried) {
         guesses_[group] = leader;
     } else {
@@ -344,7 +302,7 @@ void Coordinator::redirect_guess(GroupId group, NodeId tried, NodeId leader) {
 }
 
 // `tried` did not answer, or does not lead. The next guess is another replica, chosen at random.
-void Coordinator::forget_guess(GroupId group, NodeId tried) {
+void Router::forget_guess(GroupId group, NodeId tried) {
     guesses_.erase(group);
     if (tried != parts_.world.node() && sibling_with(group)) {
         guesses_[group] = parts_.world.node();  // Its replica knows best.
