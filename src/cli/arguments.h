@@ -37,4 +37,8 @@ std::string in_quotes(std::string_view text);
 // "HOST:PORT,HOST:PORT".
 Result<std::vector<std::string>> parse_endpoints(const std::string& text);
 
+// Reads a whole file that a person wrote. Refuses one that is too large for that.
+
+Result<std::string> read_config_file(const std::string& path);
+
 }  // namespace distkv::cli

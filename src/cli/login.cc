@@ -9,7 +9,7 @@
 #include <ostream>
 
 #include "admin/http_call.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "world/stream.h"
 
 namespace distkv::cli {

@@ -3,7 +3,7 @@
 #include <istream>
 #include <ostream>
 
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "wire/json.h"
 
 namespace distkv::cli {

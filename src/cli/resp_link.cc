@@ -67,7 +67,7 @@ Task<Result<RespValue>> RespLink::greet(const Login& login) {
 
 Task<Result<void>> RespLink::send(CommandWords words) {
     Bytes request;
-    wire::append_resp_request(request, std::vector<ByteView>(words.begin(), words.end()));
+    wire::append_resp_command(request, words);
     co_return co_await world::with_deadline(world_->scheduler(),
                                             world_->mono_now() + kLinkTakesWithin,
                                             stream_->write(std::move(request)));

@@ -9,9 +9,8 @@
 #include "base/digits.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/private_file.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
-#include "cli/text/table.h"
 
 namespace distkv::cli {
 

@@ -8,10 +8,9 @@
 #include "backup/run.h"
 #include "backup/upkeep.h"
 #include "cli/admin/verbs.h"
-#include "cli/read_file.h"
-#include "cli/text/number_text.h"
+#include "cli/arguments.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
-#include "cli/text/table.h"
 #include "directory/check.h"
 #include "time/text.h"
 

@@ -4,13 +4,10 @@
 #include <ostream>
 
 #include "admin/api/audit.h"
-#include "cli/admin/cluster_recover.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/machine.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
-#include "cli/text/stopwatch.h"
-#include "cli/text/table.h"
 #include "node/settings/settings.h"
 #include "world/stream.h"
 

@@ -1,12 +1,10 @@
-#include "cli/admin/cluster_recover.h"
-
 #include <ostream>
 
 #include "admin/http_call.h"
 #include "base/crc32c.h"
 #include "cli/admin/verbs.h"
-#include "cli/text/stopwatch.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
+#include "cli/text/progress.h"
 #include "directory/branch.h"
 #include "node/recovery/recovery.h"
 #include "world/scope.h"

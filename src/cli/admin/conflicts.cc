@@ -4,8 +4,7 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "model/version_vector.h"
 
 namespace distkv::cli {

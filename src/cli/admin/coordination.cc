@@ -3,8 +3,7 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "commands/words.h"
 #include "node/clients/coordination_calls.h"
 #include "time/hlc.h"

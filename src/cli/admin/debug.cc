@@ -7,7 +7,7 @@
 #include "base/version.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/private_file.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
 #include "world/scope.h"
 

@@ -2,7 +2,7 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
 #include "wire/http/http_target.h"
 

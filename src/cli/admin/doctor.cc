@@ -4,8 +4,7 @@
 #include "admin/api/cluster.h"
 #include "admin/api/nodes.h"
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 

@@ -4,7 +4,7 @@
 #include "admin/api/cluster.h"
 #include "admin/api/requests.h"
 #include "cli/admin/verbs.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "directory/check.h"
 #include "resp/command_table.h"
 

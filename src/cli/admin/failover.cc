@@ -2,8 +2,7 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 

@@ -4,7 +4,7 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "wire/http/http_target.h"
 
 namespace distkv::cli {

@@ -4,7 +4,7 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 

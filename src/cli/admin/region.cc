@@ -3,10 +3,8 @@
 
 #include "admin/api/escrow.h"
 #include "cli/admin/verbs.h"
-#include "cli/admin/wait.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
-#include "cli/text/table.h"
 #include "geo/geography.h"
 
 namespace distkv::cli {

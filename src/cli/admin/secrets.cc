@@ -4,9 +4,8 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/admin/wait.h"
-#include "cli/read_file.h"
-#include "cli/text/table.h"
+#include "cli/arguments.h"
+#include "cli/text/format.h"
 #include "node/joining/token.h"
 #include "os/tls/certificates.h"
 

@@ -3,8 +3,7 @@
 
 #include "admin/api/transactions.h"
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 

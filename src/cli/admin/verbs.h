@@ -3,6 +3,7 @@
 #pragma once
 
 #include "admin/api/failover.h"
+#include "admin/api/pending.h"
 #include "admin/calls.h"
 #include "cli/admin/admin_client.h"
 #include "cli/options.h"
@@ -135,5 +136,34 @@ std::string backup_age_text(std::optional<std::uint64_t> seconds);
 std::string rpo_text(const admin::RpoInfo& rpo);
 // "8,130 ms, about 250 writes".
 std::string rpo_text(const admin::CutOffRpo& rpo);
+
+// `distkv cluster recover`: asks all nodes, shows the plan, and hands it to the survivors.
+
+// Only shows the plan, unless `confirm` is its code.
+Task<Result<void>> cluster_recover(const AdminClient& client, const std::string& confirm,
+                                   const Output& output);
+
+// How a verb waits for a change that it has made, and that the cluster carries out by itself.
+
+struct WaitOptions {
+    bool is_wanted = false;
+    Duration timeout = std::chrono::minutes(1);  // Any progress starts it anew.
+};
+
+// Adds --wait and --timeout.
+Verb with_wait(Verb verb, WaitOptions& options);
+
+// Says what is missing now. An error ends the wait if it is kInvalid, and else counts as missing.
+using LookForPending = std::function<Task<Result<admin::PendingList>>()>;
+
+// Looks until nothing is missing, and shows what is after two seconds. The error after `timeout`
+// without progress names it too.
+Task<Result<void>> await_nothing_pending(World& world, LookForPending look, Duration timeout,
+                                         const Output& output);
+
+// With --wait, returns when every region serves the keyspace as it is set now, and has the writes
+// that were made before this call. Without a keyspace, the same for all.
+Task<Result<void>> wait_if_wanted(const AdminClient& client, std::optional<std::string> keyspace,
+                                  const WaitOptions& options, const Output& output);
 
 }  // namespace distkv::cli

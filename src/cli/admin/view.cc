@@ -3,9 +3,8 @@
 
 #include "admin/api/views.h"
 #include "cli/admin/verbs.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
-#include "cli/text/table.h"
 
 namespace distkv::cli {
 

@@ -4,7 +4,7 @@
 
 #include "admin/keyspaces/history_text.h"
 #include "cli/admin/outlook.h"
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli::advise {
 

@@ -7,8 +7,7 @@
 #include "cli/advise/matrix.h"
 #include "cli/advise/measure.h"
 #include "cli/physics/physics.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "directory/check.h"
 
 namespace distkv::cli::advise {

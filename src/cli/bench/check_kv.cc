@@ -2,7 +2,7 @@
 
 #include <ostream>
 
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 #include "cli/text/progress.h"
 #include "os/node.h"
 #include "wire/json.h"

@@ -5,6 +5,8 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "load/recipe.h"
+#include "load/run.h"
+#include "load/tally.h"
 #include "load/workload.h"
 #include "time/instant.h"
 
@@ -37,5 +39,37 @@ BenchLoad default_load(BenchLoad::Server server);
 void add_load_options(Verb verb, BenchLoad& into);
 
 Result<Exit> run_bench_load(const BenchLoad& options, const Output& output);
+
+// The result of a load: a table for people, a line of JSON for machines.
+
+struct LoadReport {
+    BenchLoad options;
+    std::optional<load::Outcome> loaded;  // The loading phase, if there was one.
+    load::Outcome outcome;
+};
+
+void print_load(const LoadReport& report, const Output& output);
+
+// Shows the current figures of a load: on a terminal, one line that is redrawn each second.
+
+class LoadProgress {
+public:
+    LoadProgress(const Output& output, std::string what)
+        : output_(output), what_(std::move(what)) {}
+    // Clears the line.
+    ~LoadProgress();
+    LoadProgress(const LoadProgress&) = delete;
+    LoadProgress& operator=(const LoadProgress&) = delete;
+
+    // Call it once a second, with the totals since the beginning.
+    void show(const load::Tally& tally, Duration since_begin);
+
+private:
+    const Output& output_;
+    std::string what_;
+    load::Latencies latencies_;  // Up to the last look.
+    std::uint64_t done_ = 0;
+    Duration looked_{};
+};
 
 }  // namespace distkv::cli

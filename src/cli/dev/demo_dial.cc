@@ -6,7 +6,7 @@
 #include "base/digits.h"
 #include "cli/dev/planet.h"
 #include "cli/resp_link.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "world/scope.h"
 
 namespace distkv::cli {

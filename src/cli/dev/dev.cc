@@ -4,15 +4,12 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "cli/dev/banner.h"
 #include "cli/dev/beacon.h"
-#include "cli/dev/news.h"
+#include "cli/dev/messages.h"
 #include "cli/dev/nodes.h"
 #include "cli/dev/plan.h"
-#include "cli/dev/proxy.h"
-#include "cli/dev/ready.h"
 #include "cli/scenario/host.h"
-#include "cli/text/stopwatch.h"
+#include "cli/text/progress.h"
 
 namespace distkv::cli {
 

@@ -4,11 +4,14 @@
 // and the node that asks for one may be the next to die.
 #pragma once
 
+#include <atomic>
 #include <future>
 
 #include "cli/dev/faults.h"
 #include "cli/dev/plan.h"
 #include "cli/server/node.h"
+#include "node/clients/region_proxy.h"
+#include "os/node.h"
 #include "os/worker.h"
 
 namespace distkv::cli {
@@ -50,5 +53,34 @@ private:
     std::vector<std::unique_ptr<ServerNode>> nodes_;  // As in the plan. Null: it does not run.
     os::Worker changes_;
 };
+
+// The HTTP port that all nodes of `distkv dev` share, on a thread of its own.
+
+class DevProxy {
+public:
+    // The plan and `together` must outlive it.
+    DevProxy(const DevPlan& plan, os::StopGroup& together) : plan_(plan), together_(together) {}
+
+    Result<void> start();
+    // Until this is called, /health answers 503.
+    void set_ready() { is_ready_ = true; }
+    // Returns when the process has been asked to stop, or an error if the port could not be opened.
+    Result<void> join();
+
+private:
+    Task<void> run(World& world);
+
+    const DevPlan& plan_;
+    os::StopGroup& together_;
+    std::atomic<bool> is_ready_ = false;
+    Result<void> outcome_;
+    std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
+};
+
+// When `distkv dev` is ready. Every node serves. On a planet, each region also serves the
+// planet's own keyspaces, and the others would take over if the home of the default one died.
+
+// Polls over HTTP, as any client would. If it takes minutes, the error says what is missing.
+Result<void> wait_until_ready(const DevPlan& plan, os::StopGroup& together, bool is_new);
 
 }  // namespace distkv::cli

@@ -4,7 +4,6 @@
 
 #include "cli/scenario/file.h"
 #include "os/endpoint.h"
-#include "time/instant.h"
 #include "time/timeouts.h"
 
 namespace distkv::cli {

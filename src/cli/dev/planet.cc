@@ -2,8 +2,7 @@
 
 #include <ostream>
 
-#include "cli/admin/wait.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 

@@ -1,10 +1,9 @@
-#include "cli/inspect/log_files.h"
-
 #include <filesystem>
 #include <fstream>
 
 #include <gtest/gtest.h>
 
+#include "cli/inspect/data_files.h"
 #include "cli/verb_test.h"
 #include "wal/log.h"
 #include "wal/segments.h"

@@ -1,10 +1,9 @@
-#include "cli/inspect/store_files.h"
-
 #include <filesystem>
 #include <fstream>
 
 #include <gtest/gtest.h>
 
+#include "cli/inspect/data_files.h"
 #include "cli/verb_test.h"
 #include "os/node.h"
 #include "rocks_engine/rocks_engine.h"

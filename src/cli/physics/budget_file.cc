@@ -4,7 +4,7 @@
 
 #include "base/suggestion.h"
 #include "cli/arguments.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "geo/geography.h"
 
 namespace distkv::cli {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 
 namespace distkv::cli {
 namespace {

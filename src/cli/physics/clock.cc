@@ -2,10 +2,14 @@
 
 #include <ostream>
 
-#include "cli/text/table.h"
+#include "cli/text/format.h"
+#include "os/child.h"
+#include "os/clock_sources.h"
+#include "os/node.h"
 #include "time/hlc.h"
 #include "time/text.h"
 #include "wire/json.h"
+#include "world/world.h"
 
 namespace distkv::cli {
 
@@ -99,6 +103,24 @@ Exit show_clock(const ClockQuestion& question, const MachineClock& machine, cons
         print_reading(answer, machine, output);
     }
     return answer.epsilon ? Exit::kFine : Exit::kRefused;
+}
+
+// What this machine shows: the sources that bound the error of its clock, and then the clock.
+
+Exit run_clock(const ClockQuestion& question, const Output& output) {
+    // The sources first: asking chrony takes a moment, and the clock goes on.
+    MachineClock machine{os::read_clock_sources({}), {}, {}};
+    auto node = os::Node::make({.node = {1}});
+    if (!node) {
+        return complain(output, Exit::kRefused, node.error().detail);
+    }
+    (*node)->start([&machine](World& world) -> Task<void> {
+        machine.mono = os::mono_now();  // The sources' clock. A world's also counts a suspend.
+        machine.wall = world.wall_now();
+        co_return;
+    });
+    (*node)->join();
+    return show_clock(question, machine, output);
 }
 
 }  // namespace distkv::cli

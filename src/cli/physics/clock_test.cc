@@ -6,7 +6,7 @@
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
 
-#include "cli/physics/cone.h"
+#include "cli/physics/physics.h"
 #include "cli/verb_test.h"
 #include "time/hlc.h"
 

@@ -6,7 +6,7 @@
 
 #include "admin/api/cluster.h"
 #include "cli/resp_link.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "os/child.h"
 
 namespace distkv::cli {

@@ -7,7 +7,6 @@
 #include "admin/api/keyspaces.h"
 #include "admin/calls.h"
 #include "cli/arguments.h"
-#include "cli/read_file.h"
 #include "play/own.h"
 
 namespace distkv::cli {

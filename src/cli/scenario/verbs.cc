@@ -6,11 +6,11 @@
 #include <ostream>
 
 #include "cli/admin/verbs.h"
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 #include "cli/scenario/api.h"
 #include "cli/scenario/cluster.h"
 #include "cli/scenario/file.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 

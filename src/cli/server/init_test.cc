@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 #include "cli/server/machine.h"
 #include "node/settings/settings.h"
 

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <ranges>
 
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 #include "cli/server/private_file.h"
 #include "cli/server/secrets.h"
 #include "world/stream.h"

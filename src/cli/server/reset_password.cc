@@ -7,7 +7,7 @@
 #include <ostream>
 
 #include "base/digits.h"
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 #include "node/joining/identity.h"
 #include "os/endpoint.h"
 #include "os/tls/certificates.h"

@@ -4,7 +4,7 @@
 
 #include "audit/signing_key.h"
 #include "base/digits.h"
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 #include "cli/server/founder.h"
 #include "cli/server/private_file.h"
 #include "wire/crypto.h"

@@ -3,9 +3,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/arguments.h"
 #include "cli/dev/faults.h"
 #include "cli/login.h"
-#include "cli/read_file.h"
 #include "cli/server/node.h"
 #include "cli/server/private_file.h"
 #include "control/enrolment.h"

@@ -7,7 +7,7 @@
 #include <cstdio>
 
 #include "cli/shell/commands.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 namespace {

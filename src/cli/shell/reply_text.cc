@@ -3,9 +3,8 @@
 #include <cmath>
 #include <ranges>
 
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "wire/base64.h"
-#include "wire/json.h"
 
 namespace distkv::cli {
 

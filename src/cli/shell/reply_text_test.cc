@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/shell/commands.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 namespace {

@@ -5,8 +5,7 @@
 #include "cli/shell/commands.h"
 #include "cli/shell/editor.h"
 #include "cli/shell/reply_text.h"
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "commands/words.h"
 
 namespace distkv::cli {

@@ -9,7 +9,7 @@
 #include "cli/shell/commands.h"
 #include "cli/shell/editor.h"
 #include "cli/shell/session.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 #include "commands/words.h"
 #include "geo/geography.h"
 #include "service/consistency.h"

@@ -1,9 +1,8 @@
-#include "cli/sim/cluster.h"
-
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
 
+#include "cli/sim/verbs.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {

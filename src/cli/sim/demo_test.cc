@@ -1,7 +1,6 @@
-#include "cli/sim/demo.h"
-
 #include <gtest/gtest.h>
 
+#include "cli/sim/verbs.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {

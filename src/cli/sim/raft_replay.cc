@@ -4,7 +4,7 @@
 #include <ostream>
 #include <sstream>
 
-#include "cli/read_file.h"
+#include "cli/arguments.h"
 #include "raft_lab/script.h"
 
 namespace distkv::cli {

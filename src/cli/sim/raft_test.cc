@@ -1,5 +1,3 @@
-#include "cli/sim/raft.h"
-
 #include <unistd.h>
 
 #include <fstream>
@@ -8,6 +6,7 @@
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
 
+#include "cli/sim/verbs.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {

@@ -46,4 +46,37 @@ Result<Exit> run_swarm(const SwarmOptions& options, const Scenario& scenario, co
 std::string replay_command(const SwarmOptions& options, const Scenario& scenario,
                            std::uint64_t seed);
 
+// What a swarm of simulated runs has shown: tables for people, lines of JSON for machines, and the
+// verdict.
+
+struct SwarmSummary {
+    const SwarmOptions& options;
+    const Scenario& scenario;
+    sim::SwarmReport swarm;
+    Duration wall{};
+};
+
+// One seed, as a line of JSON.
+std::string seed_line(const sim::RunReport& run);
+
+// What `--strict` does not accept; empty when all is well. A calm run has no faults to fire.
+std::vector<std::string> shortcomings(const SwarmSummary& summary);
+
+Exit print_summary(const SwarmSummary& summary, const Output& output);
+Exit print_summary_json(const SwarmSummary& summary, const Output& output);
+
+// Executes many independent runs on a few threads, and takes their reports in order. Runs share
+// nothing, so the result cannot depend on how many run at a time.
+
+struct ParallelRuns {
+    std::size_t count = 1;
+    std::size_t jobs = 1;
+    std::function<sim::RunReport(std::size_t index)> run;  // On any thread.
+    // These run on the caller's thread: `take` in the order of the indexes, `beat` now and then.
+    std::function<void(const sim::RunReport& report)> take;
+    std::function<void(std::size_t finished)> beat;
+};
+
+void run_in_parallel(const ParallelRuns& runs);
+
 }  // namespace distkv::cli

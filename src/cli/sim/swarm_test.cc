@@ -10,8 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "base/files_test.h"
-#include "cli/sim/raft.h"
-#include "cli/sim/report.h"
+#include "cli/sim/verbs.h"
 #include "cli/verb_test.h"
 
 namespace distkv::cli {

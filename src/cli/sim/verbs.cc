@@ -1,14 +1,351 @@
 #include "cli/sim/verbs.h"
 
+#include <iomanip>
+#include <ostream>
+
 #include "cli/arguments.h"
 #include "cli/help_text.h"
-#include "cli/sim/cluster.h"
-#include "cli/sim/demo.h"
-#include "cli/sim/raft.h"
+#include "cli/text/format.h"
+#include "cli/text/progress.h"
 #include "scenario/cluster/run.h"
 #include "scenario/raft/run.h"
+#include "sim/trace.h"
+#include "sim/weather.h"
 
 namespace distkv::cli {
+namespace {
+
+scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
+    if (options.mixed) {
+        scenario::ClusterRun run = scenario::mixed_run(seed);
+        run.calm = options.calm;
+        run.length = options.length;
+        return run;
+    }
+    const bool has_branches = options.regions > 1;
+    scenario::Regions regions = scenario::first_regions(has_branches ? options.regions : 0);
+    const std::size_t nodes = options.nodes + options.nodes_per_region * options.regions;
+    return {.seed = seed,
+            .nodes = nodes == 0 ? scenario::cluster_nodes(seed, options.regions) : nodes,
+            .calm = options.calm,
+            .regions = std::move(regions),
+            .branches = has_branches,
+            .disasters = options.disasters,
+            .applications = !options.transactions && !options.active && options.example.empty(),
+            .transactions = options.transactions,
+            .active = options.active,
+            .global = options.global,
+            .places = options.places,
+            .feeds = options.feeds,
+            .event_streams = options.event_streams,
+            .lifetimes = options.lifetimes,
+            .splits = options.splits,
+            .example = options.example,
+            .reactors = options.reactors != 0 ? options.reactors
+                        : seed % 7 < 3        ? 4
+                                              : 1,
+            .length = options.length};
+}
+
+std::string size_of(const SimCluster& options) {
+    const std::size_t nodes = options.nodes + options.nodes_per_region;
+    const std::string count = std::to_string(nodes) + (nodes == 1 ? " node" : " nodes");
+    if (options.regions == 1) {
+        return nodes == 0 ? "1, 3, 5 or 9 nodes" : count;
+    }
+    return fmt::format("{} in each of {} regions", nodes == 0 ? "1 or 3 nodes" : count,
+                       options.regions);
+}
+
+std::string options_of(const SimCluster& options) {
+    const std::pair<std::string_view, std::size_t> said[] = {
+        {"--nodes", options.nodes},
+        {"--reactors", options.reactors},
+        {"--regions", options.regions == 1 ? 0 : options.regions},
+        {"--nodes-per-region", options.nodes_per_region}};
+    std::string text;
+    for (const auto& [name, value] : said) {
+        if (value != 0) {
+            text += fmt::format("{}{} {}", text.empty() ? "" : " ", name, value);
+        }
+    }
+    text += options.disasters ? " --disasters" : "";
+    text += options.active ? " --active" : "";
+    text += options.global ? " --global" : "";
+    text += options.places ? " --places" : "";
+    for (const auto& [name, is_on] : {std::pair("--transactions", options.transactions),
+                                      {"--feeds", options.feeds},
+                                      {"--event-streams", options.event_streams},
+                                      {"--lifetimes", options.lifetimes},
+                                      {"--splits", options.splits}}) {
+        text += is_on ? fmt::format("{}{}", text.empty() ? "" : " ", name) : "";
+    }
+    if (!options.example.empty()) {
+        text += fmt::format("{}--example {}", text.empty() ? "" : " ", options.example);
+    }
+    return text;
+}
+
+std::string features_of(const scenario::ClusterRun& run) {
+    std::string text =
+        fmt::format("the seed has drawn: {} nodes, {} regions, {} reactors, database {}", run.nodes,
+                    std::max<std::size_t>(run.regions.size(), 1), run.reactors, run.database);
+    for (const auto& [name, is_on] : {std::pair("calm weather", is_calm_run(run)),
+                                      {"disasters", run.disasters},
+                                      {"global", run.global},
+                                      {"places", run.places},
+                                      {"active", run.active},
+                                      {"applications", run.applications},
+                                      {"transactions", run.transactions},
+                                      {"feeds", run.feeds},
+                                      {"event streams", run.event_streams},
+                                      {"splits", run.splits},
+                                      {run.example.c_str(), !run.example.empty()}}) {
+        text += is_on ? fmt::format(", {}", name) : "";
+    }
+    return text;
+}
+
+}  // namespace
+
+Scenario cluster_scenario(const SimCluster& options) {
+    std::vector areas{world::MarkArea::kNetwork, world::MarkArea::kClocks, world::MarkArea::kGroups,
+                      world::MarkArea::kPartitions};
+    if (options.disasters || options.mixed) {
+        areas.push_back(world::MarkArea::kRegions);
+    }
+    if (options.transactions || options.mixed) {
+        areas.push_back(world::MarkArea::kTransactions);
+    }
+    return {
+        .name = "cluster",
+        .size = options.mixed ? "1 to 9 nodes in 1 to 3 regions" : size_of(options),
+        .length_min =
+            options.regions > 1 || options.mixed ? std::chrono::minutes(2) : kSimulatedMin,
+        .length_why = "a cluster to grow, and to recover after the faults",
+        .run = [options](std::uint64_t seed, sim::Lines lines) -> sim::RunReport {
+            scenario::ClusterRun run = run_of(options, seed);
+            run.story = std::move(lines);
+            if (run.story && run.is_mixed) {
+                run.story(features_of(run));
+            }
+            scenario::ClusterReport report = scenario::run_cluster(run);
+            for (const std::string& what : report.unfinished) {
+                report.violations.push_back("not finished at the end: " + what);
+            }
+            return std::move(static_cast<sim::RunReport&>(report));
+        },
+        .options = options.mixed ? "--mixed" : options_of(options),
+        .areas = std::move(areas),
+        // Only some seeds give a node several reactors; disks go as a whole, with their
+        // node, because damage in the middle of a cluster that shrinks may cost a majority.
+        .never = {sim::Fault::kReactorDelay, sim::Fault::kDiskReadError, sim::Fault::kDiskBitFlip}};
+}
+
+Result<Exit> run_sim_cluster(const SimCluster& options, const Output& output) {
+    if (options.mixed && !options_of(options).empty()) {
+        return complain(
+            output, Exit::kBadUsage,
+            "--mixed draws the size and the features from the seed; leave out their options");
+    }
+    if (options.regions == 1 ? options.nodes_per_region > 0 : options.nodes > 0) {
+        return complain(output, Exit::kBadUsage,
+                        options.regions == 1
+                            ? "--nodes-per-region is for --regions 2 and more; use --nodes"
+                            : "--nodes is for one region; use --nodes-per-region");
+    }
+    if (options.active && (options.regions < 2 || options.disasters)) {
+        return complain(
+            output, Exit::kBadUsage,
+            "--active needs --regions 2 to 5, and brings its own faults instead of --disasters");
+    }
+    if ((options.global || options.places) && !options.disasters) {
+        return complain(output, Exit::kBadUsage,
+                        "--global and --places need --disasters and --regions 3 to 5");
+    }
+    if (options.disasters && options.regions < 3) {
+        return complain(output, Exit::kBadUsage,
+                        "--disasters needs a majority that survives the loss of a region; use "
+                        "--regions 3 to 5");
+    }
+    if (!options.example.empty() && std::ranges::count(scenario::kExamples, options.example) == 0) {
+        return complain(output, Exit::kBadUsage,
+                        fmt::format("the simulator has no example '{}'; use auction, inventory, "
+                                    "ledger, chat or all",
+                                    options.example));
+    }
+    return run_swarm(options, cluster_scenario(options), output);
+}
+
+Scenario raft_scenario(const SimRaft& options) {
+    const std::string voters = std::to_string(options.voters);
+    return {.name = "raft",
+            .size = voters + (options.voters == 1 ? " voter" : " voters"),
+            .length_min = kSimulatedMin,
+            .length_why = "groups to recover after the faults",
+            .run = [options](std::uint64_t seed, sim::Lines lines) -> sim::RunReport {
+                scenario::RaftRun run{.seed = seed,
+                                      .voters = options.voters,
+                                      .length = options.length,
+                                      .members_change = !options.members_stay};
+                if (options.calm) {
+                    run.weather = sim::Weather::calm();
+                }
+                run.story = std::move(lines);
+                return scenario::run_raft(run);
+            },
+            .options = "--voters " + voters + (options.members_stay ? " --members-stay" : ""),
+            .areas = {world::MarkArea::kNetwork, world::MarkArea::kGroups},
+            // A node has one reactor here, which talks to no other.
+            .never = {sim::Fault::kReactorDelay}};
+}
+
+Result<Exit> run_sim_raft(const SimRaft& options, const Output& output) {
+    return run_swarm(options, raft_scenario(options), output);
+}
+
+namespace {
+
+constexpr NodeId kVirginia{1};
+constexpr NodeId kTokyo{3};
+
+// Each region has one node, and they join in this order. So a region has the number of its node.
+std::string region_name(std::uint64_t number) {
+    constexpr const char* kPlaces[] = {"Virginia", "Ireland", "Tokyo"};
+    return kPlaces[number - 1];
+}
+
+// Causes the faults, and prints them and what the nodes do about them.
+class Narrator {
+public:
+    explicit Narrator(const Output& output) : output_(output) {}
+
+    void plan(sim::Planet& planet) {
+        planet_ = &planet;
+        sim::EventQueue& events = planet.stage().events;
+        events.schedule_in(20s, [this] {
+            tell("Tokyo's clock jumps an hour ahead.", Tone::kBad);
+            planet_->stage().fired(sim::Fault::kClockJumpForward);
+            planet_->node(kTokyo).clock().jump(1h);
+        });
+        events.schedule_in(40s, [this] {
+            tell("Virginia loses power.", Tone::kBad);
+            planet_->node(kVirginia).crash();
+        });
+        events.schedule(planet.heals_at(), [this] {
+            tell("Virginia's power is back, and Tokyo's clock is set right.", Tone::kGood);
+        });
+    }
+
+    void watch(const node::Running& node) {
+        if (node.directory.state().revision() > revision_) {
+            revision_ = node.directory.state().revision();
+            watch_directory(node.directory.state());
+        }
+        watch_clocks(node.world.node(), node.probes.clocks().off().contains(kTokyo));
+    }
+
+private:
+    void watch_directory(const directory::State& state) {
+        for (const auto& [node, member] : state.contents().members) {
+            const std::string place = region_name(node.value);
+            tell_change(place,
+                        place + (node == kVirginia ? " founds" : " joins") + " the cluster.");
+        }
+        const auto& [id, keyspace] = *state.contents().keyspaces.begin();
+        if (keyspace.regions.empty()) {
+            return;
+        }
+        const directory::Branch& home = *state.find(state.branches_in(id).front());
+        const std::string place = region_name(home.region.value);
+        tell_change("home", home.deposed == directory::Deposed::kNo
+                                ? "The keys have their home in " + place + "; the others follow."
+                                : "The others stop waiting for " + place + ", and fail over.");
+    }
+
+    void watch_clocks(NodeId node, bool names_tokyo) {
+        if (std::exchange(names_tokyo_[node], names_tokyo) == names_tokyo) {
+            return;
+        }
+        if (node == kTokyo) {
+            tell(names_tokyo ? "Tokyo sees that its clock is wrong, and uses the others' time."
+                             : "Tokyo uses its own clock again.");
+        } else if (names_tokyo) {
+            tell(region_name(node.value) + " sees that Tokyo's clock is wrong.");
+        }
+    }
+
+    void tell_change(const std::string& topic, const std::string& sentence) {
+        if (std::exchange(last_told_[topic], sentence) != sentence) {
+            tell(sentence);
+        }
+    }
+
+    void tell(const std::string& sentence, Tone tone = Tone::kPlain) const {
+        const double seconds = time::to_millis(planet_->stage().now().time_since_epoch()) / 1000;
+        output_.out << std::setw(7) << fixed_decimals(seconds, 1) << "s  "
+                    << output_.paint(sentence, tone) << '\n';
+    }
+
+    const Output& output_;
+    sim::Planet* planet_ = nullptr;
+    std::uint64_t revision_ = 0;  // The newest one of the directory that any node has seen.
+    std::map<NodeId, bool> names_tokyo_;
+    std::map<std::string, std::string> last_told_;  // By topic.
+};
+
+void print_checks(const std::map<std::string, std::uint64_t>& counts, const Output& output) {
+    Table table({{"the checkers saw", Align::kRight}, {"what"}});
+    if (counts.at("lossy failovers") == 0) {  // Else writes may vanish, as the keyspace allows.
+        table.row(
+            {grouped(counts.at("operations checked")), "operations, checked for linearizability"});
+        table.row({grouped(counts.at("levels checked")),
+                   "answers to clients who travel between regions"});
+    }
+    table.row({grouped(counts.at("writes read back")), "writes that were read back at the end"});
+    table.row({grouped(counts.at("writes lost")), "of those were acknowledged, and lost"});
+    table.row({grouped(counts.at("orphans listed")), "writes that the old home listed as orphans"});
+    table.row({grouped(counts.at("faster than light")),
+               "answers that Tokyo's clock made faster than light"});
+    table.print(output);
+}
+
+}  // namespace
+
+Exit run_sim_demo(const SimDemo& options, const Output& output) {
+    output.out << "Three DistKV nodes run on a simulated planet, in Virginia, Ireland and Tokyo.\n"
+                  "Redis clients write and read through all of them for two simulated minutes.\n\n";
+    const Stopwatch stopwatch;
+    Narrator narrator(output);
+    const scenario::ClusterReport report =
+        scenario::run_cluster({.seed = options.seed,
+                               .nodes = 3,
+                               .calm = true,
+                               .regions = scenario::three_continents(),
+                               .branches = true,
+                               .disasters = true,
+                               .random_disasters = false,
+                               .length = 2min,
+                               .plan = [&](sim::Planet& planet) { narrator.plan(planet); },
+                               .watch = [&](const node::Running& node) { narrator.watch(node); }});
+    output.out << '\n';
+    print_checks(report.figures, output);
+    const bool kept = report.violations.empty();
+    output.out << '\n'
+               << grouped(report.events) << " events in " << short_text(stopwatch.elapsed()) << ": "
+               << output.paint(kept ? "no promise was broken"
+                                    : counted(report.violations.size(), "violation"),
+                               kept ? Tone::kGood : Tone::kBad)
+               << ".\n";
+    for (const std::string& violation : report.violations) {
+        output.out << "  " << violation << '\n';
+    }
+    output.out << "The same seed always gives this run; its trace hash is "
+               << sim::hash_text(report.trace_hash)
+               << ".\n\nNext: distkv sim cluster --regions 3 --disasters draws its faults from "
+                  "the seed.\n";
+    return kept ? Exit::kFine : Exit::kRefused;
+}
 
 namespace {
 

@@ -2,8 +2,7 @@
 
 #include <ostream>
 
-#include "cli/text/number_text.h"
-#include "cli/text/table.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 namespace {
@@ -64,6 +63,20 @@ void Progress::draw(const std::string& line) {
     }
     output_.err << "\r\x1b[K" << line << std::flush;
     drawn_ = true;
+}
+
+namespace {
+
+Duration since_boot() {
+    return std::chrono::steady_clock::now().time_since_epoch();
+}
+
+}  // namespace
+
+Stopwatch::Stopwatch() : began_(since_boot()) {}
+
+Duration Stopwatch::elapsed() const {
+    return since_boot() - began_;
 }
 
 }  // namespace distkv::cli

@@ -32,4 +32,15 @@ private:
     bool drawn_ = false;
 };
 
+// How long something took on this machine; for reports and progress, never for decisions.
+
+class Stopwatch {
+public:
+    Stopwatch();
+    [[nodiscard]] Duration elapsed() const;
+
+private:
+    Duration began_;
+};
+
 }  // namespace distkv::cli

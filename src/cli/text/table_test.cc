@@ -1,10 +1,8 @@
-#include "cli/text/table.h"
-
 #include <sstream>
 
 #include <gtest/gtest.h>
 
-#include "cli/text/number_text.h"
+#include "cli/text/format.h"
 
 namespace distkv::cli {
 namespace {

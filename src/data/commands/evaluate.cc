@@ -1,8 +1,79 @@
 #include "commands/evaluate.h"
 
 #include "commands/step.h"
+#include "crdt/counted.h"
+#include "crdt/liveness.h"
+#include "crdt/types/hyperloglog.h"
+#include "crdt/types/sibling_values.h"
 
 namespace distkv::commands {
+
+using crdt::Tag;
+
+KeyView look_at(const crdt::KeyState& state, Hlc now) {
+    KeyView key_view{.state = state, .now = now, .header = crdt::header_of(state)};
+    key_view.type = crdt::type_at(state, key_view.header, now);
+    if (key_view.type == crdt::Type::kSiblings) {
+        key_view.type = crdt::Type::kString;
+        key_view.has_siblings = true;
+    }
+    return key_view;
+}
+
+model::MaybeBytes KeyView::text() const {
+    if (has_siblings) {
+        return merged != nullptr ? *merged
+                                 : Bytes(crdt::living_siblings(state.group(Tag::kSiblings), header)
+                                             .value()
+                                             .back()
+                                             .value);
+    }
+    if (type == crdt::Type::kHyperLogLog) {
+        return crdt::sketch_of(state, now).value().to_redis_string();  // Merging has checked it.
+    }
+    return exists() ? crdt::counted_text(state, Tag::kRegister, {}, header) : std::nullopt;
+}
+
+namespace {
+
+model::Dot newest_of_string(const crdt::KeyState& state, const crdt::Header& header) {
+    model::Dot newest;
+    if (const crdt::Effect* const set = crdt::winner(state.group(Tag::kRegister), header)) {
+        newest = set->cell.dot;
+    }
+    const crdt::KeyState::Group amounts = state.group(Tag::kCount);
+    for (const crdt::Effect& amount : amounts) {
+        if (newest < amount.cell.dot && crdt::unabsorbed(amount, amounts, header)) {
+            newest = amount.cell.dot;
+        }
+    }
+    return newest;
+}
+
+// The elements of a collection may not be here, but the summary says how far they were counted.
+model::Dot newest_counted(const crdt::Summary& summary) {
+    model::Dot newest;
+    for (const auto& [origin, stamp] : summary.written.entries()) {
+        newest = std::max(newest, model::Dot{stamp, origin});
+    }
+    return newest;
+}
+
+}  // namespace
+
+model::Version KeyView::version() const {
+    if (!exists()) {
+        return {};
+    }
+    const model::Dot value = type == crdt::Type::kString && !has_siblings
+                                 ? newest_of_string(state, header)
+                                 : newest_counted(state.summary);
+    if (MUTANT(commands_version_ignores_expiry)) {
+        return value;
+    }
+    return std::max(
+        {value, header.newest_setting, model::Dot{state.summary.merged, model::kLocalOrigin}});
+}
 
 namespace {
 

@@ -1,11 +1,16 @@
-// Each family of commands keeps its rows beside its functions. table.cc puts them together.
+// Each family of commands keeps its rows beside its functions. table.cc puts them together. A
+// family includes this file, and so has what nearly every command needs to read words and reply.
 #pragma once
 
+#include "commands/replies.h"
 #include "commands/table.h"
+#include "commands/words.h"
 
 namespace distkv::commands {
 
-std::span<const Command> plan_commands();
+std::span<const Command> string_commands();
+std::span<const Command> basic_key_commands();
+std::span<const Command> cell_commands();
 std::span<const Command> conditional_commands();
 std::span<const Command> guard_commands();
 std::span<const Command> copy_commands();

@@ -1,11 +1,8 @@
 #include "commands/gate.h"
 
 #include "commands/families.h"
-#include "commands/not_built.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
-
 namespace {
 
 bool is_script(Caller caller) {
@@ -47,7 +44,7 @@ constexpr std::pair<ByteView, ByteView> kWhyNotForScripts[] = {
 std::unexpected<Error> not_for_scripts(ByteView name) {
     for (const auto& [names, why] : kWhyNotForScripts) {
         if (is_among(name.substr(0, name.find('|')), names)) {
-            return refuse(fmt::format("{}: {} {}", kNotForScripts, in_quotes(name), why));
+            return refuse("{}: {} {}", kNotForScripts, in_quotes(name), why);
         }
     }
     return refuse(kNotForScripts);
@@ -67,27 +64,27 @@ std::unexpected<Error> unknown_command(wire::RespArguments words, bool is_subcom
         name += "|" + lower_case(words[1].substr(0, kNameBytesMax));
     }
     if (!words[0].contains('|') && is_not_built(name)) {
-        return refuse(fmt::format("ERR {} is {}; COMMAND LIST shows what is",
-                                  in_quotes(is_subcommand ? ByteView(name) : words[0]),
-                                  name.contains('.')
-                                      ? "a command of a Redis module, and is not built into DistKV"
-                                      : "not implemented yet"));
+        return refuse("ERR {} is {}; COMMAND LIST shows what is",
+                      in_quotes(is_subcommand ? ByteView(name) : words[0]),
+                      name.contains('.')
+                          ? "a command of a Redis module, and is not built into DistKV"
+                          : "not implemented yet");
     }
     if (is_script(caller)) {
         return is_only_for_nodes(name) ? not_for_scripts(name)
                                        : refuse("ERR Unknown Redis command called from script");
     }
     if (is_subcommand) {
-        return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", in_quotes(words[1]),
-                                  upper_case(words[0])));
+        return refuse("ERR unknown subcommand {}. Try {} HELP.", in_quotes(words[1]),
+                      upper_case(words[0]));
     }
     constexpr std::size_t kShownMax = 128;  // As Redis.
     std::string shown;
     for (std::size_t i = 1; i < words.size() && shown.size() < kShownMax; ++i) {
         shown += fmt::format("'{}' ", words[i].substr(0, kShownMax - shown.size()));
     }
-    return refuse(fmt::format("ERR unknown command {}, with args beginning with: {}",
-                              in_quotes(words[0]), shown));
+    return refuse("ERR unknown command {}, with args beginning with: {}", in_quotes(words[0]),
+                  shown);
 }
 
 std::unexpected<Error> wrong_arity(ByteView name, Caller caller) {
@@ -101,9 +98,9 @@ std::unexpected<Error> wrong_arity(ByteView name, Caller caller) {
 Result<void> check_caller(ByteView name, unsigned flags, Caller caller) {
     if (caller == Caller::kSubscriber && !is_for_subscribers(name)) {
         return refuse(
-            fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
-                        "QUIT / RESET are allowed in this context",
-                        name));
+            "ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
+            "QUIT / RESET are allowed in this context",
+            name);
     }
     if (caller == Caller::kTransaction && (flags & flag::kNoMulti) != 0) {
         return refuse("ERR Command not allowed inside a transaction");
@@ -115,6 +112,42 @@ Result<void> check_caller(ByteView name, unsigned flags, Caller caller) {
         return refuse("ERR Write commands are not allowed from read-only scripts.");
     }
     return {};
+}
+
+namespace {
+
+// clang-format off: one line each would be a page.
+constexpr ByteView kNames[] = {
+    "acl|load", "acl|save", "arcount", "ardel", "ardelrange", "arget", "argetrange", "argrep",
+    "arinfo", "arinsert", "arlastitems", "arlen", "armget", "armset", "arnext", "arop", "arring",
+    "arscan", "arseek", "arset", "bgrewriteaof", "client|capa", "client|import-source",
+    "clusterscan", "cluster|addslots", "cluster|addslotsrange", "cluster|bumpepoch",
+    "cluster|cancelslotmigrations", "cluster|count-failure-reports", "cluster|countkeysinslot",
+    "cluster|delslots", "cluster|delslotsrange", "cluster|failover", "cluster|flushslot",
+    "cluster|flushslots", "cluster|forget", "cluster|getkeysinslot", "cluster|getslotmigrations",
+    "cluster|links", "cluster|meet", "cluster|migrateslots", "cluster|migration",
+    "cluster|myshardid", "cluster|replicas", "cluster|replicate", "cluster|reset",
+    "cluster|saveconfig", "cluster|set-config-epoch", "cluster|setslot", "cluster|slaves",
+    "cluster|slot-stats", "cluster|syncslots", "commandlog", "command|getkeysandflags",
+    "config|rewrite", "debug", "failover", "hotkeys", "increx", "latency|graph", "lolwut",
+    "memory|doctor", "memory|malloc-stats", "memory|purge", "migrate", "module", "move", "pfdebug",
+    "pfselftest", "psync", "replconf", "replicaof", "restore-asking", "script|debug", "script|show",
+    "slaveof", "swapdb", "sync", "trimslots", "vadd", "vcard", "vdim", "vemb", "vgetattr", "vinfo",
+    "vismember", "vlinks", "vrandmember", "vrange", "vrem", "vsetattr", "vsim", "xcfgset",
+    "xidmprecord", "xnack",
+};
+// clang-format on
+static_assert(std::ranges::is_sorted(kNames));
+
+// The modules that come with Redis 8: JSON, search, probabilistic types and time series.
+constexpr ByteView kPrefixesOfModules[] = {"_ft.",  "bf.",      "cf.",   "cms.", "ft.",
+                                           "json.", "tdigest.", "topk.", "ts."};
+
+}  // namespace
+
+bool is_not_built(ByteView name) {
+    return std::ranges::binary_search(kNames, name) ||
+           std::ranges::count(kPrefixesOfModules, name.substr(0, name.find('.') + 1)) > 0;
 }
 
 }  // namespace distkv::commands

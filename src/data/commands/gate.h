@@ -38,4 +38,9 @@ Result<const Each*> admit(const Table<Each>& table, wire::RespArguments words, C
     return row;
 }
 
+// Commands of Redis 8 and Valkey 9 that DistKV lacks. They are "not implemented", not "unknown".
+
+// Takes a name in lower case, such as "move" or "client|reply".
+bool is_not_built(ByteView name);
+
 }  // namespace distkv::commands

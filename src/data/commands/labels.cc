@@ -2,7 +2,7 @@
 
 #include "commands/collections/collection.h"
 #include "commands/copies/pieces.h"
-#include "commands/key_view.h"
+#include "commands/evaluate.h"
 #include "commands/keys/whole_value.h"
 #include "commands/words.h"
 #include "commands/workspace.h"

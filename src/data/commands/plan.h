@@ -53,6 +53,40 @@ void second_of_end(const Answers& answers, wire::RespWriter& out);
 void milli_of_end(const Answers& answers, wire::RespWriter& out);
 }  // namespace say
 
+// What the makers of plans share.
+namespace plan {
+
+using Words = wire::RespArguments;
+
+// Plans the action on the command's key.
+inline Result<void> one(Words words, model::Action action, SayAnswers how, Plan& plan) {
+    plan.ops.push_back({Bytes(words[1]), std::move(action)});
+    plan.say = how;
+    return {};
+}
+
+// Plans the action on each of the command's keys.
+inline Result<void> each(Words words, const model::Action& action, SayAnswers how, Plan& plan) {
+    for (const ByteView key : words.subspan(1)) {
+        plan.ops.push_back({Bytes(key), action});
+    }
+    plan.say = how;
+    plan.is_split = true;
+    return {};
+}
+
+// The whole of a command whose only arguments are its key, or its keys.
+template <class Action, SayAnswers kHow>
+Result<void> on_key(Words words, Plan& plan) {
+    return one(words, Action{}, kHow, plan);
+}
+template <class Action, SayAnswers kHow>
+Result<void> on_keys(Words words, Plan& plan) {
+    return each(words, Action{}, kHow, plan);
+}
+
+}  // namespace plan
+
 // What TYPE calls a crdt::Type; those that Redis does not have keep their own names.
 ByteView type_name(std::uint8_t type);
 

@@ -1,6 +1,5 @@
 // PUBLISH and SPUBLISH are writes: a message is a part of the log entry of its request.
 #include "commands/families.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 
 namespace distkv::commands {

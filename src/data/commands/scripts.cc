@@ -4,8 +4,6 @@
 #include "commands/families.h"
 #include "commands/gate.h"
 #include "commands/permit.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/slot.h"
 

@@ -2,7 +2,7 @@
 // Redis: clients get them as they are.
 #pragma once
 
-#include "commands/key_view.h"
+#include "commands/evaluate.h"
 #include "crdt/cell.h"
 #include "crdt/writer.h"
 #include "model/op.h"

@@ -1,8 +1,6 @@
 #include "commands/table.h"
 
-#include "commands/active/cells.h"
 #include "commands/families.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 
@@ -10,47 +8,49 @@ using wire::RespArguments;
 
 namespace {
 
+constexpr std::span<const Command> (*kFamilies[])() = {all_keys_commands,
+                                                       archive_commands,
+                                                       basic_key_commands,
+                                                       bit_commands,
+                                                       cell_commands,
+                                                       channel_commands,
+                                                       conditional_commands,
+                                                       conflict_commands,
+                                                       copy_commands,
+                                                       counter_commands,
+                                                       event_commands,
+                                                       fill_commands,
+                                                       flag_and_rwset_commands,
+                                                       geo_commands,
+                                                       guard_commands,
+                                                       hash_commands,
+                                                       hash_field_commands,
+                                                       hyperloglog_commands,
+                                                       key_commands,
+                                                       list_commands,
+                                                       lock_commands,
+                                                       older_commands,
+                                                       reservation_commands,
+                                                       saga_commands,
+                                                       script_commands,
+                                                       sequence_commands,
+                                                       set_commands,
+                                                       sibling_commands,
+                                                       sorted_set_algebra_commands,
+                                                       sorted_set_commands,
+                                                       sorted_set_range_commands,
+                                                       stream_admin_commands,
+                                                       stream_commands,
+                                                       stream_delivery_commands,
+                                                       stream_removal_commands,
+                                                       string_commands,
+                                                       view_commands};
+
 std::vector<Command> rows_of_all_families() {
     std::vector<Command> rows;
-    const auto add = [&rows](std::span<const Command> family) {
-        rows.insert(rows.end(), family.begin(), family.end());
-    };
-    add(conflict_commands());
-    add(cell_commands());
-    add(counter_commands());
-    add(sibling_commands());
-    add(flag_and_rwset_commands());
-    add(channel_commands());
-    add(plan_commands());
-    add(conditional_commands());
-    add(guard_commands());
-    add(copy_commands());
-    add(fill_commands());
-    add(view_commands());
-    add(lock_commands());
-    add(hash_commands());
-    add(hash_field_commands());
-    add(set_commands());
-    add(key_commands());
-    add(all_keys_commands());
-    add(older_commands());
-    add(reservation_commands());
-    add(sequence_commands());
-    add(bit_commands());
-    add(hyperloglog_commands());
-    add(list_commands());
-    add(sorted_set_commands());
-    add(sorted_set_range_commands());
-    add(sorted_set_algebra_commands());
-    add(geo_commands());
-    add(stream_commands());
-    add(stream_removal_commands());
-    add(stream_delivery_commands());
-    add(stream_admin_commands());
-    add(event_commands());
-    add(archive_commands());
-    add(saga_commands());
-    add(script_commands());
+    for (const auto family : kFamilies) {
+        rows.append_range(family());
+    }
     return rows;
 }
 

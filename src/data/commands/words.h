@@ -13,8 +13,15 @@ inline constexpr ByteView kSelectedDatabase = "selected:";
 inline constexpr ByteView kSyntaxError = "ERR syntax error";
 inline constexpr ByteView kNotAnInteger = "ERR value is not an integer or out of range";
 
+// The error for a client's mistake. The text begins with a code in capitals, as in Redis.
 inline std::unexpected<Error> refuse(ByteView text) {
     return fail(Errc::kInvalid, std::string(text));
+}
+// refuse("ERR no group {} in {}", group, key)
+template <class First, class... Rest>
+std::unexpected<Error> refuse(fmt::format_string<First, Rest...> text, First&& first,
+                              Rest&&... rest) {
+    return fail(Errc::kInvalid, fmt::vformat(text, fmt::make_format_args(first, rest...)));
 }
 
 // Compares, ignoring case. `word` is as the client wrote it; `name` must be in capitals.

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "commands/active/cells.h"
-#include "commands/copies/shown.h"
+#include "commands/copies/pieces.h"
 #include "commands/plan.h"
 #include "geo/light.h"
 #include "model/slot.h"

@@ -5,7 +5,7 @@
 #include "base/digits.h"
 #include "base/glob.h"
 #include "base/log.h"
-#include "commands/copies/shown.h"
+#include "commands/copies/pieces.h"
 #include "model/hidden.h"
 #include "wire/base64.h"
 

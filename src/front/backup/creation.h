@@ -3,7 +3,7 @@
 #pragma once
 
 #include "admin/calls.h"
-#include "backup/teller.h"
+#include "backup/archive.h"
 
 namespace distkv::backup {
 

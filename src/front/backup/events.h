@@ -5,7 +5,6 @@
 
 #include "admin/calls.h"
 #include "backup/archive.h"
-#include "backup/teller.h"
 
 namespace distkv::backup {
 

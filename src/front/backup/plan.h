@@ -4,7 +4,6 @@
 #include "backup/archive.h"
 #include "backup/facts.h"
 #include "backup/restore.h"
-#include "backup/teller.h"
 
 namespace distkv::backup {
 

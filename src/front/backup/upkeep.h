@@ -2,7 +2,6 @@
 #pragma once
 
 #include "backup/archive.h"
-#include "backup/teller.h"
 
 namespace distkv::backup {
 

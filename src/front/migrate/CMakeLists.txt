@@ -1,1 +1,1 @@
-distkv_module(migrate PUBLIC export.h import.h keyspace.h link.h report.h)
+distkv_module(migrate PUBLIC export.h import.h keyspace.h link.h)

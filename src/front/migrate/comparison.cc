@@ -1,13 +1,100 @@
 #include "migrate/comparison.h"
 
+#include "base/overloaded.h"
+#include "commands/copies/stream_parts.h"
 #include "commands/words.h"
-#include "migrate/digest.h"
+#include "crdt/field.h"
+#include "crdt/types/sketch.h"
 #include "model/hidden.h"
+#include "model/journal.h"
 #include "model/slot.h"
 
 namespace distkv::migrate {
 
+// Sums up what a key holds, however it is cut into pieces. It is good only within one process.
+//
+// It leaves out what Redis does not reliably tell its replicas: consumers without pending entries,
+// the times and counts of deliveries, and how many entries a group has read.
+
 namespace {
+
+struct Digest {
+    std::uint8_t type = 0;  // 0: the key is missing.
+    std::optional<std::uint64_t> expires_ms = {};
+    std::uint64_t sum = 0;
+    std::uint64_t elements = 0;
+    commands::stream_parts::Id last_id = {};
+    std::optional<std::uint64_t> emptied_ms = {};  // When its last element expires.
+
+    Result<void> add(const model::Change& piece);
+    bool operator==(const Digest&) const = default;
+};
+
+namespace parts = commands::stream_parts;
+
+std::uint64_t hash_of(ByteView name, ByteView value) {
+    const std::hash<ByteView> hash;
+    return hash(fmt::format("{} {}", hash(name), hash(value)));
+}
+
+// Redis caches a count in the header of a HyperLogLog, and DistKV always marks it as stale. That
+// difference stays in the string if a command such as APPEND makes it no HyperLogLog any more.
+std::uint64_t hash_of_value(ByteView value) {
+    constexpr std::size_t kCountAt = 8;
+    constexpr std::size_t kCountEnd = 16;
+    return value.starts_with("HYLL") && value.size() >= kCountEnd
+               ? hash_of(value.substr(0, kCountAt), value.substr(kCountEnd))
+               : hash_of("", value);
+}
+
+// A stream without a head equals one whose head says nothing.
+std::uint64_t hash_of_part(const model::Change::Element& element, const parts::Part& part,
+                           parts::Id& last_id) {
+    const auto head = [&](const parts::Head& one) {
+        last_id = std::max(last_id, one.last);
+        return hash_of(one.deleted_max.text(), std::to_string(one.removed)) - hash_of("0-0", "0");
+    };
+    const auto entry = [&](const parts::Entry& one) {
+        last_id = std::max(last_id, one.id);
+        return hash_of(element.name, *element.value);
+    };
+    return std::visit(
+        base::Overloaded{
+            head, entry,
+            [&](const parts::Group& one) { return hash_of(element.name, one.last.text()); },
+            [&](const parts::Pending& one) { return hash_of(element.name, one.consumer); },
+            [](const parts::Consumer&) { return std::uint64_t{0}; }},
+        part);
+}
+
+Result<void> Digest::add(const model::Change& piece) {
+    if (piece.is_whole) {
+        *this = {piece.type, piece.expires_ms, hash_of_value(piece.value.value_or(""))};
+    }
+    // One side may hold a HyperLogLog as a plain string, and only its registers must be equal.
+    if (piece.is_whole && piece.value &&
+        static_cast<crdt::Type>(piece.type) == crdt::Type::kString) {
+        if (const auto sketch = crdt::Sketch::from_redis_string(*piece.value)) {
+            *this = {std::to_underlying(crdt::Type::kHyperLogLog), piece.expires_ms,
+                     hash_of_value(sketch->encode())};
+        }
+    }
+    for (const model::Change::Element& element : piece.elements) {
+        if (static_cast<crdt::Type>(piece.type) == crdt::Type::kStream) {
+            const std::optional<parts::Part> part = TRY(parts::part_in(element));
+            sum += part ? hash_of_part(element, *part, last_id) : 0;
+        } else {
+            const bool is_list = static_cast<crdt::Type>(piece.type) == crdt::Type::kList;
+            sum += hash_of(is_list ? std::to_string(elements) : element.name,
+                           element.value.value_or(""));
+            ++elements;
+            const bool stays = element.expires_ms == 0;
+            sum += stays ? 0 : hash_of(element.name, "until " + std::to_string(element.expires_ms));
+            emptied_ms = std::max(emptied_ms.value_or(0), stays ? UINT64_MAX : element.expires_ms);
+        }
+    }
+    return {};
+}
 
 constexpr std::size_t kOpenBytesMax = std::size_t{32} << 20;
 constexpr std::size_t kBesideOpenKeyBytes = 96;
@@ -96,8 +183,8 @@ Result<Words> Comparison::next_open(const Shards& source, std::span<const Replic
         const auto& [key, differed_at] = *each;
         if (differed_at && *differed_at <= applied[source.index_of(key)].offset) {
             return commands::refuse(
-                fmt::format("key {} differs from the source, though it has had the same commands",
-                            commands::in_quotes(key)));
+                "key {} differs from the source, though it has had the same commands",
+                commands::in_quotes(key));
         }
         if (!differed_at && (takes_large || !large_.contains(key))) {
             keys.push_back(key);

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "migrate/note.h"
-#include "migrate/shards.h"
+#include "migrate/source.h"
 
 namespace distkv::migrate {
 

@@ -2,7 +2,7 @@
 // writes the note, and listens for `finish`. A further one for each shard acknowledges.
 
 #include "migrate/comparison.h"
-#include "migrate/replica.h"
+#include "migrate/load.h"
 #include "migrate/translate.h"
 
 namespace distkv::migrate {

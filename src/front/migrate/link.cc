@@ -50,7 +50,7 @@ Task<Result<Link>> Link::open(World& world, Server server) {
 Task<Result<void>> Link::send(std::vector<Words> commands) {
     Bytes requests;
     for (const Words& words : commands) {
-        wire::append_resp_request(requests, std::vector<ByteView>(words.begin(), words.end()));
+        wire::append_resp_command(requests, words);
     }
     const Result<void> sent = co_await world::with_deadline(
         world_->scheduler(), world_->mono_now() + kSilenceMax, stream_->write(std::move(requests)));

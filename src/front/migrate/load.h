@@ -4,7 +4,7 @@
 #include "migrate/import.h"
 #include "migrate/note.h"
 #include "migrate/rdb/reader.h"
-#include "migrate/shards.h"
+#include "migrate/source.h"
 #include "world/signal.h"
 
 namespace distkv::migrate {
@@ -63,5 +63,18 @@ private:
     commands::Fill batch_;
     std::size_t batch_bytes_ = 0;
 };
+
+// What a replica of Redis does to begin: PSYNC, and the RDB that may answer it.
+
+struct SyncAnswer {
+    bool sends_rdb = false;
+    ReplicaPosition place;  // Where its commands begin.
+};
+
+// Asks for the commands from that place on. kInvalid: the source refuses.
+Task<Result<SyncAnswer>> ask_to_sync(Link& link, ReplicaPosition from);
+
+// Loads the RDB, and returns its reader. The link is then at the first command.
+Task<Result<RdbReader>> load_rdb(Link& link, const Master& from, Load& load);
 
 }  // namespace distkv::migrate

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "migrate/keyspace.h"
-#include "migrate/report.h"
 
 namespace distkv::migrate {
 

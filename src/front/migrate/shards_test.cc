@@ -1,6 +1,6 @@
-#include "migrate/shards.h"
-
 #include <gtest/gtest.h>
+
+#include "migrate/source.h"
 
 namespace distkv::migrate {
 namespace {

@@ -236,10 +236,10 @@ Result<Translation> translate(RespArguments words, Databases& databases) {
     Result<Translation> made = translate_unchecked(words, databases);
     const Result<void> checked = made ? check_steps(made->steps) : std::unexpected(made.error());
     if (!checked) {
-        return refuse(fmt::format("the source has run {} {}, which an import cannot follow: {}",
-                                  commands::upper_case(words[0].substr(0, 32)),
-                                  commands::in_quotes(words.size() > 1 ? words[1] : ""),
-                                  checked.error().detail));
+        return refuse("the source has run {} {}, which an import cannot follow: {}",
+                      commands::upper_case(words[0].substr(0, 32)),
+                      commands::in_quotes(words.size() > 1 ? words[1] : ""),
+                      checked.error().detail);
     }
     return made;
 }

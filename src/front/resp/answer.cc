@@ -4,7 +4,7 @@
 #include "commands/words.h"
 #include "consistency/need.h"
 #include "model/slot.h"
-#include "resp/losses.h"
+#include "resp/errors.h"
 
 namespace distkv::resp {
 

@@ -4,11 +4,9 @@
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
-#include "resp/certified.h"
+#include "resp/connection.h"
 #include "resp/handlers/handlers.h"
-#include "resp/losses.h"
 #include "resp/session.h"
-#include "resp/words.h"
 #include "world/deadline.h"
 
 namespace distkv::resp {

@@ -6,7 +6,9 @@
 //     AnswerLater   a conversation with the cluster; not inside of a transaction
 #pragma once
 
+#include "commands/replies.h"
 #include "commands/table.h"
+#include "commands/words.h"
 #include "resp/connection.h"
 #include "resp/service.h"
 #include "world/task.h"
@@ -66,5 +68,20 @@ inline bool blocks(const Command& command) {
 inline bool may_lose_reply(const Command& command) {
     return (command.flags & flag::kReadonly) != 0 || std::holds_alternative<AnswerNow>(command.how);
 }
+
+// Handlers read words, and write replies, as commands do.
+
+using commands::in_quotes;
+using commands::integer_in;
+using commands::kNotAnInteger;
+using commands::kSyntaxError;
+using commands::lower_case;
+using commands::matches;
+using commands::refuse;
+using commands::say_array;
+using commands::say_map;
+using commands::say_value;
+using commands::say_values;
+using commands::says;
 
 }  // namespace distkv::resp

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/gate.h"
-#include "resp/error_text.h"
+#include "resp/errors.h"
 
 namespace distkv::resp {
 namespace {

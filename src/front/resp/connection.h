@@ -3,15 +3,79 @@
 
 #include "commands/permit.h"
 #include "commands/plan.h"
-#include "resp/mute.h"
-#include "resp/own_writes.h"
+#include "model/key_name.h"
 #include "service/consistency.h"
 #include "service/snapshot.h"
 #include "service/users.h"
+#include "time/hlc.h"
 #include "time/instant.h"
 #include "wire/resp.h"
+#include "world/stream.h"
 
 namespace distkv::resp {
+
+// CLIENT REPLY. Commands write their replies as always, and the session takes them back.
+
+class Mute {
+public:
+    enum class Replies : std::uint8_t { kOn, kOff, kSkipNext, kSkipThis };
+
+    void ask_for(Replies replies) {
+        mode_ = replies == Replies::kSkipNext && mode_ == Replies::kOff ? mode_ : replies;
+    }
+
+    [[nodiscard]] bool is_on() const { return kept_.has_value(); }
+    // The present command must not share a pipeline: the next one is answered again.
+    [[nodiscard]] bool skips_one() const { return mode_ == Replies::kSkipThis; }
+
+    // Removes what was written since the client stopped listening, or since keep().
+    void drop(Bytes& replies) const {
+        if (kept_) {
+            replies.resize(*kept_);
+        }
+    }
+    // Call it after adding a push, and after sending.
+    void keep(const Bytes& replies) {
+        if (kept_) {
+            kept_ = replies.size();
+        }
+    }
+
+    // Call it after each command that has run outside a pipeline.
+    void end_command(Bytes& replies) {
+        if (mode_ != Replies::kOn) {
+            drop(replies);
+            mode_ = mode_ == Replies::kSkipNext ? Replies::kSkipThis
+                    : skips_one()               ? Replies::kOn
+                                                : mode_;
+        }
+        kept_ = mode_ == Replies::kOn ? std::nullopt : std::optional(replies.size());
+    }
+
+private:
+    Replies mode_ = Replies::kOn;
+    std::optional<std::size_t> kept_;  // Invariant: at most the bytes that wait to be sent.
+};
+
+// When a client last wrote to each slot. A read needs only the writes to its own slot. A write
+// elsewhere, whose answer told the client nothing, may still be on its way.
+
+class OwnWrites {
+public:
+    void add(SlotId slot, Hlc at) {
+        Hlc& last = last_[slot.value % kPlaces];
+        last = std::max(last, at);
+        latest_ = std::max(latest_, at);
+    }
+    // Slots share buckets, so a read may wait for more than it needs, but never for less.
+    [[nodiscard]] Hlc of(SlotId slot) const { return last_[slot.value % kPlaces]; }
+    [[nodiscard]] Hlc latest() const { return latest_; }
+
+private:
+    static constexpr std::size_t kPlaces = 64;
+    std::array<Hlc, kPlaces> last_{};
+    Hlc latest_;
+};
 
 struct Command;
 struct Turn;
@@ -247,5 +311,11 @@ struct Connection {
         watched.clear();
     }
 };
+
+// A certificate may be revoked while commands of its connection wait, in a buffer or for a key.
+
+inline bool has_lost_certificate(const Connection& client, const world::Stream& stream) {
+    return !client.certified_name.empty() && stream.certified_name().empty();
+}
 
 }  // namespace distkv::resp

@@ -3,8 +3,7 @@
 #include "consistency/need.h"
 #include "model/slot.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
-#include "resp/losses.h"
+#include "resp/errors.h"
 
 namespace distkv::resp {
 

@@ -13,7 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
-#include "commands/not_built.h"
+#include "commands/gate.h"
 #include "commands/words.h"
 #include "os/child.h"
 #include "os/endpoint.h"

@@ -1,9 +1,7 @@
 #include "resp/rights.h"
 
-#include "resp/error_text.h"
-#include "resp/handlers/monitor.h"
+#include "resp/handlers/handlers.h"
 #include "resp/session.h"
-#include "resp/words.h"
 #include "service/database.h"
 
 namespace distkv::resp {

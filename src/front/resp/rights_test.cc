@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "resp/command.h"
 #include "resp/conversation_test.h"
-#include "resp/words.h"
 
 namespace distkv::resp {
 namespace {

@@ -85,7 +85,7 @@ private:
         return service_.pause().may_hold() && is_held_by_pause(command, words);
     }
 
-    // pipelining.cc
+    // Gathering commands in a pipeline.
     [[nodiscard]] bool can_join_pipeline() const;
     bool join_pipeline(const Command& command, wire::RespArguments words);
     [[nodiscard]] bool may_precede_offer(const Command& command) const;

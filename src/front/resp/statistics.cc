@@ -1,7 +1,7 @@
 #include "resp/statistics.h"
 
+#include "resp/command.h"
 #include "resp/command_table.h"
-#include "resp/words.h"
 
 namespace distkv::resp {
 

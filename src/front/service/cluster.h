@@ -3,7 +3,7 @@
 // It has three parts: Keys, Scans and Topology. node/clients/served_cluster.h implements them with
 // the coordinator and the directory, and lab/memory_cluster in memory.
 //
-// Errors, and what clients are told (resp/error_text.h):
+// Errors, and what clients are told (resp/errors.h):
 //     kInvalid    the request is wrong; the text is sent as it is. Or its session must hear
 //                 of a loss first (model::lost_in_failover)
 //     kNotFound   there is no such keyspace

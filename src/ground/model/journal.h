@@ -12,7 +12,7 @@ namespace distkv::model {
 // What one request has left in one key. It tells the result and not the command, so a consumer may
 // apply it twice.
 struct Change {
-    // As commands/collections/collection.h has it. commands/copies/shown.h says it for clients.
+    // As commands/collections/collection.h has it. commands/copies/pieces.h says it for clients.
     struct Element {
         Bytes name;
         std::optional<Bytes> value;    // nullopt: it is removed.

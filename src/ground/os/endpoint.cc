@@ -8,8 +8,6 @@
 
 #include <cerrno>
 
-#include "os/fd.h"
-
 namespace distkv::os {
 namespace {
 

@@ -4,8 +4,6 @@
 
 #include <cerrno>
 
-#include "os/fd.h"
-
 namespace distkv::os {
 
 Result<std::unique_ptr<Mailbox>> Mailbox::make() {

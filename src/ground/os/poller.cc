@@ -4,8 +4,6 @@
 #include <climits>
 #include <ctime>
 
-#include "os/fd.h"
-
 namespace distkv::os {
 namespace {
 

@@ -2,8 +2,6 @@
 
 #include <ctime>
 
-#include "os/mailbox.h"
-
 namespace distkv::os {
 namespace {
 

@@ -4,8 +4,6 @@
 
 #include <cerrno>
 
-#include "os/fd.h"
-
 namespace distkv::os {
 
 Stream::Stream(Streaming& streaming, Fd socket, const SocketAddress& peer, Made made)

@@ -5,7 +5,6 @@
 #include <cerrno>
 
 #include "os/fd.h"
-#include "os/mailbox.h"
 #include "os/poller.h"
 #include "os/tls/tls_stream.h"
 #include "world/dealer.h"

@@ -1,7 +1,6 @@
 #include "time/agreed_time.h"
 
 #include "time/hlc_clock.h"
-#include "time/offset.h"
 
 namespace distkv::time {
 namespace {

@@ -1,7 +1,6 @@
 #include "time/hlc.h"
 
 #include "base/digits.h"
-#include "time/instant.h"
 
 namespace distkv::time {
 namespace {

@@ -1,7 +1,5 @@
 #include "time/timeouts.h"
 
-#include "time/instant.h"
-
 namespace distkv::time {
 namespace {
 

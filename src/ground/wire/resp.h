@@ -16,6 +16,9 @@ enum class RespVersion : std::uint8_t { k2 = 2, k3 = 3 };
 
 // A request as a client encodes it: an array of bulk strings.
 void append_resp_request(Bytes& out, std::span<const ByteView> arguments);
+inline void append_resp_command(Bytes& out, std::span<const Bytes> words) {
+    append_resp_request(out, std::vector<ByteView>(words.begin(), words.end()));
+}
 
 // The lines that RESP is made of: "$5\r\n", "*2\r\n", ":-7\r\n". Shared by both decoders.
 //

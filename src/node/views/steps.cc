@@ -2,7 +2,6 @@
 
 #include "base/digits.h"
 #include "commands/copies/pieces.h"
-#include "commands/copies/shown.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"
 #include "lua/reducer.h"

@@ -1,6 +1,6 @@
 // Reads. They look at the state applied here, once that is recent enough.
 
-#include "commands/key_view.h"
+#include "commands/evaluate.h"
 #include "partition/read/reads.h"
 #include "partition/route.h"
 #include "partition/write/evaluation.h"

@@ -1,7 +1,7 @@
 #include "commands/active/cells.h"
 
 #include "base/fields.h"
-#include "commands/replies.h"
+#include "commands/families.h"
 #include "commands/workspace.h"
 #include "crdt/elements.h"
 #include "crdt/types/sibling_values.h"

@@ -23,6 +23,4 @@ struct TracedCells {
 model::Op read_cells(ByteView key);
 Result<TracedCells> cells_in(const model::OpReply& reply);
 
-std::span<const Command> cell_commands();
-
 }  // namespace distkv::commands

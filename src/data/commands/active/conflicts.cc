@@ -5,17 +5,14 @@
 #include "base/fields.h"
 #include "commands/active/merge.h"
 #include "commands/collections/collection.h"
+#include "commands/evaluate.h"
 #include "commands/families.h"
-#include "commands/key_view.h"
 #include "commands/keys/whole_value.h"
-#include "commands/replies.h"
 #include "commands/streams/events.h"
-#include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/liveness.h"
 #include "model/hidden.h"
 #include "model/scan.h"
-#include "model/version_vector.h"
 
 namespace distkv::commands {
 

@@ -3,8 +3,6 @@
 #include "base/fields.h"
 #include "commands/copies/pieces.h"
 #include "commands/families.h"
-#include "commands/replies.h"
-#include "commands/words.h"
 #include "crdt/types/bounded_counter.h"
 #include "model/hidden.h"
 
@@ -54,8 +52,7 @@ Result<void> bcounter_incrby(Invocation& call) {
     OpenKey& key = *TRY(open_counter(call));
     Books books = TRY(books_of(call.keys, key));
     if (!books.grant(TRY(units_of_counter(call.words[3])))) {
-        return refuse(fmt::format("ERR at most {} units can pass through a region's counter",
-                                  crdt::kEscrowMax));
+        return refuse("ERR at most {} units can pass through a region's counter", crdt::kEscrowMax);
     }
     books.tend(call.keys.writer().dot.hlc, {});  // The first write must name the heir.
     call.out.integer(books.value());
@@ -71,7 +68,7 @@ Result<void> bcounter_decrby(Invocation& call) {
     OpenKey& key = *TRY(open_counter(call));
     Books books = TRY(books_of(call.keys, key));
     if (units > books.value()) {
-        return refuse(fmt::format("SOLDOUT {} wanted, {} left", units, books.value()));
+        return refuse("SOLDOUT {} wanted, {} left", units, books.value());
     }
     if (!books.spend(units)) {
         const crdt::EscrowRow& own = books.rows.at(books.self);
@@ -230,7 +227,7 @@ Result<void> fill_counter(Workspace& keys, OpenKey& key, const model::Change& fr
     std::int64_t sellable = -books.value();
     std::int64_t frozen = -books.frozen();
     const auto too_many = [] {
-        return refuse(fmt::format("ERR a restored counter has 0 to {} units", crdt::kEscrowMax));
+        return refuse("ERR a restored counter has 0 to {} units", crdt::kEscrowMax);
     };
     const auto add = [&](std::int64_t& sum, const model::MaybeBytes& text) -> Result<void> {
         const std::int64_t units = TRY(integer_in(text.value_or("0")));

@@ -3,7 +3,7 @@
 #include "base/fields.h"
 #include "commands/active/conflicts.h"
 #include "commands/collections/collection.h"
-#include "commands/key_view.h"
+#include "commands/evaluate.h"
 #include "crdt/elements.h"
 
 namespace distkv::commands {

@@ -2,12 +2,9 @@
 
 #include "commands/evaluate.h"
 #include "commands/families.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/liveness.h"
 #include "crdt/types/siblings.h"
-#include "lua/interpreter.h"
 #include "wire/base64.h"
 
 namespace distkv::commands {
@@ -76,9 +73,9 @@ Result<Bytes> one_text_of(Workspace& keys, const OpenKey& key) {
         }
         why = " (the merge function has failed: " + merged.error().detail + ")";
     }
-    return refuse(fmt::format(
+    return refuse(
         "SIBLINGS the key has {} concurrent values; use SIBLINGS GET, then SIBLINGS SET{}",
-        values.size(), why));
+        values.size(), why);
 }
 
 template <class... Actions>

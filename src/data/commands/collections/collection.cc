@@ -3,10 +3,10 @@
 #include <bit>
 #include <cstring>
 
-#include "commands/collections/field_order.h"
 #include "commands/collections/index.h"
 #include "commands/collections/lifetimes.h"
 #include "commands/collections/sweep.h"
+#include "commands/replies.h"
 #include "commands/step.h"
 #include "commands/words.h"
 #include "crdt/counted.h"
@@ -15,12 +15,112 @@
 
 namespace distkv::commands {
 
+// The order of a hash's fields. A sort key is four bytes and the field.
+//
+// In a small hash (collection.h) the four bytes count up, so fields come in the order of their
+// creation, as in Redis. Only the index has these numbers: to remove a field takes a walk over it.
+//
+// A hash that outgrows the bounds is sorted anew, once, by the hash of each field. From then on a
+// field's sort key follows from its name, and a number can be the cursor of a scan. No number
+// equals the hash of its field, so any sort key tells which of the two orders a hash has.
+//
+// Active regions create fields in different orders, so there a new hash is sorted by hash at once.
+
+namespace {
+
+class FieldOrder {
+public:
+    struct Size {
+        std::uint64_t fields = 0;
+        bool is_small = true;
+    };
+
+    FieldOrder(Index& index, bool numbers_new) : index_(index), numbers_new_(numbers_new) {}
+
+    // Makes the index follow a write to that field. The sizes tell whether it came or went.
+    Result<void> change(ByteView field, Size before, Size after);
+    // Sorts so many fields by hash, unless they are.
+    Result<void> drop_numbers(std::uint64_t fields);
+
+private:
+    Result<std::optional<std::uint32_t>> last_number(Size size);
+    Result<void> erase_numbered(ByteView field, Size size);
+    Result<void> sort_by_hash(Size size);
+
+    Index& index_;
+    bool numbers_new_;  // The fields of a new hash get numbers.
+};
+
+constexpr std::uint32_t kFieldNumberMax = UINT32_MAX - 2;
+
+ByteView field_in(ByteView sort_key) {
+    return element_of(crdt::Type::kMap, sort_key);
+}
+
+Bytes hashed_sort_key(ByteView field) {
+    return hash_prefix(hash_of_element(field)).append(field);
+}
+
+Result<void> FieldOrder::change(ByteView field, Size before, Size after) {
+    if (after.fields == before.fields && (after.is_small || !before.is_small)) {
+        return {};
+    }
+    std::optional<std::uint32_t> number = TRY(last_number(before));
+    if (after.fields > before.fields) {
+        if (number && ++*number == hash_of_element(field)) {
+            ++*number;
+        }
+        static_cast<void>(
+            TRY(index_.insert(hash_prefix(number.value_or(hash_of_element(field))).append(field))));
+    } else if (after.fields < before.fields) {
+        TRY(number ? erase_numbered(field, before) : index_.erase(hashed_sort_key(field)));
+    }
+    return number && (!after.is_small || *number > kFieldNumberMax) ? sort_by_hash(after)
+                                                                    : Result<void>();
+}
+
+Result<void> FieldOrder::drop_numbers(std::uint64_t fields) {
+    return TRY(last_number({fields})) ? sort_by_hash({fields}) : Result<void>();
+}
+
+// Returns nullopt if the fields are sorted by their hashes.
+Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
+    if (size.fields == 0) {
+        return numbers_new_ ? std::optional<std::uint32_t>(0) : std::nullopt;
+    }
+    if (size.fields > kSmallElementsMax) {  // Its bytes may include those of another type.
+        return std::nullopt;
+    }
+    const ByteView last = TRY(index_.leaf_at(size.fields - 1)).sort_key;
+    std::uint32_t number = 0;
+    for (const char byte : last.substr(0, sizeof number)) {
+        number = number << 8U | static_cast<std::uint8_t>(byte);
+    }
+    return number == hash_of_element(field_in(last)) ? std::nullopt : std::optional(number);
+}
+
+Result<void> FieldOrder::erase_numbered(ByteView field, Size size) {
+    for (const ByteView sort_key : TRY(index_.range(0, size.fields))) {
+        if (field_in(sort_key) == field) {
+            return index_.erase(sort_key);
+        }
+    }
+    return fail(Errc::kCorrupt, "a field of a hash is not in its index");
+}
+
+Result<void> FieldOrder::sort_by_hash(Size size) {
+    const std::vector<ByteView> numbered = TRY(index_.range(0, size.fields));
+    for (const Bytes& sort_key : std::vector<Bytes>(numbered.begin(), numbered.end())) {
+        static_cast<void>(TRY(index_.insert(hashed_sort_key(field_in(sort_key)))));
+        TRY(index_.erase(sort_key));
+    }
+    return {};
+}
+
 using crdt::Effects;
 using crdt::KeyState;
 using crdt::Type;
 using model::MaybeBytes;
-
-namespace {
 
 constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
 
@@ -43,8 +143,8 @@ bool is_hashed(Type type) {
 
 Result<void> check_length(ByteView what, ByteView bytes, std::size_t most) {
     if (bytes.size() > most) {
-        return refuse(fmt::format("ERR {} of {} bytes; at most {} are allowed", Bytes(what),
-                                  bytes.size(), most));
+        return refuse("ERR {} of {} bytes; at most {} are allowed", Bytes(what), bytes.size(),
+                      most);
     }
     return {};
 }
@@ -230,7 +330,7 @@ Result<std::uint64_t> Collection::count_expired() {
     return empty() ? 0 : Lifetimes(*keys_, *key_).count_expired();
 }
 
-// In a small hash, only the index knows the sort keys (field_order.h).
+// In a small hash, only the index knows the sort keys (FieldOrder).
 Result<std::vector<std::uint64_t>> Collection::ranks_of_expired() {
     std::vector<std::uint64_t> ranks;
     const std::vector<Bytes> expired = TRY(Lifetimes(*keys_, *key_).expired(size()));
@@ -467,6 +567,85 @@ Result<Bytes> Collection::add_fraction(ByteView field, double by) {
     };
     static_cast<void>(TRY(change(field, make)));
     return sum;
+}
+
+namespace {
+
+struct Draw {
+    std::uint64_t count;
+    std::uint64_t among;
+};
+
+// Floyd's sampling: one draw for each rank, however many are taken already. Its order is not
+// random, so the ranks are shuffled as they come.
+std::vector<std::uint64_t> different_ranks(base::Rng& rng, Draw draw) {
+    std::set<std::uint64_t> taken;
+    std::vector<std::uint64_t> ranks;
+    for (std::uint64_t top = draw.among - draw.count; top < draw.among; ++top) {
+        const std::uint64_t drawn = rng.below(top + 1);
+        ranks.push_back(taken.contains(drawn) ? top : drawn);
+        taken.insert(ranks.back());
+        std::swap(ranks.back(), ranks[rng.below(ranks.size())]);
+    }
+    return ranks;
+}
+
+std::vector<std::uint64_t> any_ranks(base::Rng& rng, Draw draw) {
+    std::vector<std::uint64_t> ranks(draw.count);
+    std::ranges::generate(ranks, [&] { return rng.below(draw.among); });
+    return ranks;
+}
+
+}  // namespace
+
+Result<std::int64_t> pick_count_in(ByteView word) {
+    const std::int64_t count = TRY(integer_in(word));
+    if (count == INT64_MIN) {
+        return refuse("ERR value is out of range, value must between {} and {}", -INT64_MAX,
+                      INT64_MAX);
+    }
+    return count;
+}
+
+Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t count) {
+    Workspace& keys = call.keys;
+    Collection collection = TRY(Collection::open(keys, call.words[1], type));
+    std::vector<Bytes> picked;
+    if (collection.empty()) {
+        return picked;
+    }
+    // For each expired field, how many living ones come before it.
+    std::vector<std::uint64_t> gaps = TRY(collection.ranks_of_expired());
+    for (std::size_t i = 0; i < gaps.size(); ++i) {
+        gaps[i] -= i;
+    }
+    const std::uint64_t living = collection.size() - gaps.size();
+    const auto asked = static_cast<std::uint64_t>(std::abs(count));
+    const std::uint64_t wanted = count < 0 ? asked : std::min(asked, living);
+    TRY(keys.count_walked(wanted));
+    Index index(keys, *TRY(keys.open(call.words[1])), type);
+    std::size_t bytes = 0;
+    for (const std::uint64_t rank : (count < 0 ? any_ranks : different_ranks)(
+             keys.rng(), {.count = wanted, .among = living})) {
+        // A missing node spoils the workspace. Continue, so that the others are brought in with it.
+        const auto sort_keys =
+            index.range(rank + (std::ranges::upper_bound(gaps, rank) - gaps.begin()), 1);
+        if (sort_keys) {
+            bytes += picked.emplace_back(element_of(type, sort_keys->front())).size();
+        } else {
+            static_cast<void>(keys.spoil(sort_keys.error()));
+        }
+        if (bytes > base::limits::kValueBytesMax) {
+            return refuse("ERR the reply is too long");
+        }
+    }
+    TRY(keys.check_unspoiled());
+    return picked;
+}
+
+Result<void> say_one_pick(Invocation& call, crdt::Type type) {
+    const std::vector<Bytes> picked = TRY(pick(call, type, 1));
+    return say_bulk_or_null(call.out, picked.empty() ? model::MaybeBytes() : picked.front());
 }
 
 }  // namespace distkv::commands

@@ -2,7 +2,7 @@
 // their *sort keys*. Every call takes logarithmic time, plus the time for what it returns.
 //
 //     type          element                      value     sort key
-//     hash          field                        value     see field_order.h
+//     hash          field                        value     see FieldOrder
 //     set           member                       empty     hash_prefix(), member
 //     sorted set    member                       a score   score_prefix(), member
 //     list          position (crdt/position.h)   value     the element
@@ -15,7 +15,9 @@
 // that name it. But until it is reaped it has a rank, and counts in size().
 #pragma once
 
+#include "commands/table.h"
 #include "commands/workspace.h"
+#include "crdt/field.h"
 
 namespace distkv::commands {
 
@@ -129,5 +131,18 @@ private:
     crdt::Tag tag_;
     bool existed_;
 };
+
+// Random elements of a collection, for HRANDFIELD, SRANDMEMBER, ZRANDMEMBER and SPOP. All elements
+// are equally likely, and each pick takes logarithmic time.
+
+// Reads the count of HRANDFIELD or SRANDMEMBER.
+Result<std::int64_t> pick_count_in(ByteView word);
+
+// Picks from the key of the command. A positive count asks for different elements, as far as there
+// are so many. A negative count asks for exactly so many, which may repeat.
+Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t count);
+
+// Answers one element of the command's key, or null.
+Result<void> say_one_pick(Invocation& call, crdt::Type type);
 
 }  // namespace distkv::commands

@@ -2,8 +2,6 @@
 
 #include "commands/collections/collection.h"
 #include "commands/families.h"
-#include "commands/replies.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 
@@ -85,12 +83,11 @@ Result<std::size_t> take_field_option(Invocation& call, const FieldSyntax& synta
     const auto* const scale = std::ranges::find_if(kScales, is_said, &ExpiryScale::option);
     const bool is_expiry = scale != std::end(kScales) && words.size() > 1;
     if (syntax.instead_of_expiry.empty() || !(is_expiry || is_said(syntax.instead_of_expiry))) {
-        return refuse(fmt::format("ERR unknown argument: {}", words[0].substr(0, kNameBytesMax)));
+        return refuse("ERR unknown argument: {}", words[0].substr(0, kNameBytesMax));
     }
     if (found.expires_ms || found.has_instead) {
-        return refuse(
-            fmt::format("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified",
-                        syntax.instead_of_expiry));
+        return refuse("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified",
+                      syntax.instead_of_expiry);
     }
     found.has_instead = !is_expiry;
     if (is_expiry) {

@@ -2,12 +2,9 @@
 #include <cmath>
 
 #include "commands/collections/collection.h"
-#include "commands/collections/picks.h"
 #include "commands/families.h"
-#include "commands/replies.h"
 #include "commands/scan.h"
 #include "commands/strings/real.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

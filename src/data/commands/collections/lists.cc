@@ -2,7 +2,6 @@
 // run of positions with its own stamp, so no position is made twice.
 #include "commands/collections/ordered.h"
 #include "commands/families.h"
-#include "commands/words.h"
 #include "crdt/position.h"
 
 namespace distkv::commands {

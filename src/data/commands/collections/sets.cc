@@ -1,12 +1,9 @@
 // The commands on sets. A set is an add-wins set: a removal takes only the additions that it saw.
 #include "commands/collections/collection.h"
-#include "commands/collections/picks.h"
 #include "commands/collections/set_algebra.h"
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"
-#include "commands/replies.h"
 #include "commands/scan.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

@@ -12,8 +12,6 @@
 #include "commands/coordination/locks.h"
 #include "commands/coordination/records.h"
 #include "commands/families.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "consistency/need.h"
 #include "model/hidden.h"
@@ -245,7 +243,7 @@ Result<wire::RespArguments> Guard::take(wire::RespArguments words) {
     TRY(check_guard_name("the name of a lock", words[1]));
     TRY(check_guard_name("a token", words[2]));
     if (fences.size() == kFencesMax) {
-        return refuse(fmt::format("ERR a request has at most {} fences", kFencesMax));
+        return refuse("ERR a request has at most {} fences", kFencesMax);
     }
     fences.push_back({Bytes(words[1]), Bytes(words[2])});
     return words.subspan(3);
@@ -285,9 +283,8 @@ Result<Op> guarded(Guard guard, std::vector<Op> ops) {
                                [](ByteView key) { return Bytes(key); });
     }
     if (keys.size() > base::limits::kCommandElementsMax) {
-        return refuse(
-            fmt::format("ERR a request with an idempotency key or a fence names at most {} keys",
-                        base::limits::kCommandElementsMax));
+        return refuse("ERR a request with an idempotency key or a fence names at most {} keys",
+                      base::limits::kCommandElementsMax);
     }
     for (const Guard::Fence& fence : guard.fences) {
         keys.push_back(model::hidden_key(Hidden::kLock, fence.lock));

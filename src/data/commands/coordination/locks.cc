@@ -2,8 +2,6 @@
 #include "commands/coordination/locks.h"
 
 #include "commands/families.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
 
@@ -43,8 +41,8 @@ Result<LockWords> lock_words(wire::RespArguments words) {
     TRY(check_guard_name("the name of a lock", words[1]));
     LockWords said{.ms = integer_in(words[2]).value_or(0)};
     if (said.ms < 1 || said.ms > kLockLeaseMsMax) {
-        return refuse(fmt::format("ERR a lease lasts from 1 to {} milliseconds, not {}",
-                                  kLockLeaseMsMax, in_quotes(words[2])));
+        return refuse("ERR a lease lasts from 1 to {} milliseconds, not {}", kLockLeaseMsMax,
+                      in_quotes(words[2]));
     }
     for (std::size_t i = 3; i < words.size(); i += 2) {
         const bool is_holder = says(words[i], "HOLDER");
@@ -116,8 +114,7 @@ constexpr Command kLockCommands[] = {
 
 Result<void> check_guard_name(ByteView what, ByteView name) {
     if (name.empty() || name.size() > kGuardNameBytesMax) {
-        return refuse(
-            fmt::format("ERR {} has 1 to {} bytes, not {}", what, kGuardNameBytesMax, name.size()));
+        return refuse("ERR {} has 1 to {} bytes, not {}", what, kGuardNameBytesMax, name.size());
     }
     return {};
 }

@@ -3,8 +3,6 @@
 #include "commands/collections/ordered.h"
 #include "commands/coordination/stock.h"
 #include "commands/families.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 
@@ -34,8 +32,8 @@ ByteView name_of(Reservation::State state) {
 Result<std::uint64_t> from_one_to(std::uint64_t most, ByteView word, ByteView what) {
     const std::int64_t number = integer_in(word).value_or(0);
     if (number < 1 || std::cmp_greater(number, most)) {
-        return refuse(fmt::format("ERR {} must be an integer from 1 to {}, not {}", what, most,
-                                  in_quotes(word)));
+        return refuse("ERR {} must be an integer from 1 to {}, not {}", what, most,
+                      in_quotes(word));
     }
     return static_cast<std::uint64_t>(number);
 }
@@ -47,7 +45,7 @@ Result<std::uint64_t> last_option(const Invocation& call, std::size_t at, ByteVi
         return usual;
     }
     if (call.words.size() != at + 2 || !says(call.words[at], option)) {
-        return refuse(fmt::format("ERR syntax error; the only option is {} with a number", option));
+        return refuse("ERR syntax error; the only option is {} with a number", option);
     }
     return from_one_to(most, call.words[at + 1], option);
 }
@@ -55,8 +53,8 @@ Result<std::uint64_t> last_option(const Invocation& call, std::size_t at, ByteVi
 Result<Stock> existing_stock(Invocation& call, ByteView name) {
     Stock stock = TRY(Stock::open(call.keys, name));
     if (!stock.exists()) {
-        return refuse(fmt::format("NOTFOUND there is no stock {}; RESERVATION STOCK makes one",
-                                  in_quotes(name)));
+        return refuse("NOTFOUND there is no stock {}; RESERVATION STOCK makes one",
+                      in_quotes(name));
     }
     return stock;
 }
@@ -74,11 +72,10 @@ Result<void> reservation_stock(Invocation& call) {
     Stock stock = TRY(Stock::open(call.keys, call.words[2]));
     const Stock::Totals& totals = stock.totals();
     if (units < 0 && magnitude_of(units) > totals.free) {
-        return refuse(fmt::format("CONFLICT only free units can be taken away, and there are {}",
-                                  totals.free));
+        return refuse("CONFLICT only free units can be taken away, and there are {}", totals.free);
     }
     if (std::cmp_greater(units, kUnitsMax - totals.total)) {
-        return refuse(fmt::format("ERR a stock has at most {} units", kUnitsMax));
+        return refuse("ERR a stock has at most {} units", kUnitsMax);
     }
     stock.add(units);
     call.out.integer(static_cast<std::int64_t>(totals.free));
@@ -88,16 +85,15 @@ Result<void> reservation_stock(Invocation& call) {
 Result<void> reserve(Invocation& call) {
     const ByteView id = call.words[2];
     if (id.empty() || id.size() > kReservationIdBytesMax) {
-        return refuse(
-            fmt::format("ERR the id of a reservation has 1 to {} bytes", kReservationIdBytesMax));
+        return refuse("ERR the id of a reservation has 1 to {} bytes", kReservationIdBytesMax);
     }
     const std::uint64_t units = TRY(from_one_to(kUnitsMax, call.words[3], "the units"));
     const std::uint64_t seconds = TRY(last_option(call, 4, "EX", kHoldSeconds, kHoldSecondsMax));
     Stock stock = TRY(existing_stock(call, call.words[1]));
     const std::optional<Reservation> before = TRY(stock.find(id));
     if (before && before->units != units) {
-        return refuse(fmt::format("MISMATCH the reservation {} is of {} units; use a new id",
-                                  in_quotes(id), before->units));
+        return refuse("MISMATCH the reservation {} is of {} units; use a new id", in_quotes(id),
+                      before->units);
     }
     if (before && before->state != Reservation::State::kHeld &&
         before->state != Reservation::State::kCommitted) {
@@ -111,8 +107,8 @@ Result<void> reserve(Invocation& call) {
         return stock.save();
     }
     if (!before && stock.held_reservations() >= kHeldReservationsMax) {
-        return refuse(fmt::format("TRYAGAIN a stock holds at most {} reservations at once",
-                                  kHeldReservationsMax));
+        return refuse("TRYAGAIN a stock holds at most {} reservations at once",
+                      kHeldReservationsMax);
     }
     if (!before) {
         TRY(stock.hold(id, units, seconds * 1000));
@@ -129,7 +125,7 @@ Result<void> end_reservation(Invocation& call) {
     const std::optional<Reservation> found =
         id.size() > kReservationIdBytesMax ? std::nullopt : TRY(stock.find(id));
     if (!found) {
-        return refuse(fmt::format("NOTFOUND the stock has no reservation {}", in_quotes(id)));
+        return refuse("NOTFOUND the stock has no reservation {}", in_quotes(id));
     }
     const bool has_expired = found->state == Reservation::State::kExpired;
     const bool is_late = has_expired && kWanted == Reservation::State::kCommitted;

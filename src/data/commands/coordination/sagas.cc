@@ -11,9 +11,6 @@
 #include "base/fields.h"
 #include "commands/families.h"
 #include "commands/permit.h"
-#include "commands/replies.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
 #include "wire/crypto.h"
@@ -230,9 +227,9 @@ Result<SagaAnswer> move_saga(Workspace& keys, ByteView id, Saga saga, wire::Resp
                              ByteView rights) {
     if (move[0] == "begin" && move.size() == 3 && TRY(decode_saga(move[1])).digest != saga.digest) {
         return refuse(
-            fmt::format("MISMATCH the saga {} exists, and has other steps; send the same "
-                        "steps, or use another id",
-                        in_quotes(id)));
+            "MISMATCH the saga {} exists, and has other steps; send the same "
+            "steps, or use another id",
+            in_quotes(id));
     }
     const bool is_current =
         move.size() > 1 && move[1] == std::to_string(saga.changed.word) && saga != damaged_saga();
@@ -335,7 +332,7 @@ Result<std::vector<Op>> decode_saga_steps(ByteView bytes) {
     for (std::size_t i = 0; i < ops.size(); ++i) {
         if (!can_be_step(ops[i]) &&
             (i % 2 == 0 || !std::holds_alternative<model::Look>(ops[i].action))) {
-            return refuse(fmt::format("ERR step {} cannot be part of a saga", (i / 2) + 1));
+            return refuse("ERR step {} cannot be part of a saga", (i / 2) + 1);
         }
     }
     return ops;

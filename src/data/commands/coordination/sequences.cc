@@ -1,8 +1,6 @@
 #include "commands/coordination/sequences.h"
 
 #include "commands/families.h"
-#include "commands/say_values.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/hidden.h"
 

@@ -11,7 +11,6 @@
 #include "commands/families.h"
 #include "commands/gate.h"
 #include "commands/keys/whole_value.h"
-#include "commands/words.h"
 #include "model/hidden.h"
 
 namespace distkv::commands {
@@ -46,8 +45,8 @@ Result<const Command*> row_of_step(wire::RespArguments words) {
     const bool uses_others = row->name == "sort" ? std::ranges::any_of(words, is_pattern)
                                                  : (row->flags & flag::kAnyKeys) != 0;
     if ((row->flags & flag::kWrite) == 0 || uses_others || row->keys.in(words).empty()) {
-        return refuse(fmt::format("ERR {} does not write the keys that it names, so it is no step",
-                                  upper_case(row->name)));
+        return refuse("ERR {} does not write the keys that it names, so it is no step",
+                      upper_case(row->name));
     }
     return row;
 }
@@ -80,9 +79,9 @@ Result<void> run_fill(Invocation& call) {
     }
     if (cursor.position < fill.from) {
         return refuse(
-            fmt::format("ERR a partition is filled up to {}, not {}: it was emptied, or "
-                        "a failover has lost writes",
-                        cursor.position, fill.from));
+            "ERR a partition is filled up to {}, not {}: it was emptied, or "
+            "a failover has lost writes",
+            cursor.position, fill.from);
     }
     const std::uint64_t done = MUTANT(fill_ignores_the_cursor) ? 0 : cursor.position;
     const Hlc now = keys.now();

@@ -8,8 +8,6 @@
 #include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"
-#include "commands/replies.h"
-#include "commands/words.h"
 #include "lua/reducer.h"
 #include "model/hidden.h"
 

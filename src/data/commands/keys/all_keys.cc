@@ -4,9 +4,7 @@
 #include "commands/families.h"
 #include "commands/permit.h"
 #include "commands/plan.h"
-#include "commands/replies.h"
 #include "commands/scan.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "model/scan.h"
 

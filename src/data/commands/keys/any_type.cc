@@ -4,7 +4,6 @@
 #include "commands/families.h"
 #include "commands/keys/dump.h"
 #include "commands/step.h"
-#include "commands/words.h"
 #include "crdt/types/sketch.h"
 
 namespace distkv::commands {

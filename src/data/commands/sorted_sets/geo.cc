@@ -6,7 +6,6 @@
 #include "commands/sorted_sets/geohash.h"
 #include "commands/sorted_sets/scores.h"
 #include "commands/strings/real.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

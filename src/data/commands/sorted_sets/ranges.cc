@@ -6,7 +6,6 @@
 
 #include "commands/families.h"
 #include "commands/sorted_sets/scores.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

@@ -1,9 +1,8 @@
 // The commands on sorted sets that name members, pop them or pick them.
-#include "commands/collections/picks.h"
+#include "commands/collections/collection.h"
 #include "commands/families.h"
 #include "commands/scan.h"
 #include "commands/sorted_sets/scores.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

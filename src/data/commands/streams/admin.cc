@@ -1,9 +1,7 @@
 // XGROUP makes and removes the groups and consumers of a stream. XINFO tells about them.
 #include "commands/families.h"
-#include "commands/say_values.h"
 #include "commands/streams/group.h"
 #include "commands/streams/words.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

@@ -2,7 +2,6 @@
 
 #include "base/digits.h"
 #include "commands/families.h"
-#include "commands/say_values.h"
 #include "commands/streams/event_stream.h"
 #include "wire/crypto.h"
 
@@ -128,7 +127,7 @@ Result<void> earchive(Invocation& call) {
         return {};
     }
     if (!bound.reason.empty()) {
-        return refuse(fmt::format("ERR version {} must stay: {}", bound.version + 1, bound.reason));
+        return refuse("ERR version {} must stay: {}", bound.version + 1, bound.reason);
     }
     XStream& stream = events.stream;
     const std::vector<StreamEntry> entries =

@@ -1,9 +1,7 @@
 // The commands by which consumers get entries, acknowledge them, and take them from each other.
 #include "commands/families.h"
-#include "commands/say_values.h"
 #include "commands/streams/group.h"
 #include "commands/streams/words.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

@@ -1,7 +1,6 @@
 #include "commands/streams/events.h"
 
 #include "commands/families.h"
-#include "commands/replies.h"
 #include "commands/streams/event_stream.h"
 
 namespace distkv::commands {
@@ -34,17 +33,16 @@ Result<std::optional<std::uint64_t>> expected_version_in(ByteView word) {
     }
     const std::int64_t version = integer_in(word).value_or(-1);
     if (version < 0) {
-        return refuse(fmt::format(
+        return refuse(
             "ERR {} is no version; give the stream's last one, 0 for a new stream, or ANY",
-            in_quotes(word)));
+            in_quotes(word));
     }
     return static_cast<std::uint64_t>(version);
 }
 
 Result<void> check_events(RespArguments words) {
     if (words.size() % 3 != 0 || words.size() > 3 * kEventsAtOnce) {
-        return refuse(
-            fmt::format("ERR EAPPEND takes 1 to {} events, each as: id type data", kEventsAtOnce));
+        return refuse("ERR EAPPEND takes 1 to {} events, each as: id type data", kEventsAtOnce);
     }
     std::set<ByteView> ids;
     for (std::size_t i = 0; i < words.size(); i += 3) {
@@ -52,13 +50,12 @@ Result<void> check_events(RespArguments words) {
             std::max(words[i].size(), words[i + 1].size()) > kEventNameBytesMax ||
             words[i + 2].size() > kEventDataBytesMax) {
             return refuse(
-                fmt::format("ERR event {} does not fit: an id and a type have 1 to {} "
-                            "bytes, and data at most {}",
-                            (i / 3) + 1, kEventNameBytesMax, kEventDataBytesMax));
+                "ERR event {} does not fit: an id and a type have 1 to {} "
+                "bytes, and data at most {}",
+                (i / 3) + 1, kEventNameBytesMax, kEventDataBytesMax);
         }
         if (!ids.insert(words[i]).second) {
-            return refuse(fmt::format("ERR two events have the id {}; give each its own",
-                                      in_quotes(words[i])));
+            return refuse("ERR two events have the id {}; give each its own", in_quotes(words[i]));
         }
     }
     return {};
@@ -83,9 +80,9 @@ Result<std::optional<std::uint64_t>> version_of_repeat(XStream& stream, RespArgu
     }
     const auto mismatch = [&](std::size_t i, ByteView how) {
         return refuse(
-            fmt::format("MISMATCH the id {} is that of version {}, {}; repeat an append "
-                        "as it was, or use new ids",
-                        in_quotes(words[3 * i]), versions[i], how));
+            "MISMATCH the id {} is that of version {}, {}; repeat an append "
+            "as it was, or use new ids",
+            in_quotes(words[3 * i]), versions[i], how);
     };
     for (std::size_t i = 0; i < versions.size(); ++i) {
         if (versions[i] == 0 || versions[i] != versions[0] + i) {
@@ -119,9 +116,9 @@ Result<void> eappend(Invocation& call) {
     }
     std::uint64_t version = events.version();
     if (expected.value_or(version) != version) {
-        return refuse(fmt::format(
+        return refuse(
             "WRONGVERSION the stream is at version {}, not {}; read it again, and decide anew",
-            version, *expected));
+            version, *expected);
     }
     if (!stream.exists()) {
         TRY(stream.put(events.facts));
@@ -148,9 +145,9 @@ Result<void> eread(Invocation& call) {
     const std::int64_t count = has_count ? integer_in(words[4]).value_or(-1) : 100;
     if ((words.size() > 3 && !has_count) || first < 1 || count < 0 ||
         std::cmp_greater(count, kEventsAtOnce)) {
-        return refuse(fmt::format(
+        return refuse(
             "ERR use EREAD key version [COUNT n], with a version from 1 and an n from 0 to {}",
-            kEventsAtOnce));
+            kEventsAtOnce);
     }
     EventStream events = TRY(EventStream::open(call.keys, words[1]));
     const std::vector<StreamEntry> entries = TRY(events.page(first, count));
@@ -233,9 +230,9 @@ Result<void> run_fold_slice(Invocation& call) {
     const StreamStart& start = *events.facts.start;
     if (fold.until < start.at) {
         return refuse(
-            fmt::format("ERR the events up to version {} were deleted at {}; ask for a "
-                        "later moment",
-                        start.version, to_string(start.at)));
+            "ERR the events up to version {} were deleted at {}; ask for a "
+            "later moment",
+            start.version, to_string(start.at));
     }
     if (fold.state.empty() || !TRY(events.has_last_event_of(fold))) {
         fold = {.until = fold.until, .version_max = events.version(), .version = start.version};

@@ -2,7 +2,6 @@
 #include "commands/families.h"
 #include "commands/streams/group.h"
 #include "commands/streams/words.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

@@ -34,10 +34,10 @@ std::unexpected<Error> damaged_stream() {
 }
 
 std::unexpected<Error> events_are_archived(const Archived& archived) {
-    return refuse(fmt::format(
+    return refuse(
         "ARCHIVED this needs archived events; `distkv stream recall` brings back those up to "
         "version {}",
-        archived.version));
+        archived.version);
 }
 
 Result<EntryId> id_at_end_of(ByteView element) {

@@ -1,7 +1,7 @@
 #include "commands/streams/words.h"
 
 #include "base/digits.h"
-#include "commands/say_values.h"
+#include "commands/replies.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

@@ -26,7 +26,7 @@ private:
     bool changed_ = false;
 };
 
-// bitfield.cc: BITFIELD and BITFIELD_RO.
+// BITFIELD and BITFIELD_RO.
 Result<void> bitfield(Invocation& call);
 // lcs.cc
 Result<void> lcs(Invocation& call);

@@ -4,8 +4,6 @@
 #include "commands/families.h"
 #include "commands/keys/lifetime.h"
 #include "commands/keys/whole_value.h"
-#include "commands/replies.h"
-#include "commands/words.h"
 
 namespace distkv::commands {
 

@@ -1,9 +1,8 @@
 // The commands on HyperLogLogs. Their cells are those of crdt/types/hyperloglog.h, so what several
 // regions count adds up. Commands on strings see a HyperLogLog in the format of Redis
-// (key_view.h), and one that changes it leaves a string. PFADD and PFMERGE convert that back.
+// (evaluate.h), and one that changes it leaves a string. PFADD and PFMERGE convert that back.
 #include "commands/families.h"
 #include "commands/keys/whole_value.h"
-#include "commands/words.h"
 #include "commands/workspace.h"
 #include "crdt/types/hyperloglog.h"
 

@@ -1,7 +1,7 @@
 // Tests HyperLogLogs where a comparison with Redis cannot: large counts, time and our differences.
 #include <gtest/gtest.h>
 
-#include "commands/copies/shown.h"
+#include "commands/copies/pieces.h"
 #include "commands/dialogue_test.h"
 #include "commands/keys/dump.h"
 #include "commands/workspace.h"

@@ -1,6 +1,6 @@
 // LCS: the longest common subsequence of two strings.
 #include "commands/keys/whole_value.h"
-#include "commands/say_values.h"
+#include "commands/replies.h"
 #include "commands/strings/bits.h"
 #include "commands/words.h"
 

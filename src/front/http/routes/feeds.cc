@@ -1,6 +1,6 @@
 
 #include "base/glob.h"
-#include "commands/copies/shown.h"
+#include "commands/copies/pieces.h"
 #include "commands/plan.h"
 #include "http/caller.h"
 #include "http/context.h"

@@ -37,4 +37,11 @@ private:
     ByteView rest_;
 };
 
+// The compact forms in which Redis keeps a small collection in one string.
+
+enum class Packing : std::uint8_t { kListpack, kZiplist, kIntset, kZipmap };
+
+// Returns the items, integers as their digits. The bytes are untrusted.
+Result<std::vector<Bytes>> unpack_items(Packing packing, ByteView bytes);
+
 }  // namespace distkv::migrate

@@ -8,7 +8,6 @@
 #include "commands/copies/stream_parts.h"
 #include "crdt/field.h"
 #include "migrate/rdb/input.h"
-#include "migrate/rdb/packed.h"
 #include "model/journal.h"
 #include "wire/receive_buffer.h"
 
@@ -49,7 +48,7 @@ private:
         bool is_taken = false;
     };
 
-    // reader.cc
+    // Records and keys.
     Done read_header(RdbInput& in);
     Done read_record(RdbInput& in);
     Done read_remark(RdbInput& in);
@@ -61,7 +60,7 @@ private:
     void end_piece();
     Done end_key();
 
-    // values.cc
+    // Values.
     Done read_value(RdbInput& in);
     Done read_element(RdbInput& in);
     Done read_expiring_field(RdbInput& in);
@@ -70,7 +69,7 @@ private:
     Done add_item(Bytes first, Bytes second = {});
     Done add_score(Bytes member, double score);
 
-    // streams.cc
+    // Streams.
     Done read_stream_node(RdbInput& in);
     Done read_stream_head(RdbInput& in);
     Done read_group(RdbInput& in);

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "commands/copies/shown.h"
+#include "commands/copies/pieces.h"
 #include "commands/plan.h"
 
 namespace distkv::migrate {

@@ -1,7 +1,7 @@
 #include "resp/events/channels.h"
 
+#include "resp/command.h"
 #include "resp/command_table.h"
-#include "resp/words.h"
 #include "service/database.h"
 #include "wire/resp/resp_writer.h"
 

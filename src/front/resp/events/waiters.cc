@@ -2,8 +2,193 @@
 
 #include "commands/table.h"
 #include "consistency/need.h"
+#include "model/slot.h"
+#include "world/deadline.h"
 
 namespace distkv::resp {
+
+class WaitingLines::Offer {
+public:
+    explicit Offer(WaitingLines& all)
+        : all_(all), number_(++all.last_offer_), returned_(all.world_.scheduler()) {
+        all_.offers_.emplace(number_, this);
+    }
+    ~Offer() { all_.offers_.erase(number_); }
+    Offer(const Offer&) = delete;
+    Offer& operator=(const Offer&) = delete;
+
+    [[nodiscard]] std::uint64_t number() const { return number_; }
+    void add_holder() { ++holders_; }
+    void remove_holder() {
+        if (--holders_ == 0) {
+            returned_.wake_all();
+        }
+    }
+    Task<Result<void>> wait() {
+        while (holders_ > 0) {
+            co_await returned_.wait();
+        }
+        co_return Result<void>();
+    }
+
+private:
+    WaitingLines& all_;
+    std::uint64_t number_;
+    std::size_t holders_ = 0;
+    world::Signal returned_;
+};
+
+bool WaitingLines::wants(KeyspaceId keyspace) const {
+    const auto found = lines_.find(keyspace);
+    return found != lines_.end() && !found->second.empty();
+}
+
+std::span<const WaitingLines::Line> WaitingLines::lines_of(KeyspaceId keyspace,
+                                                           ByteView key) const {
+    const auto lines = lines_.find(keyspace);
+    if (lines == lines_.end()) {
+        return {};
+    }
+    const auto found = lines->second.find(key);
+    return found == lines->second.end() ? std::span<const Line>() : found->second;
+}
+
+void WaitingLines::wake_next(const Line& line) {
+    for (Ticket* const waiter : line) {
+        if (!waiter->is_woken_) {
+            waiter->wake();
+            if (!waiter->shares()) {
+                return;
+            }
+        }
+    }
+}
+
+void WaitingLines::hear(KeyspaceId keyspace, const model::Event& event) {
+    std::ranges::for_each(lines_of(keyspace, event.name), wake_next);
+}
+
+void WaitingLines::miss(KeyspaceId keyspace, model::SlotRange slots) {
+    for (const auto& [key, lines] : lines_[keyspace]) {
+        if (const SlotId slot = model::slot_of(key); slots.from <= slot && slot < slots.until) {
+            for (const Line& line : lines) {
+                std::ranges::for_each(line, &Ticket::wake);
+            }
+        }
+    }
+}
+
+// ---- Offers
+
+Task<Result<bool>> WaitingLines::offer(KeyspaceId keyspace, std::vector<Bytes> keys) {
+    Offer offer(*this);
+    for (const Bytes& key : keys) {
+        for (const Line& line : lines_of(keyspace, key)) {
+            hand_on(line, offer.number());
+        }
+    }
+    co_return (co_await world::with_deadline(world_.scheduler(), world_.mono_now() + kOfferedFor,
+                                             offer.wait()))
+        .has_value();
+}
+
+// Clients that came later do not get the offer, or a busy queue would hold its writer for ever.
+void WaitingLines::hand_on(const Line& line, std::uint64_t offer) {
+    const auto open = offers_.find(offer);
+    if (open == offers_.end()) {
+        return;
+    }
+    for (Ticket* const waiter : line) {
+        if (waiter->first_offer_.value_or(UINT64_MAX) <= offer &&
+            !waiter->offers_tried_.contains(offer) && waiter->offers_next_.insert(offer).second) {
+            open->second->add_holder();
+            // Not wake(): the event of the same write would then wake the next one beside it.
+            waiter->call_(waiter->attempt_);
+            if (!waiter->shares()) {
+                return;
+            }
+        }
+    }
+}
+
+void WaitingLines::give_back(std::set<std::uint64_t>& offers) {
+    for (const std::uint64_t offer : std::exchange(offers, {})) {
+        if (const auto open = offers_.find(offer); open != offers_.end()) {
+            open->second->remove_holder();
+        }
+    }
+}
+
+// ---- One waiter
+
+WaitingLines::Ticket::Ticket(WaitingLines& all, const Wanted& wanted, Call call)
+    : all_(all), call_(std::move(call)), keyspace_(wanted.keyspace), kind_(wanted.kind) {
+    for (const Bytes& key : wanted.keys) {
+        slots_.insert(model::slot_of(key));
+        const auto lines = all_.lines_[keyspace_].try_emplace(key).first;
+        Line& line = lines->second[std::to_underlying(kind_)];
+        if (line.empty() || line.back() != this) {
+            positions_.emplace_back(lines, line.insert(line.end(), this));
+        }
+    }
+}
+
+WaitingLines::Ticket::~Ticket() {
+    leave();
+    all_.give_back(offers_tried_);
+    all_.give_back(offers_next_);
+}
+
+void WaitingLines::Ticket::leave() {
+    offers_tried_.merge(offers_next_);
+    for (const auto& [lines, position] : std::exchange(positions_, {})) {
+        Line& line = lines->second[std::to_underlying(kind_)];
+        line.erase(position);
+        if (std::ranges::all_of(lines->second, [](const Line& each) { return each.empty(); })) {
+            all_.lines_[keyspace_].erase(lines);
+        } else if (!shares() && !MUTANT(resp_keeps_the_turn)) {
+            if (is_woken_ || has_turn_) {
+                wake_next(line);
+            }
+            for (const std::uint64_t offer : offers_tried_) {
+                all_.hand_on(line, offer);
+            }
+        }
+    }
+}
+
+Hlc WaitingLines::Ticket::begin_attempt(std::uint64_t number) {
+    attempt_ = number;
+    has_turn_ = std::exchange(is_woken_, false);
+    offers_tried_.merge(offers_next_);
+    Hlc heard;
+    for (const SlotId slot : slots_) {
+        heard = std::max(heard, all_.watch_.last_heard(keyspace_, slot));
+    }
+    return heard;
+}
+
+void WaitingLines::Ticket::found_nothing() {
+    has_turn_ = false;
+    all_.give_back(offers_tried_);
+    for (const SlotId slot : slots_) {
+        all_.watch_.listen(keyspace_, slot);
+    }
+}
+
+// With several keys it keeps its turn: it may have taken from a key that did not wake it.
+void WaitingLines::Ticket::served(bool took_the_last) {
+    has_turn_ = has_turn_ && positions_.size() > 1;
+    if (took_the_last) {
+        all_.give_back(offers_tried_);
+    }
+    leave();
+}
+
+void WaitingLines::Ticket::wake() {
+    is_woken_ = true;
+    call_(attempt_);
+}
 
 namespace {
 

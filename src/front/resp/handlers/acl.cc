@@ -1,11 +1,9 @@
 // ACL and its subcommands. Users belong to the whole cluster; the log belongs to this node.
 
 #include "base/digits.h"
-#include "commands/not_built.h"
-#include "resp/error_text.h"
+#include "commands/gate.h"
 #include "resp/handlers/handlers.h"
 #include "resp/rights.h"
-#include "resp/words.h"
 #include "service/database.h"
 
 namespace distkv::resp::answer {
@@ -45,10 +43,10 @@ Task<Result<void>> set_user(Turn& turn) {
     std::vector<std::string> rules = CO_TRY(access::rules_in(turn.words.subspan(3)));
     for (const std::string& command : access::commands_named(rules)) {
         if (!is_known_to_rules(command)) {
-            co_return refuse(fmt::format(
+            co_return refuse(
                 "ERR Error in ACL SETUSER modifier {}: Unknown command or category name in ACL{}",
                 commands::in_quotes(command),
-                command.starts_with("select|") ? "; use keyspaces=default,db1" : ""));
+                command.starts_with("select|") ? "; use keyspaces=default,db1" : "");
         }
     }
     std::string act = name;

@@ -1,9 +1,6 @@
 // SUBSCRIBE, PUBLISH, PUBSUB and their kin.
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
-#include "resp/losses.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 

@@ -4,7 +4,6 @@
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 

@@ -2,7 +2,6 @@
 
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp {
 

@@ -2,9 +2,7 @@
 // this node; those that cannot be set say why.
 
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 #include "service/database.h"
 
 namespace distkv::resp::answer {
@@ -61,7 +59,7 @@ Result<void> parse_number(ByteView value, ConfigChanges& changes) {
         return refuse("argument couldn't be parsed into an integer");
     }
     if (*number < Least || *number > Most) {
-        return refuse(fmt::format("argument must be between {} and {} inclusive", Least, Most));
+        return refuse("argument must be between {} and {} inclusive", Least, Most);
     }
     changes.*Field = *number;
     return {};

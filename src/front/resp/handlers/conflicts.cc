@@ -1,7 +1,6 @@
 // CONFLICTS LIST|REPORT [KEY key] [SINCE moment] [FROM id]: the log of the client's region.
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 #include "service/conflict_search.h"
 #include "time/text.h"
 

@@ -8,7 +8,6 @@
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 #include "service/copies.h"
 
 namespace distkv::resp::answer {

@@ -5,7 +5,6 @@
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 #include "time/text.h"
 
 namespace distkv::resp::answer {
@@ -80,8 +79,8 @@ Task<Result<Fold>> fold_stream(Turn& turn) {
     Fold fold = CO_TRY(fold_asked_by(turn));
     const auto found = turn.service.libraries().find_function(turn.words[2]);
     if (!found) {
-        co_return refuse(fmt::format("ERR there is no reducer {}; load it with FUNCTION LOAD",
-                                     commands::in_quotes(turn.words[2])));
+        co_return refuse("ERR there is no reducer {}; load it with FUNCTION LOAD",
+                         commands::in_quotes(turn.words[2]));
     }
     // The library may be replaced during the fold.
     const Bytes sha = found->library->sha;

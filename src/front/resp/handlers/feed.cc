@@ -1,12 +1,10 @@
 // FEED FROM now|snapshot|moment|cursor [MATCH pattern] [SLOTS first last] [COUNT n] [BLOCK ms]
 #include "service/feed.h"
 
-#include "commands/copies/shown.h"
+#include "commands/copies/pieces.h"
 #include "commands/plan.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 
@@ -27,7 +25,7 @@ Result<std::uint64_t> feed_number(ByteView name, ByteView word, std::uint64_t mi
                                   std::uint64_t max) {
     const auto number = integer_in(word);
     if (!number || std::cmp_less(*number, min) || std::cmp_greater(*number, max)) {
-        return refuse(fmt::format("ERR {} takes a number from {} to {}", name, min, max));
+        return refuse("ERR {} takes a number from {} to {}", name, min, max);
     }
     return static_cast<std::uint64_t>(*number);
 }

@@ -3,7 +3,6 @@
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 

@@ -1,11 +1,8 @@
 // What clients say about the connection itself.
 
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
-#include "resp/handlers/monitor.h"
 #include "resp/rights.h"
-#include "resp/words.h"
 #include "service/database.h"
 
 namespace distkv::resp::answer {
@@ -49,8 +46,7 @@ Result<void> check_name(ByteView name, ByteView what) {
         return refuse("ERR " + std::string(what) + " is too long");
     }
     if (!is_name(name)) {
-        return refuse(
-            fmt::format("ERR {} cannot contain spaces, newlines or special characters.", what));
+        return refuse("ERR {} cannot contain spaces, newlines or special characters.", what);
     }
     return {};
 }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "resp/command.h"
-#include "resp/losses.h"
+#include "resp/errors.h"
 
 namespace distkv::resp {
 
@@ -47,7 +47,7 @@ Task<Result<void>> asof(Turn& turn);
 Task<Result<void>> explain(Turn& turn);
 Task<Result<void>> with(Turn& turn);
 
-// guards.cc
+// prefixes.cc: guards
 Result<void> guard(const Turn& turn, Plan& plan);
 
 // freshness.cc
@@ -64,7 +64,7 @@ void unwatch(Turn& turn);
 Task<void> exec(Turn& turn);
 Task<Result<void>> watch(Turn& turn);
 
-// snapshot.cc
+// transaction.cc: BEGIN and COMMIT
 Task<void> begin(Turn& turn);
 Task<void> commit(Turn& turn);
 void rollback(Turn& turn);
@@ -99,7 +99,7 @@ Task<Result<void>> trace(Turn& turn);
 Task<Result<void>> index(Turn& turn);
 Task<Result<void>> view_wait(Turn& turn);
 
-// functions.cc
+// scripts.cc: functions
 Task<void> function_load(Turn& turn);
 Task<void> function_delete(Turn& turn);
 Task<void> function_flush(Turn& turn);
@@ -161,10 +161,10 @@ void client_pause(Turn& turn);
 void client_unpause(Turn& turn);
 void client_reply(Turn& turn);
 
-// monitor.cc
+// clients.cc: MONITOR
 void monitor(Turn& turn);
 
-// latency.cc
+// info.cc: LATENCY
 void latency_latest(Turn& turn);
 void latency_history(Turn& turn);
 void latency_reset(Turn& turn);
@@ -215,5 +215,30 @@ Result<void> cluster_info(Turn& turn);
 void cluster_myid(Turn& turn);
 void cluster_keyslot(Turn& turn);
 }  // namespace answer
+
+// IDEMPOTENT and FENCE before EXEC: the guard is that of the whole transaction.
+
+// For a command that has passed admit() in MULTI. If it is a guard, the command behind it must pass
+// too. Returns the row of EXEC if that is the one behind it, else `command`.
+Result<const Command*> admit_in_multi(RespService& service, Connection& client,
+                                      const Command& command, wire::RespArguments words);
+
+// Replaces the operations of the transaction by one, with the guards among the words of `exec`.
+Result<void> guard_transaction(const Turn& exec, const Transaction& transaction,
+                               std::vector<model::Op>& ops);
+
+// MONITOR shows the commands of this node's clients as they arrive, before they run.
+
+void tell_monitors(const Turn& turn);
+void stop_monitoring(RespService& service, Connection& client);
+
+// Handles a command between MULTI and EXEC, or between BEGIN and COMMIT.
+
+// Queues the command and replies. If it replies with an error, EXEC will do nothing.
+void queue(Turn& turn);
+
+// Between BEGIN and COMMIT, all but a few commands go to the transaction, which may refuse them.
+bool belongs_in_snapshot(const Command& command);
+Task<void> answer_in_snapshot(Turn& turn);
 
 }  // namespace distkv::resp

@@ -1,7 +1,6 @@
 // ID and SEQUENCE, which this node answers.
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/losses.h"
 #include "world/deadline.h"
 
 namespace distkv::resp::answer {

@@ -1,14 +1,130 @@
 // INFO. A figure that is not known is left out. The size of the keys and what was evicted are those
 // of the selected keyspace in the whole cluster; the rest is about this node.
 
+#include <bit>
+
 #include "base/digits.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
+#include "resp/service.h"
 #include "resp/session.h"
-#include "resp/totals.h"
-#include "resp/words.h"
 #include "service/database.h"
+
+namespace distkv::resp {
+
+// What the reactors of a node have counted about their RESP clients, since CONFIG RESETSTAT.
+
+namespace {
+
+struct Totals {
+    struct Calls {
+        std::uint64_t count = 0;
+        std::uint64_t rejected = 0;
+        std::uint64_t failed = 0;
+        Duration took{};
+        std::optional<metrics::Histogram> latencies;
+    };
+
+    std::map<ByteView, std::uint64_t> fields;  // By their names in INFO; kbps in bytes.
+    std::map<std::size_t, Calls> calls;        // By their places in all_commands().
+    std::map<std::string, std::uint64_t> errors;
+};
+
+Totals totals_of_reactor(RespService& service) {
+    using service::Counters;
+    const Statistics& statistics = service.statistics();
+    const auto since_reset = [&](std::uint64_t Counters::* what) {
+        return service.counters().*what - statistics.at_reset.*what;
+    };
+    const MonoTime now = service.world().pass_began();
+    service.statistics().traffic.sample(now, service.counters().commands);
+    const Traffic::Sample& before = statistics.traffic.older;
+    const auto per_second = [&](std::uint64_t count) {
+        return count * 1000 / std::max<std::uint64_t>(1, time::to_micros(now - before.at) / 1000);
+    };
+    const Traffic::Sample& since = statistics.traffic.newer;
+    const Tracking::Sizes tracking = service.tracking().sizes();
+    Totals own{
+        .fields = {{"connected_clients", service.counters().connections_open},
+                   {"total_connections_received", since_reset(&Counters::connections_accepted)},
+                   {"rejected_connections", since_reset(&Counters::connections_refused)},
+                   {"total_commands_processed", since_reset(&Counters::commands)},
+                   {"total_error_replies", since_reset(&Counters::errors)},
+                   {"protocol_errors", since_reset(&Counters::protocol_errors)},
+                   {"total_net_input_bytes", statistics.traffic.bytes_in},
+                   {"total_net_output_bytes", statistics.traffic.bytes_out},
+                   {"total_reads_processed", statistics.traffic.reads},
+                   {"total_writes_processed", statistics.traffic.writes},
+                   {"client_recent_max_input_buffer",
+                    std::max(before.input_bytes_max, since.input_bytes_max)},
+                   {"client_recent_max_output_buffer",
+                    std::max(before.output_bytes_max, since.output_bytes_max)},
+                   {"tracking_total_keys", tracking.keys},
+                   {"tracking_total_items", tracking.readers},
+                   {"tracking_total_prefixes", tracking.prefixes},
+                   {"used_memory_scripts", service.scripts().code_bytes()},
+                   {"instantaneous_ops_per_sec",
+                    per_second(service.counters().commands - before.commands)},
+                   {"instantaneous_input_kbps",
+                    per_second(statistics.traffic.bytes_in - before.bytes_in)},
+                   {"instantaneous_output_kbps",
+                    per_second(statistics.traffic.bytes_out - before.bytes_out)},
+                   {"keyspace_hits", statistics.traffic.hits},
+                   {"keyspace_misses", statistics.traffic.misses},
+                   {"expired_keys", service.cluster().keys().expired_keys()}},
+        .errors = statistics.errors};
+    std::uint64_t& blocked = own.fields["blocked_clients"];
+    std::uint64_t& subscribed = own.fields["pubsub_clients"];
+    std::uint64_t& tracked = own.fields["tracking_clients"];
+    std::uint64_t& timed = own.fields["clients_in_timeout_table"];
+    std::uint64_t& buffered = own.fields["mem_clients_normal"];
+    for (const auto& [id, session] : service.sessions().by_id) {
+        blocked += session->is_blocked() ? 1 : 0;
+        timed += session->awaits_timeout() ? 1 : 0;
+        buffered += session->buffered_bytes();
+        subscribed += session->client().subscribed.empty() ? 0 : 1;
+        tracked += session->client().tracked ? 1 : 0;
+    }
+    for (std::size_t i = 0; i < statistics.calls.size(); ++i) {
+        if (const auto& [count, rejected, failed, took, latencies] = statistics.calls[i];
+            count + rejected > 0 || latencies) {
+            own.calls[i] = {count, rejected, failed, took,
+                            latencies ? std::optional(*latencies) : std::nullopt};
+        }
+    }
+    return own;
+}
+
+// Leaves out a reactor that does not answer.
+Task<Totals> totals_of_node(RespService& service) {
+    const std::vector<Totals> each = co_await service.reactors().ask_all(&totals_of_reactor);
+    Totals all;
+    for (const Totals& one : each) {
+        for (const auto& [name, count] : one.fields) {
+            std::uint64_t& total = all.fields[name];
+            total = name.contains("_max_") ? std::max(total, count) : total + count;
+        }
+        for (const auto& [code, count] : one.errors) {
+            all.errors[code] += count;
+        }
+        for (const auto& [place, calls] : one.calls) {
+            Totals::Calls& sum = all.calls[place];
+            sum.count += calls.count;
+            sum.rejected += calls.rejected;
+            sum.failed += calls.failed;
+            sum.took += calls.took;
+            if (calls.latencies) {
+                (sum.latencies ? *sum.latencies : sum.latencies.emplace()).add(*calls.latencies);
+            }
+        }
+    }
+    co_return all;
+}
+
+}  // namespace
+
+}  // namespace distkv::resp
 
 namespace distkv::resp::answer {
 
@@ -339,6 +455,108 @@ Task<void> info_in_transaction(Turn& turn, const model::OpReply& counted) {
         text += line(fmt::format("db{}", *number), said.substr(at, said.find('\r', at) - at));
     }
     turn.out.verbatim("txt", text);
+}
+
+// LATENCY. Its only event is "command": the time from a command's arrival to its reply.
+
+namespace {
+
+constexpr ByteView kLatencyEvent = "command";
+
+// Redis's buckets end at 2^n times 1,024 ns. So does every fourth of ours.
+void say_histogram(const metrics::Histogram& histogram, wire::RespWriter& out) {
+    std::map<std::int64_t, std::int64_t> calls_up_to_us;
+    std::int64_t calls = 0;
+    for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
+        if (const std::uint64_t count = histogram.count_in(bucket); count > 0) {
+            const auto end_ns =
+                static_cast<std::uint64_t>(metrics::Histogram::end_of(bucket) / 1ns);
+            calls += static_cast<std::int64_t>(count);
+            calls_up_to_us[static_cast<std::int64_t>(std::bit_ceil(end_ns) / 1000)] = calls;
+        }
+    }
+    out.map(2);
+    say_values(out, "calls", calls, "histogram_usec");
+    out.map(calls_up_to_us.size());
+    for (const auto& [us, count] : calls_up_to_us) {
+        say_values(out, us, count);
+    }
+}
+
+}  // namespace
+
+void latency_latest(Turn& turn) {
+    const Spikes& spikes = turn.service.statistics().spikes;
+    turn.out.array(spikes.samples.empty() ? 0 : 1);
+    if (!spikes.samples.empty()) {
+        const auto& [second, ms] = spikes.samples.back();
+        say_array(turn.out, kLatencyEvent, second, ms, spikes.worst_ms);
+    }
+}
+
+void latency_history(Turn& turn) {
+    if (!says(turn.words[2], "COMMAND")) {
+        turn.out.array(0);
+        return;
+    }
+    const Spikes& spikes = turn.service.statistics().spikes;
+    turn.out.array(spikes.samples.size());
+    for (const auto& [second, ms] : spikes.samples) {
+        say_array(turn.out, second, ms);
+    }
+}
+
+void latency_reset(Turn& turn) {
+    const Spikes& spikes = turn.service.statistics().spikes;
+    const bool resets =
+        !spikes.samples.empty() &&
+        (turn.words.size() == 2 || std::ranges::count(turn.words, kLatencyEvent) > 0);
+    if (resets) {
+        turn.service.tell_all(turn.client, [ms = spikes.threshold_ms](RespService& there) {
+            there.statistics().spikes = {.threshold_ms = ms};
+        });
+    }
+    turn.out.integer(resets ? 1 : 0);
+}
+
+void latency_doctor(Turn& turn) {
+    const Spikes& spikes = turn.service.statistics().spikes;
+    if (!spikes.samples.empty()) {
+        turn.out.verbatim("txt",
+                          fmt::format("The latest spike took {} ms, and the worst {} ms. SLOWLOG "
+                                      "GET names slow commands.\n"
+                                      "`distkv requests` and EXPLAIN show where the time goes.\n",
+                                      spikes.samples.back().ms, spikes.worst_ms));
+    } else {
+        turn.out.verbatim(
+            "txt", spikes.threshold_ms > 0
+                       ? "No command has reached the threshold.\n"
+                       : "The monitor is off. Try CONFIG SET latency-monitor-threshold 100.\n");
+    }
+}
+
+// The name of a container stands for its subcommands.
+Task<void> latency_histogram(Turn& turn) {
+    const Totals totals = co_await totals_of_node(turn.service);
+    std::set<const Command*> named;
+    for (const ByteView word : turn.words.subspan(2)) {
+        named.insert(command_table().find(word));
+    }
+    std::map<ByteView, const metrics::Histogram*> found;
+    for (const auto& [i, calls] : totals.calls) {
+        const Command& command = all_commands()[i];
+        const auto& histogram = calls.latencies;
+        const ByteView container = command.name.substr(0, command.name.find('|'));
+        if (histogram && (named.empty() || named.contains(&command) ||
+                          named.contains(command_table().find(container)))) {
+            found[command.name] = &*histogram;
+        }
+    }
+    turn.out.map(found.size());
+    for (const auto& [name, histogram] : found) {
+        turn.out.bulk(name);
+        say_histogram(*histogram, turn.out);
+    }
 }
 
 }  // namespace distkv::resp::answer

@@ -4,9 +4,7 @@
 #include "base/codec.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/losses.h"
 #include "resp/rights.h"
-#include "resp/words.h"
 #include "wire/crypto.h"
 
 namespace distkv::resp::answer {
@@ -20,7 +18,7 @@ constexpr ByteView kSagaSyntax = "SAGA RUN id STEP count word... [UNDO count wor
 Result<model::Op> plan_of_step(const Turn& outer, wire::RespArguments words) {
     const Command& command = *TRY(admit(outer.service, outer.client, words));
     const auto refused = [&command](ByteView why) {
-        return refuse(fmt::format("ERR '{}' cannot be part of a saga: {}", command.name, why));
+        return refuse("ERR '{}' cannot be part of a saga: {}", command.name, why);
     };
     if ((command.flags & flag::kBlocking) != 0) {
         return refused("it may block; use a command that does not");
@@ -47,13 +45,13 @@ Result<model::Op> plan_of_step(const Turn& outer, wire::RespArguments words) {
 // Takes "STEP count word..." or "UNDO count word..." from the front, and returns the command.
 Result<wire::RespArguments> take_step_words(wire::RespArguments& rest, bool may_be_undo) {
     if (!says(rest[0], "STEP") && !(may_be_undo && says(rest[0], "UNDO"))) {
-        return refuse(fmt::format("ERR expected STEP, not {}; use {}", commands::in_quotes(rest[0]),
-                                  kSagaSyntax));
+        return refuse("ERR expected STEP, not {}; use {}", commands::in_quotes(rest[0]),
+                      kSagaSyntax);
     }
     const std::int64_t count = rest.size() < 2 ? 0 : integer_in(rest[1]).value_or(0);
     if (count < 1 || std::cmp_greater(count, rest.size() - 2)) {
-        return refuse(fmt::format("ERR {} needs a count, and then so many words; use {}",
-                                  commands::upper_case(rest[0]), kSagaSyntax));
+        return refuse("ERR {} needs a count, and then so many words; use {}",
+                      commands::upper_case(rest[0]), kSagaSyntax);
     }
     const wire::RespArguments words = rest.subspan(2, count);
     rest = rest.subspan(2 + count);
@@ -63,8 +61,7 @@ Result<wire::RespArguments> take_step_words(wire::RespArguments& rest, bool may_
 Result<model::Op> first_move(const Turn& turn) {
     const ByteView id = turn.words[2];
     if (id.empty() || id.size() > commands::kSagaIdBytesMax) {
-        return refuse(
-            fmt::format("ERR the id of a saga has 1 to {} bytes", commands::kSagaIdBytesMax));
+        return refuse("ERR the id of a saga has 1 to {} bytes", commands::kSagaIdBytesMax);
     }
     std::vector<commands::SagaStep> steps;
     base::Encoder said;
@@ -82,9 +79,9 @@ Result<model::Op> first_move(const Turn& turn) {
         }
         if (steps.size() > commands::kSagaStepsMax || bytes > commands::kSagaBytesMax) {
             return refuse(
-                fmt::format("ERR a saga has at most {} steps, and {} bytes with the code "
-                            "of its scripts; split it",
-                            commands::kSagaStepsMax, commands::kSagaBytesMax));
+                "ERR a saga has at most {} steps, and {} bytes with the code "
+                "of its scripts; split it",
+                commands::kSagaStepsMax, commands::kSagaBytesMax);
         }
         said.bytes(fmt::format("{} {} {}", is_undo, words.size(), lower_case(words[0])));
         for (const ByteView word : words.subspan(1)) {

@@ -5,9 +5,7 @@
 
 #include "consistency/need.h"
 #include "resp/answer.h"
-#include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 #include "service/database.h"
 #include "service/last_backup.h"
 

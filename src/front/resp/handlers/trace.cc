@@ -1,7 +1,6 @@
 // TRACE key [SINCE moment] [LIMIT n]
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 

@@ -2,7 +2,6 @@
 #include "consistency/need.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 
@@ -60,8 +59,8 @@ Result<Tracked> options_in(const Turn& turn) {
 Result<std::vector<Bytes>> joined(std::vector<Bytes> prefixes, const std::vector<Bytes>& more) {
     for (const Bytes& prefix : more) {
         if (prefixes.size() >= kPrefixesMax || prefix.size() > kPrefixBytesMax) {
-            return refuse(fmt::format("ERR a client can track at most {} prefixes of {} bytes",
-                                      kPrefixesMax, kPrefixBytesMax));
+            return refuse("ERR a client can track at most {} prefixes of {} bytes", kPrefixesMax,
+                          kPrefixBytesMax);
         }
         for (const Bytes& other : prefixes) {
             if (other.starts_with(prefix) || prefix.starts_with(other)) {

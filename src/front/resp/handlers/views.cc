@@ -4,7 +4,6 @@
 #include "base/digits.h"
 #include "resp/answer.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp::answer {
 
@@ -25,8 +24,8 @@ Result<void> check_selected(const Turn& turn, ByteView name, const View& view) {
         return std::unexpected(selected.error());
     }
     if (!selected || (selected->keyspace != view.start.keyspace && selected->name != name)) {
-        return refuse(fmt::format("ERR {} belongs to another keyspace; select its source first",
-                                  in_quotes(name)));
+        return refuse("ERR {} belongs to another keyspace; select its source first",
+                      in_quotes(name));
     }
     return {};
 }
@@ -51,8 +50,7 @@ Result<EntryRange> range_asked(const Turn& turn, const View& view) {
     const ByteView name = turn.words[1];
     TRY(check_selected(turn, name, view));
     if (!view.is_index()) {
-        return refuse(
-            fmt::format("ERR {} is a view; SELECT it, and GET its keys", in_quotes(name)));
+        return refuse("ERR {} is a view; SELECT it, and GET its keys", in_quotes(name));
     }
     EntryRange range{edge_of(turn.words[2], false, view), edge_of(turn.words[3], true, view),
                      kIndexCountUsual + 1};
@@ -66,9 +64,9 @@ Result<EntryRange> range_asked(const Turn& turn, const View& view) {
             range.from = std::max(range.from, *cursor);
         } else {
             return refuse(
-                fmt::format("ERR use INDEX name min max [COUNT n] [CURSOR cursor], with an n from "
-                            "1 to {} and the cursor of the page before",
-                            kIndexCountMax));
+                "ERR use INDEX name min max [COUNT n] [CURSOR cursor], with an n from "
+                "1 to {} and the cursor of the page before",
+                kIndexCountMax);
         }
     }
     return range;

@@ -5,8 +5,6 @@
 
 #include <cerrno>
 
-#include "os/fd.h"
-
 namespace distkv::os {
 namespace {
 

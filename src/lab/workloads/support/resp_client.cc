@@ -1,5 +1,6 @@
 #include "workloads/support/resp_client.h"
 
+#include "wire/resp.h"
 #include "world/deadline.h"
 
 namespace distkv::workloads {
@@ -9,14 +10,6 @@ using wire::RespValue;
 namespace {
 
 constexpr std::size_t kReadBytes = 4096;
-
-Bytes encode(const std::vector<std::string>& words) {
-    Bytes out = "*" + std::to_string(words.size()) + "\r\n";
-    for (const std::string& word : words) {
-        out += fmt::format("${}\r\n{}\r\n", word.size(), word);
-    }
-    return out;
-}
 
 }  // namespace
 
@@ -84,7 +77,7 @@ Task<std::vector<Result<RespValue>>> RespClient::ask_all(
     const MonoTime deadline = world_.mono_now() + timeout;
     Bytes bytes;
     for (const std::vector<std::string>& words : requests) {
-        bytes += encode(words);
+        wire::append_resp_command(bytes, words);
     }
     std::vector<Result<RespValue>> outcomes;
     const auto sent =

@@ -1,0 +1,33 @@
+// What a client is told when a request fails, or when a failover has lost what it has seen.
+#pragma once
+
+#include "resp/command.h"
+
+namespace distkv::resp {
+
+// What clients are told when the cluster could not do what they asked. The first word is what
+// programs look at.
+//
+//     kInvalid           its own text ("NOPERM ...", "WRONGTYPE ..."); without a code: "ERR ..."
+//     kNotFound          ERR
+//     kRetry             TRYAGAIN: nothing happened. Clients of Redis Cluster repeat by themselves.
+//     kRedirect, a read  LAGGING: nothing happened, and the client wants no other region to answer
+//     kUnknown, a write  UNKNOWN: it may have happened, or may still happen. Redis has no word for
+//                        this (it closes the connection); a library passes it on as an error.
+//     kUnknown, a read   TRYAGAIN: nothing is lost by asking again
+//     kFull              OOM: writes are refused, reads and removals go on
+//     kCorrupt           ERR
+
+std::string error_text(const Error& error, bool writes);
+
+// Tells a connection that a failover may have lost what it has written or read (model/session_token.h).
+
+// Answers LOST, and returns true, if the connection must hear of a loss before this command.
+bool tells_loss(Turn& turn);
+
+// Call it with each error of the cluster that the client will get. A LOST then counts as told.
+void note_failure(RespService& service, Connection& client, Error& error);
+// The same, and answers with the error.
+void say_failure(Turn& turn, Error error, bool writes);
+
+}  // namespace distkv::resp
