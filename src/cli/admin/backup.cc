@@ -110,8 +110,8 @@ public:
             bar_->show(done, world.mono_now() - began_);
         };
     }
-    BackupReporter(const BackupTeller&) = delete;
-    BackupReporter& operator=(const BackupTeller&) = delete;
+    BackupReporter(const BackupReporter&) = delete;
+    BackupReporter& operator=(const BackupReporter&) = delete;
 
     // Prints the result: the text, or with --json the answer. If the work `lacks` something, it
     // fails, and the error is the only JSON.

@@ -1,2 +1,2 @@
 distkv_module(backup LIBS ${SODIUM_STATIC} zstd
-  PUBLIC archive.h events.h manifest.h object_store.h restore.h run.h seal.h reporter.h upkeep.h)
+  PUBLIC archive.h events.h manifest.h object_store.h restore.h run.h seal.h upkeep.h)

@@ -14,9 +14,6 @@
 namespace distkv::resp {
 
 // What the reactors of a node have counted about their RESP clients, since CONFIG RESETSTAT.
-
-namespace {
-
 struct Totals {
     struct Calls {
         std::uint64_t count = 0;
@@ -30,6 +27,8 @@ struct Totals {
     std::map<std::size_t, Calls> calls;        // By their places in all_commands().
     std::map<std::string, std::uint64_t> errors;
 };
+
+namespace {
 
 Totals totals_of_reactor(RespService& service) {
     using service::Counters;
@@ -96,6 +95,8 @@ Totals totals_of_reactor(RespService& service) {
     return own;
 }
 
+}  // namespace
+
 // Leaves out a reactor that does not answer.
 Task<Totals> totals_of_node(RespService& service) {
     const std::vector<Totals> each = co_await service.reactors().ask_all(&totals_of_reactor);
@@ -121,8 +122,6 @@ Task<Totals> totals_of_node(RespService& service) {
     }
     co_return all;
 }
-
-}  // namespace
 
 }  // namespace distkv::resp
 
