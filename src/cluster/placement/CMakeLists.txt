@@ -1,1 +1,1 @@
-distkv_module(placement PUBLIC hot.h leaders.h planner.h)
+distkv_module(placement PUBLIC leaders.h planner.h)

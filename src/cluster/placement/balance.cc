@@ -3,9 +3,9 @@
 // stays as it is, and after a node has come or gone only what must move does.
 #include <tuple>
 
-#include "placement/hash.h"
+#include "placement/board.h"
 #include "placement/path.h"
-#include "placement/search.h"
+#include "placement/ring.h"
 
 namespace distkv::placement {
 namespace {

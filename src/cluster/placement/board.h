@@ -3,6 +3,7 @@
 // result does not depend on the order of the input.
 #pragma once
 
+#include "base/prelude.h"
 #include "placement/cluster.h"
 #include "placement/share.h"
 
@@ -106,6 +107,90 @@ private:
     Tally total_;
     std::vector<Share> behind_at_start_;
     std::vector<std::uint32_t> gained_;
+};
+
+// Input lists come in any order, but placement works in the order of ids.
+
+// Returns pointers, so that sorting does not copy lists of replicas.
+template <class Thing>
+std::vector<const Thing*> by_id(const std::vector<Thing>& things) {
+    std::vector<const Thing*> sorted;
+    for (const Thing& thing : things) {
+        sorted.push_back(&thing);
+    }
+    std::ranges::sort(sorted, {}, [](const Thing* thing) { return thing->id; });
+    const auto twice = std::ranges::adjacent_find(
+        sorted, [](const Thing* one, const Thing* other) { return one->id == other->id; });
+    CHECK(twice == sorted.end(), "two things of one id");
+    return sorted;
+}
+
+// ---- The steps of a plan
+//
+// The steps that balance a board, in this order. Each preserves what the earlier ones achieved, and
+// moves nothing needlessly.
+
+// Gives each partition its wanted number of replicas on serving nodes, and removes surplus ones.
+// Where there is a choice, the ring decides among the nodes that still lack replicas.
+void fill(Board& board);
+
+// Moves replicas between racks where a partition is not spread as it should be.
+void spread_over_racks(Board& board);
+
+// Moves replicas from nodes that have more than their share, rounded up, and to nodes that have
+// less than theirs, rounded down: first in each keyspace, then over all of them.
+void balance(Board& board);
+
+// ---- Leaders
+//
+// The working copy for planning leaders, as Board is for replicas.
+
+// A partition that has a leader, and a serving node that could lead it.
+struct LedRow {
+    PartitionName name;
+    std::uint32_t space = 0;
+    NodeId led_at_start_by;
+    std::optional<NodeIndex> leader;  // nullopt: a draining node leads.
+    std::vector<NodeIndex> replicas;  // On serving nodes.
+    std::int64_t rate = 0;            // Requests a second.
+    bool moved_for_load = false;
+};
+
+struct LedSpace {
+    RowIndex first = 0;
+    RowIndex end = 0;
+    Tally tally;
+};
+
+class LeaderBoard {
+public:
+    explicit LeaderBoard(const Cluster& cluster);
+
+    [[nodiscard]] std::size_t nodes() const { return nodes_.size(); }
+    [[nodiscard]] NodeId id_of(NodeIndex n) const { return nodes_[n].id; }
+    [[nodiscard]] const std::vector<LedSpace>& spaces() const { return spaces_; }
+    [[nodiscard]] const std::vector<LedRow>& rows() const { return rows_; }
+    [[nodiscard]] const Tally& total() const { return total_; }
+    // Returns the partitions of a keyspace that a node leads.
+    [[nodiscard]] const std::vector<RowIndex>& led_by(NodeIndex n, std::size_t space) const {
+        return led_[space][n];
+    }
+
+    void lead(RowIndex row, NodeIndex node);
+    void lead_for_load(RowIndex row, NodeIndex node);
+
+    // Lets counts differ from shares by this percentage, and by at least one.
+    void loosen(std::uint32_t percent);
+
+private:
+    void take_keyspace(const Keyspace& keyspace, const std::vector<NodeId>& draining);
+    void set_shares();
+
+    std::vector<BoardNode> nodes_;
+    std::vector<LedSpace> spaces_;
+    std::vector<LedRow> rows_;
+    std::vector<std::vector<std::vector<RowIndex>>> led_;  // By keyspace, then by node.
+    Tally total_;
 };
 
 }  // namespace distkv::placement

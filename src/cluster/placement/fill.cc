@@ -1,8 +1,7 @@
 #include <tuple>
 
-#include "placement/hash.h"
+#include "placement/board.h"
 #include "placement/ring.h"
-#include "placement/search.h"
 
 namespace distkv::placement {
 namespace {

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "placement/hot.h"
 #include "placement/random_cluster_test.h"
 
 namespace distkv::placement::test {

@@ -39,15 +39,6 @@ inline std::vector<Step> path_to(std::uint32_t node, const std::vector<Reached>&
     return path;
 }
 
-inline bool moves_in(const std::vector<Step>& path, std::uint32_t thing) {
-    for (const Step& step : path) {
-        if (step.thing == thing) {
-            return true;
-        }
-    }
-    return false;
-}
-
 inline std::vector<std::uint32_t> unseen_of(const std::vector<bool>& seen) {
     std::vector<std::uint32_t> unseen;
     for (std::uint32_t node = 0; node < seen.size(); ++node) {
@@ -80,7 +71,7 @@ std::vector<Step> find_path(const PathQuestion& question, ForEachStep for_each_s
         const std::vector<std::uint32_t> unseen = detail::unseen_of(seen);
         std::optional<std::uint32_t> found;
         for_each_step(from, unseen, [&](std::uint32_t to, std::uint32_t thing) {
-            if (seen[to] || detail::moves_in(before, thing)) {
+            if (seen[to] || std::ranges::contains(before, thing, &Step::thing)) {
                 return false;
             }
             seen[to] = true;

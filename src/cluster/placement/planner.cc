@@ -3,7 +3,6 @@
 #include <tuple>
 
 #include "placement/board.h"
-#include "placement/search.h"
 
 namespace distkv::placement {
 namespace {

@@ -1,1 +1,1 @@
-distkv_module(multiraft TEST_DEPS sim PUBLIC blob_machine.h group_view.h host.h machine.h refound.h reply.h)
+distkv_module(multiraft TEST_DEPS sim PUBLIC blob_machine.h group_view.h host.h machine.h)

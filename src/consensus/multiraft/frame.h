@@ -19,11 +19,13 @@
 #pragma once
 
 #include "base/codec.h"
+#include "multiraft/fwd.h"
 #include "multiraft/machine.h"
 #include "raft/message.h"
 #include "raft/quorum_read.h"
 #include "time/instant.h"
 #include "wal/record.h"
+#include "world/network.h"
 
 namespace distkv::multiraft {
 
@@ -143,5 +145,29 @@ void encode(const Item& item, base::Encoder& out);
 
 // Returns the items in order, or kCorrupt for the whole frame if any of it is malformed.
 Result<std::vector<Item>> decode_frame(ByteView frame);
+
+// ---- Outboxes
+//
+// Gathers the items for each peer in one frame. They leave at the next flush, or when the frame is
+// full. A frame may be lost like any other.
+
+class Outboxes {
+public:
+    explicit Outboxes(Context& host) : host_(host) {}
+
+    // Drops the message if its receiver's address is unknown.
+    void add(GroupId group, const raft::Message& message);
+    void add(world::Address to, const Item& item);
+    // Adds the item, and flushes that peer's frame.
+    void send_now(world::Address to, const Item& item);
+    void flush();
+
+private:
+    base::Encoder& frame_for(world::Address to, std::size_t bytes);
+    void send(world::Address to, base::Encoder& frame);
+
+    Context& host_;
+    std::map<world::Address, base::Encoder> frames_;
+};
 
 }  // namespace distkv::multiraft

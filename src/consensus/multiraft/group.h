@@ -6,10 +6,9 @@
 
 #include "base/id_map.h"
 #include "multiraft/calls.h"
-#include "multiraft/elections.h"
+#include "multiraft/frame.h"
 #include "multiraft/host.h"
 #include "multiraft/loop.h"
-#include "multiraft/outboxes.h"
 #include "multiraft/replicas.h"
 #include "multiraft/retention.h"
 #include "multiraft/sleep.h"

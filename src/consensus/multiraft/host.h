@@ -17,11 +17,28 @@
 
 #include "multiraft/group_view.h"
 #include "multiraft/machine.h"
-#include "multiraft/reply.h"
+#include "raft/entry.h"
 #include "wal/log.h"
+#include "world/signal.h"
 #include "world/world.h"
 
 namespace distkv::multiraft {
+
+// The caller's end of a call to a replica. It is answered once, at the latest when the replica goes
+// away. The caller may destroy it earlier, and is then skipped.
+
+// Its number is also the ticket that the core gets.
+struct Reply : world::PendingCalls::Call {
+    explicit Reply(World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
+
+    Task<Result<raft::Position>> wait();
+
+    std::optional<Result<raft::Position>> outcome;
+    world::Signal changed;
+    // For a caller that has no task: this is called once `outcome` is set. The host is then in the
+    // middle of its pass, so it must neither call the host nor destroy the reply.
+    std::function<void()> then;
+};
 
 inline constexpr std::size_t kEntryBytesMin = 512;
 
@@ -260,5 +277,12 @@ private:
 
     std::unique_ptr<Parts> parts_;
 };
+
+// Begins a group anew from a given state, while no host runs on the disk.
+
+// The replica forgets its log and its promises, and starts from what `machine` holds now. All
+// members must be given the same state, and must never hear the former group again. After an error
+// or a crash this must be repeated before a host opens the log.
+Task<Result<void>> refound(World& world, GroupSpec spec, Machine& machine);
 
 }  // namespace distkv::multiraft

@@ -7,12 +7,40 @@
 
 #include <queue>
 
-#include "multiraft/elections.h"
 #include "multiraft/frame.h"
 #include "multiraft/fwd.h"
+#include "multiraft/group_view.h"
 #include "wal/log.h"
 
 namespace distkv::multiraft {
+
+// Counts and logs won elections: a line for each group, or one line for all if there are many, as
+// after the death of a node that led hundreds.
+
+class Elections {
+public:
+    struct PerGroup {
+        std::uint64_t led_term = 0;  // The term in which this replica leads; 0: it does not.
+        std::optional<MonoTime> leaderless_since;
+    };
+
+    explicit Elections(Context& host) : host_(host) {}
+
+    void after_step(Group& group);
+    // Writes the lines that are due. Call it regularly.
+    void report();
+
+private:
+    struct Won {
+        MonoTime at{};
+        GroupId group;
+        std::uint64_t term = 0;
+        Duration took{};
+    };
+
+    Context& host_;
+    std::vector<Won> unreported_;
+};
 
 // Reads durable entries, committed or not.
 Task<Result<std::vector<raft::Entry>>> read_entries(wal::Log& log, GroupId id, raft::Fetch what);
@@ -85,7 +113,7 @@ private:
     [[nodiscard]] bool trim_to_room(const Group& group, raft::Message& message) const;
     void refuse_future(world::Address from, const Group& group, raft::Message& message);
 
-    // pass.cc: effects
+    // loop.cc: effects
     void pass();
     void drain(Group& group, Batch& batch);
     void obey(Group& group, raft::Effects effects, Batch& batch);

@@ -1,6 +1,6 @@
-#include "multiraft/pending.h"
-
 #include <gtest/gtest.h>
+
+#include "multiraft/calls.h"
 
 namespace distkv::multiraft {
 namespace {

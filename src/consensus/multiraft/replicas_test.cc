@@ -1,7 +1,7 @@
 // What a host finds after a crash, and leaves after a destruction. (Faults of all kinds:
 // scenario/raft/run_test.cc.)
 #include "multiraft/host_test.h"
-#include "multiraft/snapshot_file.h"
+#include "multiraft/snapshots.h"
 #include "sim/one_node.h"
 
 namespace distkv::multiraft::rig {

@@ -6,10 +6,44 @@
 
 #include "multiraft/frame.h"
 #include "multiraft/fwd.h"
+#include "multiraft/machine.h"
 #include "multiraft/notes.h"
+#include "world/disk.h"
 #include "world/world.h"
 
 namespace distkv::multiraft {
+
+// A whole state as a file on the way from one node to another.
+
+class FileSink : public Sink {
+public:
+    explicit FileSink(world::File& file) : file_(file) {}
+
+    Task<Result<void>> write(Bytes piece) override;
+
+    [[nodiscard]] std::uint64_t size() const { return size_; }
+    [[nodiscard]] std::uint32_t crc() const { return crc_; }
+
+private:
+    world::File& file_;
+    std::uint64_t size_ = 0;
+    std::uint32_t crc_ = 0;
+};
+
+class FileSource : public Source {
+public:
+    FileSource(world::File& file, std::uint64_t size) : file_(file), size_(size) {}
+
+    Task<Result<Bytes>> read(std::size_t bytes_max) override;
+
+private:
+    world::File& file_;
+    std::uint64_t size_;
+    std::uint64_t at_ = 0;
+};
+
+// kCorrupt unless the file's first `size` bytes have this checksum.
+Task<Result<void>> verify(world::File& file, std::uint64_t size, std::uint32_t crc);
 
 // A snapshot that is on its way here.
 struct Incoming {
@@ -78,7 +112,7 @@ public:
     Task<void> remove_files(GroupId id);
 
 private:
-    // send_snapshot.cc
+    // snapshots.cc
     Task<Guard> await_turn(Group& group, raft::ReplicaId to);
     Task<Result<void>> have_outgoing(Group& group);
     Task<Result<void>> save(Group& group);
@@ -87,7 +121,7 @@ private:
     Task<void> drop_outgoing(Group& group);
     Task<void> drop_unwanted(Group& group);
 
-    // receive_snapshot.cc
+    // snapshots.cc
     Task<void> receive(Group& group);
     void give_to_core(Group& group, world::Address from, const SnapshotOffer& offer);
     Task<Result<void>> pull(Group& group, std::string path);

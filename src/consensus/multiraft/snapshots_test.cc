@@ -1,6 +1,7 @@
 // How a host receives snapshots, and to whom it sends which. scenario/raft/run_test.cc has more.
+#include "multiraft/snapshots.h"
+
 #include "multiraft/host_test.h"
-#include "multiraft/snapshot_file.h"
 
 namespace distkv::multiraft::rig {
 namespace {

@@ -21,12 +21,31 @@
 #include "base/rng.h"
 #include "raft/effects.h"
 #include "raft/log.h"
+#include "raft/membership.h"
 #include "raft/progress.h"
-#include "raft/status.h"
 #include "time/drift.h"
 #include "time/timeouts.h"
 
 namespace distkv::raft {
+
+// A replica, seen from outside.
+
+enum class Role : std::uint8_t { kFollower, kPreCandidate, kCandidate, kLeader };
+
+struct Status {
+    ReplicaId id;
+    Role role = Role::kFollower;
+    bool learner = false;  // Not a voter of the membership that is in effect.
+    std::uint64_t term = 0;
+    ReplicaId vote;
+    ReplicaId leader;
+    std::uint64_t commit = 0;
+    std::uint64_t applied = 0;
+    std::uint64_t first = 0;           // The first index that is still in the log.
+    std::uint64_t last = 0;            // The last one; first - 1 when the log is empty.
+    std::vector<std::uint64_t> terms;  // The term of each entry from `first` on.
+    Membership membership;
+};
 
 struct Options {
     ReplicaId id;
@@ -312,7 +331,7 @@ private:
     [[nodiscard]] Result<Position> change(const Change& change);
     [[nodiscard]] std::optional<Error> refusal() const;
 
-    // transfer.cc
+    // elect.cc: transfers
     Result<Position> begin_transfer(ReplicaId to);
     void continue_transfer();
     [[nodiscard]] ReplicaId better_leader() const;

@@ -36,6 +36,8 @@ void entry_fields(auto& f, auto& entries, Position before, std::uint64_t term_ma
     });
 }
 
+constexpr std::uint8_t kVersion = 1;
+
 }  // namespace
 
 std::string_view name_of(MessageKind kind) {
@@ -100,6 +102,28 @@ void encode(const Message& m, base::Encoder& out) {
 
 Result<Message> decode_message(base::Decoder& in) {
     return base::read_fields<Message>(in, "a raft message");
+}
+
+// ---- An entry as a record of the shared log
+
+Bytes encode_for_log(const Entry& entry) {
+    base::Encoder out(sizeof kVersion + sizeof entry.kind + entry.body.size());
+    out.fixed(kVersion);
+    out.fixed(static_cast<std::uint8_t>(entry.kind));
+    out.raw(entry.body.view());
+    return std::move(out).take();
+}
+
+Result<Entry> decode_from_log(Position position, ByteView record_body) {
+    base::Decoder in(record_body);
+    static_cast<void>(TRY(in.version(kVersion)));
+    const auto kind = TRY(in.fixed<std::uint8_t>());
+    if (kind < 1 || kind > static_cast<std::uint8_t>(EntryKind::kMembership)) {
+        return fail(Errc::kCorrupt, "entry {} is of kind {}; known are 1 to 3", position.index,
+                    kind);
+    }
+    return Entry{position.index, position.term, static_cast<EntryKind>(kind),
+                 Body(Bytes(in.rest()))};
 }
 
 }  // namespace distkv::raft

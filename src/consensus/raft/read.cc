@@ -4,6 +4,7 @@
 // core, so an answer to a round of an earlier term never counts.
 
 #include "raft/core.h"
+#include "raft/quorum_read.h"
 
 namespace distkv::raft {
 
@@ -137,6 +138,29 @@ void Core::take_read_answer(const Message& m) {
         effects_.reads.push_back({found->second.ticket, m.at.index});
     }
     follower_reads_.erase(found);
+}
+
+// ---- Reads without a leader (quorum_read.h)
+
+QuorumReadAnswer answer_quorum_read(const Core& core) {
+    return {.durable_last = core.durable_last(), .repairing = core.is_repairing()};
+}
+
+void QuorumRead::take(ReplicaId from, const QuorumReadAnswer& answer) {
+    if (!answer.repairing) {
+        answers_.emplace(from, answer.durable_last);
+    }
+}
+
+std::optional<std::uint64_t> QuorumRead::apply_first() const {
+    if (!membership_.is_quorum([this](ReplicaId id) { return answers_.contains(id); })) {
+        return std::nullopt;
+    }
+    std::uint64_t highest = 0;
+    for (const auto& [id, durable_last] : answers_) {
+        highest = std::max(highest, durable_last);
+    }
+    return highest;
 }
 
 }  // namespace distkv::raft

@@ -1,1 +1,1 @@
-distkv_module(raft_lab UNOPTIMISED . PUBLIC script.h)
+distkv_module(raft_lab UNOPTIMISED . PUBLIC script.h status.h)

@@ -1,5 +1,7 @@
 #include "raft_lab/lab.h"
 
+#include "raft_lab/status.h"
+
 namespace distkv::raft_lab {
 
 using raft::ReplicaId;

@@ -66,7 +66,7 @@ public:
     // Returns what has happened since the last call, one event per line.
     std::vector<std::string> take_trace();
 
-    // Returns one JSON object per core: raft::to_json(), or {"id":2,"role":"down"}.
+    // Returns one JSON object per core: that of status.h, or {"id":2,"role":"down"}.
     [[nodiscard]] std::vector<std::string> describe() const;
 
     // Returns whether the line is blank or only a comment.

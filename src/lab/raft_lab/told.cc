@@ -1,5 +1,6 @@
 // Writes the trace: describes in words what has changed in a core.
 #include "raft_lab/lab.h"
+#include "raft_lab/status.h"
 
 namespace distkv::raft_lab {
 

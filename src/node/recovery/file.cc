@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "control/directory_copy.h"
-#include "multiraft/refound.h"
+#include "multiraft/host.h"
 
 namespace distkv::node {
 

@@ -7,7 +7,7 @@
 #include "directory/global.h"
 #include "directory/overview.h"
 #include "directory/state.h"
-#include "placement/hot.h"
+#include "placement/leaders.h"
 
 namespace distkv::admin {
 

@@ -1,6 +1,7 @@
 #include "scenario/raft/cluster.h"
 
 #include "geo/geography.h"
+#include "raft_lab/status.h"
 #include "scenario/any_of.h"
 #include "world/switchboard.h"
 
@@ -273,7 +274,7 @@ void RaftCluster::tell(const Running& running) {
     for (const GroupId id : running.host.groups()) {
         const multiraft::GroupView& group = *running.host.find(id);
         raft::Status status = group.core.status();
-        std::string line = raft::to_json(status);
+        std::string line = raft_lab::to_json(status);
         std::string& told = told_[{id, group.replica}];
         if (line != told) {
             told = line;

@@ -1,9 +1,12 @@
-#include "raft/status.h"
+#include "raft_lab/status.h"
 
 #include <gtest/gtest.h>
 
-namespace distkv::raft {
+namespace distkv::raft_lab {
 namespace {
+
+using raft::Role;
+using raft::Status;
 
 Status follower() {
     return {.id = {1},
@@ -64,4 +67,4 @@ TEST(Status, RolesHaveNames) {
 }
 
 }  // namespace
-}  // namespace distkv::raft
+}  // namespace distkv::raft_lab

@@ -1,6 +1,6 @@
-#include "raft/status.h"
+#include "raft_lab/status.h"
 
-namespace distkv::raft {
+namespace distkv::raft_lab {
 
 namespace {
 
@@ -16,34 +16,36 @@ std::string json_list(const std::vector<Item>& items, Number number = {}) {
 
 }  // namespace
 
-std::string_view name_of(Role role) {
+std::string_view name_of(raft::Role role) {
     switch (role) {
-        case Role::kFollower:
+        case raft::Role::kFollower:
             return "follower";
-        case Role::kPreCandidate:
+        case raft::Role::kPreCandidate:
             return "precandidate";
-        case Role::kCandidate:
+        case raft::Role::kCandidate:
             return "candidate";
-        case Role::kLeader:
+        case raft::Role::kLeader:
             return "leader";
     }
     CHECK(false);
 }
 
-std::string_view role_name(const Status& status) {
-    const bool listens = status.learner && status.role == Role::kFollower;
+std::string_view role_name(const raft::Status& status) {
+    const bool listens = status.learner && status.role == raft::Role::kFollower;
     return listens ? "learner" : name_of(status.role);
 }
 
-std::string to_json(const Status& status) {
-    const Membership& members = status.membership;
+std::string to_json(const raft::Status& status) {
+    const raft::Membership& members = status.membership;
     return fmt::format(
         R"({{"id":{},"role":"{}","term":{},"vote":{},"leader":{},"commit":{},"first":{},"last":{},)"
         R"("terms":{},"voters":{}{},"learners":{}}})",
         status.id, role_name(status), status.term, status.vote, status.leader, status.commit,
-        status.first, status.last, json_list(status.terms), json_list(members.voters, &Member::id),
-        members.is_joint() ? R"(,"outgoing":)" + json_list(members.outgoing, &Member::id) : "",
-        json_list(members.learners, &Member::id));
+        status.first, status.last, json_list(status.terms),
+        json_list(members.voters, &raft::Member::id),
+        members.is_joint() ? R"(,"outgoing":)" + json_list(members.outgoing, &raft::Member::id)
+                           : "",
+        json_list(members.learners, &raft::Member::id));
 }
 
-}  // namespace distkv::raft
+}  // namespace distkv::raft_lab
