@@ -51,7 +51,6 @@ struct LoadReport {
 void print_load(const LoadReport& report, const Output& output);
 
 // Shows the current figures of a load: on a terminal, one line that is redrawn each second.
-
 class LoadProgress {
 public:
     LoadProgress(const Output& output, std::string what)

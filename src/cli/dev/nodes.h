@@ -55,7 +55,6 @@ private:
 };
 
 // The HTTP port that all nodes of `distkv dev` share, on a thread of its own.
-
 class DevProxy {
 public:
     // The plan and `together` must outlive it.

@@ -33,7 +33,6 @@ private:
 };
 
 // How long something took on this machine; for reports and progress, never for decisions.
-
 class Stopwatch {
 public:
     Stopwatch();

@@ -1,9 +1,9 @@
 // What an action does to a key: its answer, and the effects that carry it. Pure, and as Redis 7
 // does it where Redis has the command.
 //
-// The leader of a partition evaluates, and only the effects are replicated. So whatever depends on the
-// time, on a machine's arithmetic or on the previous state is decided by then. An expired key does
-// not exist: no client sees it, and a write to it starts from nothing.
+// The leader of a partition evaluates, and only the effects are replicated. So whatever depends on
+// the time, on a machine's arithmetic or on the previous state is decided by then. An expired key
+// does not exist: no client sees it, and a write to it starts from nothing.
 //
 // The actions are in strings/strings.cc and keys/keys.cc.
 #pragma once
@@ -16,7 +16,6 @@
 namespace distkv::commands {
 
 // What clients see of a key at one moment. It is valid until the key changes.
-
 struct KeyView {
     const crdt::KeyState& state;
     Hlc now;

@@ -31,10 +31,10 @@ using Run = Result<void> (*)(Invocation& call);
 struct Container {};
 
 namespace flag {
-inline constexpr unsigned kWrite = 1;
-inline constexpr unsigned kReadonly = 2;
-inline constexpr unsigned kDenyOom = 4;  // It may need room.
-inline constexpr unsigned kFast = 8;
+inline constexpr unsigned kWrite = 1;     // It may change a key.
+inline constexpr unsigned kReadonly = 2;  // It reads keys, and changes none.
+inline constexpr unsigned kDenyOom = 4;   // It may need room, so it is refused when there is none.
+inline constexpr unsigned kFast = 8;  // As Redis marks it, for COMMAND and the ACL category @fast.
 inline constexpr unsigned kNoMulti = 16;    // Refused inside of a transaction.
 inline constexpr unsigned kNotQueued = 32;  // Executed at once inside a transaction.
 inline constexpr unsigned kAdmin = 64;
@@ -71,13 +71,13 @@ wire::RespArguments keys_counted_by_second(wire::RespArguments words);
 
 template <class How>
 struct Row {
-    ByteView name;  // In lower case.
-    int arity;      // Counts all words; negative means at least that many.
-    unsigned flags;
-    KeyWords keys;
-    ByteView group;  // As Redis's documentation groups commands.
-    ByteView since;  // The version of Redis that added it.
-    ByteView summary;
+    ByteView name;     // In lower case.
+    int arity;         // Counts all words; negative means at least that many.
+    unsigned flags;    // Those of the namespace `flag`.
+    KeyWords keys;     // Which words are keys: kOneKey, or one of its neighbours above.
+    ByteView group;    // As Redis's documentation groups commands.
+    ByteView since;    // The version of Redis that added it; "-" for a command of DistKV.
+    ByteView summary;  // One sentence, for COMMAND DOCS and the reference page.
     How how;
 
     [[nodiscard]] bool takes(std::size_t words) const {

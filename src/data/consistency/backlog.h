@@ -1,5 +1,13 @@
-// Bounds by versions, at the leader of a home. With a replication batch the home *promises* a branch: "for a
-// second, you will lack at most N acknowledged writes". It holds answers back to keep that.
+// Bounds staleness by a number of writes, at the leader of a home. A branch cannot count the writes
+// that it has not heard of, so only the home can give that bound. With a replication batch it
+// *promises* the branch: "for a second, you will lack at most N acknowledged writes". It keeps the
+// promise by holding back the answer to a write that would exceed N, until the branch has sent a
+// receipt or the promise has ended.
+//
+// The branch counts the second from when it sent its last reply. The home counts from when that
+// reply arrived, which is later, and adds a twentieth for drift. So the home is bound for at least
+// as long as the branch relies on it. A new leader does not know the promises of the one before, so
+// it holds answers back until all of those must have ended.
 #pragma once
 
 #include "consistency/need.h"

@@ -119,7 +119,6 @@ ByteView until_in(ByteView name);
 std::string receipt_of(ByteView manifest);
 
 // Long work reports its progress to the operator through this.
-
 struct Reporter {
     std::function<void(const std::string& sentence)> note = [](const std::string&) {};
     // Called often. `what` is like "shop: slots read".

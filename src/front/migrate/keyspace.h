@@ -57,7 +57,6 @@ private:
 };
 
 // How an import or an export tells a person what it does.
-
 struct Report {
     std::function<void(const std::string& sentence)> say;  // It may show keys as they are.
     // Called often. `total` may be an estimate.

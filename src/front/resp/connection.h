@@ -15,7 +15,6 @@
 namespace distkv::resp {
 
 // CLIENT REPLY. Commands write their replies as always, and the session takes them back.
-
 class Mute {
 public:
     enum class Replies : std::uint8_t { kOn, kOff, kSkipNext, kSkipThis };
@@ -59,7 +58,6 @@ private:
 
 // When a client last wrote to each slot. A read needs only the writes to its own slot. A write
 // elsewhere, whose answer told the client nothing, may still be on its way.
-
 class OwnWrites {
 public:
     void add(SlotId slot, Hlc at) {

@@ -20,7 +20,8 @@ namespace distkv::resp {
 
 std::string error_text(const Error& error, bool writes);
 
-// Tells a connection that a failover may have lost what it has written or read (model/session_token.h).
+// A failover may have lost what a connection has written or read (model::Losses). The functions
+// below see to it that the connection hears of that once.
 
 // Answers LOST, and returns true, if the connection must hear of a loss before this command.
 bool tells_loss(Turn& turn);

@@ -57,7 +57,6 @@ constexpr std::optional<Mode> mode_named(std::string_view name) {
 
 // What clients may do in a keyspace. A restore or an import fills one that they cannot write
 // (docs/decisions/0044-copies.md). No key expires for good meanwhile.
-
 enum class Access : std::uint8_t {
     kReadWrite = 0,
     kReadOnly = 1,

@@ -235,7 +235,6 @@ struct OpReply {
 };
 
 // A view of a value in memory. It is valid until anything is written or loaded.
-
 struct ValueView {
     ByteView bytes;
     Dot version;

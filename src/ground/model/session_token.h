@@ -31,7 +31,6 @@ struct SessionToken {
 // The front checks when a request arrives, and the coordinator before each attempt. A replica
 // refuses an attempt if its data comes from a home that the coordinator does not know yet
 // (Request::epoch). So no request is carried out on a loss that was not checked.
-
 struct Losses {
     struct Loss {
         std::uint64_t revision = 0;

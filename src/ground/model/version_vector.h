@@ -62,7 +62,6 @@ std::string to_string(const VersionVector& vector);
 
 // A stamp in the log of each of some regions. Stamps of different regions say nothing of each
 // other.
-
 class RegionStamps {
 public:
     [[nodiscard]] Hlc of(RegionId region) const { return stamps_.of({region, 1}); }

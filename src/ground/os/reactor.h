@@ -16,7 +16,6 @@
 namespace distkv::os {
 
 // Says how long work with a tenth of a reactor (World::pace) must rest after a step. Pure.
-
 class Pacer {
 public:
     // Notes time in which the reactor has slept, or has run a paced step.

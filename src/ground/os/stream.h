@@ -20,7 +20,6 @@ namespace distkv::os {
 //
 // The socket counts as ready until the kernel says otherwise: a task tries first, and waits only if
 // the kernel had nothing. Epoll then reports once (see poller.h).
-
 struct Readiness {
     Readiness(world::Scheduler& scheduler, bool at_first) : ready(at_first), changed(scheduler) {}
 

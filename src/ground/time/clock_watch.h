@@ -50,7 +50,6 @@ private:
 // stamps are behind, which is harmless.
 //
 // A wall that was wrong when the node started is not seen: there is nothing to compare it with.
-
 class WallDoubt {
 public:
     // A forward jump of up to `unquestioned` is taken at once.

@@ -131,7 +131,6 @@ private:
 // every replica must apply the same ones.
 //
 // Stamps in the past are never refused. An honest message may be old by any queue or partition.
-
 struct SkewLimits {
     Duration refusal = 60s;
     Duration lease = 500ms;

@@ -82,7 +82,6 @@ public:
 };
 
 // Checks that only one task at a time uses something. A second one stops the process.
-
 class Exclusive {
 public:
     class Use {

@@ -7,7 +7,7 @@ namespace {
 constexpr std::uint8_t kNodeVersion = 1;
 constexpr std::size_t kUsualEntriesMax = 64;
 
-// These two work in extent. A ZADD passes over 140 entries, and a Decoder takes far longer for that.
+// These two work in place. A ZADD passes over 140 entries, and a Decoder takes far longer for that.
 char* put_number(std::uint64_t number, char* at) {
     for (; number >= base::kVarintHasMore; number >>= 7U) {
         *at++ = static_cast<char>(number | base::kVarintHasMore);

@@ -19,7 +19,6 @@ namespace distkv::os {
 // Frames on their way to one peer, encoded, bounded by limits::kPeerOutboxBytesMax. Small frames
 // share chunks, so that a pass of the reactor leaves in one system call; a large payload is a chunk
 // of its own and is never copied.
-
 class Outbox {
 public:
     // Returns false, and queues nothing, if the outbox is full.

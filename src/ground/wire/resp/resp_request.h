@@ -22,7 +22,6 @@ namespace distkv::wire {
 // Splits a typed command into words, by the rules of redis-cli. Blanks separate words. "..."
 // quotes, with the escapes \xHH \n \r \t \b \a and \ before anything else. '...' quotes, with the
 // escape \'. A blank must follow a closing quote.
-
 class InlineWords {
 public:
     // Words are unquoted in place: `line` is overwritten, and the words are views of it.
