@@ -209,7 +209,7 @@ struct Policy {
     Protection protection = {};
     model::MemoryLimit limit = {};  // Each partition has an equal share.
     bool is_atomic = false;         // MSET, MGET, DEL and their kin are not split by partition.
-    bool commit_wait = false;       // Stamps follow true time (partition/commit_wait.h).
+    bool commit_wait = false;       // Stamps follow true time (partition/replica/commit_wait.h).
     model::OnPartition on_partition = model::OnPartition::kConsistent;  // Of reads that name none.
     std::uint64_t versions_behind = 0;  // The writes that a branch may lack. 0: any number.
     ModeSetting mode_setting = {};      // Branch::mode says which partitions have it already.

@@ -1,6 +1,6 @@
 #include "orphans/list.h"
 
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "orphans/rule.h"
 
 namespace distkv::orphans {

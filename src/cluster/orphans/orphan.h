@@ -10,7 +10,7 @@
 
 #include "model/context.h"
 #include "model/op.h"
-#include "partition/regions/loss.h"
+#include "partition/state/loss.h"
 
 namespace distkv::orphans {
 

@@ -1,6 +1,6 @@
 #include "orphans/rule.h"
 
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 
 namespace distkv::orphans {
 

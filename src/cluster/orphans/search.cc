@@ -6,13 +6,12 @@
 #include "base/log.h"
 #include "base/overloaded.h"
 #include "commands/streams/events.h"
-#include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/header.h"
-#include "crdt/types/sibling_values.h"
+#include "crdt/types/siblings.h"
 #include "model/hidden.h"
 #include "orphans/rule.h"
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 #include "time/offset.h"
 
 namespace distkv::orphans {

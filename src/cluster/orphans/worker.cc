@@ -82,7 +82,7 @@ public:
                     Errc::kNotFound,
                     "the log lacks writes after the point to which the failover rolled back");
             }
-            const partition::StoreMachine::TakeRow take =
+            const partition::TakeRow take =
                 [this](partition::Copied::Row row) -> Task<Result<void>> {
                 CO_TRY(search_.add_row(row));
                 co_return co_await write_down(kStepBytes);

@@ -24,11 +24,12 @@ struct Partitions {
     Follower follower{replicas, standbys};
     Recency recency{replicas, standbys};
     Reads reads{replicas, standbys, follower, recency};
-    Writes writes{replicas, standbys};
-    Participant participant{replicas, standbys, reads, writes};
+    Proposer proposer{replicas};
+    Writes writes{replicas, standbys, proposer};
+    Participant participant{replicas, standbys, reads, proposer, writes};
     Upkeep upkeep{replicas, follower, reads, writes};
-    Merger merger{replicas, recency, writes, upkeep};
-    Collector collector{replicas, writes, upkeep};
+    Merger merger{replicas, recency, proposer, writes, upkeep};
+    Collector collector{replicas, proposer, upkeep};
 };
 
 }  // namespace distkv::partition

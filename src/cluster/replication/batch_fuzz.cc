@@ -1,7 +1,7 @@
 // Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
 
-#include "replication/active/offer.h"
-#include "replication/region_sums.h"
+#include "replication/active/exchange.h"
+#include "replication/anti_entropy.h"
 #include "replication/relay.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

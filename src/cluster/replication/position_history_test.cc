@@ -1,6 +1,6 @@
-#include "replication/position_history.h"
-
 #include <gtest/gtest.h>
+
+#include "replication/replicator.h"
 
 namespace distkv::replication {
 namespace {

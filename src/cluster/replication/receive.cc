@@ -7,7 +7,14 @@ namespace distkv::replication {
 
 using partition::BranchStatus;
 
-Task<Result<Bytes>> Replicator::serve(Bytes bytes) {
+Receiver::Receiver(const Parts& parts, Packer& packer) : parts_(parts), packer_(packer) {
+    parts_.calls.serve(peer::Service::kReplicationBatches,
+                       [this](peer::Call&, Bytes batch) { return serve(std::move(batch)); });
+    parts_.calls.serve(peer::Service::kCopies,
+                       [this](peer::Call&, Bytes piece) { return serve_copy(std::move(piece)); });
+}
+
+Task<Result<Bytes>> Receiver::serve(Bytes bytes) {
     ReplicationBatch batch = CO_TRY(decode_batch(CO_TRY(packer_.unpack(bytes))));
     const std::uint64_t life = parts_.clock.incarnation();
     BatchReceipt receipt;
@@ -32,7 +39,7 @@ Task<Result<Bytes>> Replicator::serve(Bytes bytes) {
     co_return encode(receipt);
 }
 
-Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
+Task<Result<BranchStatus>> Receiver::take_part(Part part, Moment echo) {
     if (part.began) {
         const Result<void> joined = co_await parts_.partitions.follower.join(
             part.group, part.epoch, *std::move(part.began));
@@ -58,7 +65,7 @@ Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
 }
 
 // Names the branch's leader, as far as the local replica knows.
-NotTaken Replicator::not_taken(GroupId id) const {
+NotTaken Receiver::not_taken(GroupId id) const {
     const multiraft::GroupView* const group = parts_.host.find(id);
     const directory::Branch* const branch = parts_.directory().find(id);
     return group == nullptr || branch == nullptr
@@ -66,7 +73,7 @@ NotTaken Replicator::not_taken(GroupId id) const {
                : NotTaken{directory::node_of(*branch, group->core.leader())};
 }
 
-Task<Result<Bytes>> Replicator::serve_copy(Bytes bytes) {
+Task<Result<Bytes>> Receiver::serve_copy(Bytes bytes) {
     Piece piece = CO_TRY(decode_piece(CO_TRY(packer_.unpack(bytes))));
     CO_TRY(co_await parts_.partitions.follower.take_copy(piece.group, piece.epoch,
                                                          std::move(piece.what)));

@@ -34,18 +34,20 @@ std::vector<GroupId> followers_to_feed(const directory::State& directory, GroupI
     return all;
 }
 
+constexpr Duration kCopyAgainAfter = 100ms;
+// A lost piece holds up its copy, and in sync mode the writes, so a small one gets less time.
+constexpr Duration kPieceTimeout = 10s;
+constexpr Duration kTimeForFullPiece = 20s;                // On top of that.
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // One piece per copy is in flight.
+constexpr int kCopiesMax = 16;
+
 }  // namespace
 
 Replicator::Replicator(Parts parts)
     : parts_(std::move(parts)),
       history_(parts_),
       relay_(parts_),
-      under_way_(parts_.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kReplicationBatches,
-                       [this](peer::Call&, Bytes batch) { return serve(std::move(batch)); });
-    parts_.calls.serve(peer::Service::kCopies,
-                       [this](peer::Call&, Bytes piece) { return serve_copy(std::move(piece)); });
-}
+      under_way_(parts_.world.scheduler()) {}
 
 Task<void> Replicator::run() {
     under_way_.spawn("relay", relay_.run());
@@ -62,7 +64,8 @@ Task<void> Replicator::run() {
         }
         if (!is_busy) {
             const Result<void> is_new = co_await world::with_deadline(
-                parts_.world.scheduler(), parts_.world.next_multiple(kQuiet), something_new());
+                parts_.world.scheduler(), parts_.world.next_multiple(kQuiet),
+                parts_.store.next_applied());
             if (!is_new) {
                 continue;  // There is nothing to gather.
             }
@@ -159,11 +162,6 @@ void Replicator::find_leader(GroupId follower, Target& target) const {
 // Wakes run() at once.
 void Replicator::wake() {
     parts_.store.applied().wake_all();
-}
-
-Task<Result<void>> Replicator::something_new() {
-    co_await parts_.store.applied().wait();
-    co_return Result<void>();
 }
 
 // Returns whether there may be more to send.
@@ -450,6 +448,202 @@ void Replicator::rewind(const Sent& sent, const NotTaken& why, Target& target) {
     target.led_by = names_another ? why.leader : NodeId{};
     target.again = parts_.world.mono_now() + (names_another ? 0ms : is_new ? kSoon : kAgainAfter);
     wake();
+}
+
+// ---- The log that a home keeps for its branches, and what it reports of them
+
+void Replicator::keep_logs() {
+    struct Needed {
+        std::uint64_t kept = UINT64_MAX;
+        std::uint64_t pinned = UINT64_MAX;
+    };
+    std::map<GroupId, Needed> needed;
+    for (const auto& [follower, target] : targets_) {
+        Needed& from = needed[target.source];
+        const std::uint64_t taken = target.taken.value_or(0);
+        from.kept = std::min(from.kept, taken);
+        // A twin that fell behind the log of a busy home would be copied for ever. If it is silent,
+        // or the disk gets low, the split is given up (control/failover/split.cc).
+        if (target.copies || target.pinned_lag_max > 0 || target.is_twin) {
+            from.pinned = std::min(from.pinned, taken);
+        }
+    }
+    for (const auto& [source, from] : needed) {
+        CHECK(from.kept <= from.pinned);
+        parts_.host.keep_log(source, from.kept);
+        parts_.host.pin_log(source, from.pinned);
+    }
+}
+
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower) const {
+    const auto found = targets_.find(follower);
+    const multiraft::GroupView* const source =
+        found == targets_.end() ? nullptr : parts_.host.find(found->second.source);
+    if (source == nullptr) {
+        return std::nullopt;
+    }
+    const Target& target = found->second;
+    return partition::Progress{.taken = target.has,
+                               .committed = source->applied.at.index,
+                               .lag = parts_.world.mono_now() - target.current_at,
+                               .caught_up = target.caught_up,
+                               .closed = target.closed,
+                               .silence = target.copies && target.leader != NodeId{}
+                                              ? 0s
+                                              : parts_.world.mono_now() - target.heard_at};
+}
+
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower, Hlc cut) const {
+    std::optional<partition::Progress> progress = progress_of(follower);
+    if (!progress || progress->closed <= cut) {
+        return progress;
+    }
+    const auto history = histories_.find(targets_.at(follower).source);
+    const auto step = history == histories_.end() ? std::nullopt : history->second.before(cut);
+    if (!step) {
+        return std::nullopt;
+    }
+    progress->taken = std::min(progress->taken, std::optional(step->index));
+    progress->lag = std::max(progress->lag, parts_.world.mono_now() - step->at);
+    return progress;
+}
+
+// ---- Full copies, for a branch that cannot continue from the log
+
+void Replicator::begin_copies() {
+    for (auto& [follower, target] : targets_) {
+        if (target.sent == 0 && !target.copies && copying_ < kCopiesMax &&
+            target.again <= parts_.world.mono_now()) {
+            target.copies = true;
+            ++copying_;
+            under_way_.spawn("copy", copy(follower, target));
+        }
+    }
+}
+
+Task<void> Replicator::copy(GroupId follower, Target began) {
+    CHECK(began.copies);
+    CHECK(began.sent == 0, "a branch that can go on from the log gets no copy");
+    CHECK(copying_ <= kCopiesMax);
+    const Result<std::uint64_t> copied = co_await copy_all(follower, began);
+    CHECK(copying_ > 0);
+    --copying_;
+    const auto found = targets_.find(follower);
+    if (found == targets_.end() || found->second.term != began.term ||
+        found->second.epoch != began.epoch) {
+        co_return;
+    }
+    Target& target = found->second;
+    target.copies = false;
+    ++target.round;
+    // All that was written during a long copy may be more than the log keeps for a laggard. Without
+    // those entries the branch would need the next copy at once, and so on for ever. A branch that
+    // is dead, or slower than the writers, must not fill the disk, so its lag may only double.
+    const multiraft::GroupView* const source = parts_.host.find(began.source);
+    target.pinned_lag_max = copied && source != nullptr
+                                ? 2 * (std::max(source->applied.at.index, *copied) - *copied)
+                                : 0;
+    keep_logs();
+    if (copied) {
+        target.sent = *copied;
+        target.heard_at = parts_.world.mono_now();
+        parts_.world.log().info("branch_copied", {{"group", follower}, {"as_of", *copied}});
+        co_return;
+    }
+    target.sent.reset();
+    target.again = parts_.world.mono_now() + kCopyAgainAfter;
+    parts_.world.log().debug("branch_copy_failed",
+                             {{"group", follower}, {"why", to_string(copied.error())}});
+}
+
+// Returns the position in the home's log that the copy is as of.
+Task<Result<std::uint64_t>> Replicator::copy_all(GroupId follower, const Target& began) {
+    const GroupId source = began.source;
+    const multiraft::GroupView* const group = parts_.host.find(source);
+    if (group == nullptr) {
+        co_return fail(Errc::kRetry, "the replica was removed");
+    }
+    partition::Copied piece{
+        .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
+    if (const auto target = targets_.find(follower); target != targets_.end()) {
+        target->second.taken = piece.index;  // The branch will need the entries after it.
+        keep_logs();
+    }
+    std::size_t bytes = 0;
+    const auto pass_on = [&]() -> Task<Result<void>> {
+        partition::Copied next{.source = source,
+                               .index = piece.index,
+                               .attempt = piece.attempt,
+                               .number = piece.number + 1};
+        bytes = 0;
+        co_return co_await send({follower, std::exchange(piece, std::move(next)), began.epoch});
+    };
+    const auto take = [&](partition::Copied::Row row) -> Task<Result<void>> {
+        const std::size_t more = row.name.size() + row.value.size();
+        if (bytes + more > kPieceBytes && !piece.rows.empty()) {
+            CO_TRY(co_await pass_on());
+        }
+        bytes += more;
+        piece.rows.push_back(std::move(row));
+        co_return Result<void>();
+    };
+    const partition::StoreMachine::Copy copy =
+        CO_TRY(co_await parts_.partitions.replicas.copy(source, take));
+    Bytes record = partition::encode(copy.record);
+    CHECK(!record.empty());  // The record marks the last piece.
+    if (bytes + record.size() > kPieceBytes && !piece.rows.empty()) {
+        CO_TRY(co_await pass_on());
+    }
+    piece.record = std::move(record);
+    piece.past_from = copy.past_from;
+    const std::uint64_t index = piece.index;
+    CO_TRY(co_await pass_on());
+    co_return index;
+}
+
+Task<Result<void>> Replicator::send(Piece piece) {
+    const auto target = targets_.find(piece.group);
+    const NodeId leader = target == targets_.end() ? NodeId{} : target->second.leader;
+    if (leader == NodeId{}) {
+        co_return fail(Errc::kRetry, "the region's copy has no known leader");
+    }
+    const Bytes bytes = encode(piece);
+    const auto size = static_cast<std::int64_t>(std::min(bytes.size(), kPieceBytes));
+    const Duration timeout =
+        kPieceTimeout + kTimeForFullPiece * size / static_cast<std::int64_t>(kPieceBytes);
+    static_cast<void>(CO_TRY(co_await parts_.calls.ask(
+        world::replica_address(parts_.directory(), target->first, leader), peer::Service::kCopies,
+        packer_.pack(bytes), timeout, {&piece.group, 1})));
+    co_return Result<void>();
+}
+
+// ---- PositionHistory
+
+void PositionHistory::add(const Step& step) {
+    constexpr std::size_t kStepsMax = 512;
+    CHECK(steps_.empty() || steps_.back().at <= step.at);
+    if (!steps_.empty() && steps_.back().newest == step.newest) {
+        steps_.pop_back();
+    }
+    steps_.push_back(step);
+    if (steps_.size() < kStepsMax) {
+        return;
+    }
+    // The gap after a step may grow to an eighth of its age.
+    std::size_t kept = 1;
+    for (std::size_t i = 1; i + 1 < steps_.size(); ++i) {
+        const MonoTime next = steps_[i + 1].at;
+        if (next - steps_[kept - 1].at > (step.at - next) / 8) {
+            steps_[kept++] = steps_[i];
+        }
+    }
+    steps_.resize(kept);
+    steps_.push_back(step);
+}
+
+std::optional<PositionHistory::Step> PositionHistory::before(Hlc stamp) const {
+    const auto later = std::ranges::upper_bound(steps_, stamp, {}, &Step::newest);
+    return later == steps_.begin() ? std::nullopt : std::optional(*std::prev(later));
 }
 
 }  // namespace distkv::replication

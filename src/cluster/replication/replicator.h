@@ -20,11 +20,45 @@
 #include "replication/anti_entropy.h"
 #include "replication/batch.h"
 #include "replication/history.h"
-#include "replication/position_history.h"
 #include "replication/relay.h"
+#include "time/hlc.h"
 #include "world/scope.h"
 
 namespace distkv::replication {
+
+// Where the log of a home stood at past moments. It tells how many writes lie above a stamp, and
+// how old they are at most, without asking a wall clock.
+class PositionHistory {
+public:
+    struct Step {
+        MonoTime at{};
+        std::uint64_t index = 0;  // Applied by then.
+        Hlc newest;
+    };
+
+    // Old steps thin out, so the size is bounded.
+    void add(const Step& step);
+    // Returns the last step that had no write above the stamp.
+    [[nodiscard]] std::optional<Step> before(Hlc stamp) const;
+
+private:
+    std::vector<Step> steps_;
+};
+
+// The receiving end: passes what homes send to the branches that are led here (receive.cc).
+class Receiver {
+public:
+    Receiver(const Parts& parts, Packer& packer);  // Both must outlive it.
+
+private:
+    Task<Result<Bytes>> serve(Bytes batch);
+    Task<Result<partition::BranchStatus>> take_part(Part part, Moment echo);
+    [[nodiscard]] NotTaken not_taken(GroupId group) const;
+    Task<Result<Bytes>> serve_copy(Bytes piece);
+
+    const Parts& parts_;
+    Packer& packer_;
+};
 
 class Replicator {
 public:
@@ -90,15 +124,7 @@ private:
         Hlc closed;
     };
 
-    // receive.cc
-    Task<Result<Bytes>> serve(Bytes batch);
-    Task<Result<partition::BranchStatus>> take_part(Part part, Moment echo);
-    [[nodiscard]] NotTaken not_taken(GroupId group) const;
-    Task<Result<Bytes>> serve_copy(Bytes piece);
-
-    // replicator.cc
     Task<bool> round();
-    Task<Result<void>> something_new();
     void wake();
     [[nodiscard]] std::map<world::Address, std::vector<GroupId>> due();
     void find_leader(GroupId follower, Target& target) const;
@@ -116,7 +142,6 @@ private:
     void rewind(const Sent& sent, const NotTaken& why, Target& target);
     void keep_logs();
 
-    // copy.cc
     void begin_copies();
     Task<void> copy(GroupId follower, Target began);
     Task<Result<std::uint64_t>> copy_all(GroupId follower, const Target& began);
@@ -129,6 +154,7 @@ private:
     int copying_ = 0;
     HistoryCheck history_;
     Packer packer_;
+    Receiver receiver_{parts_, packer_};
     Relay relay_;
     Exchange exchange_{parts_};
     AntiEntropy anti_entropy_{parts_};

@@ -2,8 +2,8 @@
 
 #include "commands/coordination/sagas.h"
 #include "model/slot.h"
-#include "partition/write/gone_keys.h"
-#include "partition/write/ticks.h"
+#include "partition/machine/applied_keys.h"
+#include "partition/state/spans.h"
 #include "time/offset.h"
 #include "world/deadline.h"
 

@@ -7,7 +7,7 @@
 // stamps far ahead, whose only purpose is to find the keys and lock them. A request that only reads
 // has no stamps, so the result of its locking run is used as it is.
 
-#include "partition/write/ticks.h"
+#include "partition/state/spans.h"
 #include "txn/attempt.h"
 #include "txn/key_pages.h"
 #include "world/fiber.h"

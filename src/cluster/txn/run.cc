@@ -3,7 +3,7 @@
 #include "commands/request.h"
 #include "model/scan.h"
 #include "model/slot.h"
-#include "partition/write/gone_keys.h"
+#include "partition/machine/applied_keys.h"
 
 namespace distkv::txn {
 

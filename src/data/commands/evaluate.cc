@@ -1,10 +1,10 @@
 #include "commands/evaluate.h"
 
 #include "commands/step.h"
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/liveness.h"
 #include "crdt/types/hyperloglog.h"
-#include "crdt/types/sibling_values.h"
+#include "crdt/types/siblings.h"
 
 namespace distkv::commands {
 

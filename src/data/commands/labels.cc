@@ -6,11 +6,10 @@
 #include "commands/keys/whole_value.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
-#include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/liveness.h"
 #include "crdt/types/hyperloglog.h"
-#include "crdt/types/sibling_values.h"
+#include "crdt/types/siblings.h"
 #include "model/hidden.h"
 #include "model/slot.h"
 

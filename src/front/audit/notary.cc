@@ -329,7 +329,7 @@ Task<Result<OwnPage>> Notary::read(Question question) {
             .key = question.key};
         Result<OwnPage> page = co_await world::with_deadline(
             world_.scheduler(), due + kAnswerWithin,
-            partition::read_own_journal(parts_.partitions, question.group, std::move(query)));
+            parts_.partitions.reads.read_own_journal(question.group, std::move(query)));
         const bool is_due = world_.mono_now() >= due;
         if (page && page->until <= question.after) {
             page = fail(Errc::kRetry, "the replica lags, or waits for a transaction to end");

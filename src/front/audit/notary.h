@@ -9,7 +9,7 @@
 
 #include "audit/signing_key.h"
 #include "control/probes/probes.h"
-#include "partition/read/own_journal.h"
+#include "partition/partitions.h"
 #include "service/cluster.h"
 
 namespace distkv::audit {

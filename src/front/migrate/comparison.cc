@@ -4,7 +4,7 @@
 #include "commands/copies/stream_parts.h"
 #include "commands/words.h"
 #include "crdt/field.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 #include "model/hidden.h"
 #include "model/journal.h"
 #include "model/slot.h"

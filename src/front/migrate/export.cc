@@ -10,7 +10,7 @@
 #include "commands/streams/archive.h"
 #include "commands/words.h"
 #include "crdt/field.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 #include "migrate/link.h"
 #include "model/hidden.h"
 #include "model/slot.h"

@@ -5,7 +5,7 @@
 
 #include "memory_engine/memory_engine.h"
 #include "sim/one_node.h"
-#include "storage/folded_rows.h"
+#include "storage/change_set.h"
 #include "storage/version_key.h"
 
 namespace distkv::memory_engine {

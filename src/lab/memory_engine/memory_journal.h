@@ -17,7 +17,7 @@
 // mark that covers the last flush must not be lost with it.
 #pragma once
 
-#include "storage/batch.h"
+#include "storage/engine.h"
 
 namespace distkv::memory_engine::journal {
 

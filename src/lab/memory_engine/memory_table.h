@@ -9,7 +9,7 @@
 
 #include <forward_list>
 
-#include "storage/batch.h"
+#include "storage/engine.h"
 
 namespace distkv::memory_engine {
 

@@ -6,7 +6,7 @@
 
 #include "commands/workspace.h"
 #include "coordinator/border.h"
-#include "partition/write/gone_keys.h"
+#include "partition/machine/applied_keys.h"
 #include "service/cluster.h"
 #include "world/counterparts.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/version.h"
 #include "commands/words.h"
-#include "partition/write/ticks.h"
+#include "partition/state/spans.h"
 #include "service/database.h"
 
 namespace distkv::node {

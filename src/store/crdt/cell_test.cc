@@ -4,8 +4,8 @@
 
 #include "base/digits.h"
 #include "crdt/header.h"
+#include "crdt/key_state.h"
 #include "crdt/merge.h"
-#include "crdt/summary.h"
 
 namespace distkv::crdt {
 namespace {

@@ -3,10 +3,9 @@
 // no index.
 #pragma once
 
-#include "crdt/command.h"
-#include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/types/string.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt {
 

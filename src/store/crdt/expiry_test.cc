@@ -1,10 +1,9 @@
-#include "crdt/expiry.h"
-
 #include <gtest/gtest.h>
 
 #include "crdt/elements_test.h"
 #include "crdt/replica_test.h"
 #include "crdt/types/string.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt {
 namespace {

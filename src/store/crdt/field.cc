@@ -2,127 +2,57 @@
 
 namespace distkv::crdt {
 
-std::string_view name_of(Type type) {
-    switch (type) {
-        case Type::kNone:
-            return "none";
-        case Type::kString:
-            return "string";
-        case Type::kSiblings:
-            return "siblings";
-        case Type::kFlag:
-            return "flag";
-        case Type::kHyperLogLog:
-            return "hyperloglog";
-        case Type::kBoundedCounter:
-            return "bounded-counter";
-        case Type::kRemoveWinsSet:
-            return "remove-wins-set";
-        case Type::kAddWinsSet:
-            return "set";
-        case Type::kSortedSet:
-            return "zset";
-        case Type::kList:
-            return "list";
-        case Type::kMap:
-            return "hash";
-        case Type::kStream:
-            return "stream";
+namespace {
+
+// By Type: its name, and the tag that holds its values.
+constexpr std::array<std::pair<std::string_view, Tag>, kTypes> kOfType{{
+    {"none", Tag::kHeader},
+    {"string", Tag::kRegister},
+    {"siblings", Tag::kSiblings},
+    {"flag", Tag::kFlag},
+    {"hyperloglog", Tag::kSketch},
+    {"bounded-counter", Tag::kEscrow},
+    {"remove-wins-set", Tag::kStrictMember},
+    {"set", Tag::kMember},
+    {"zset", Tag::kScore},
+    {"list", Tag::kListItem},
+    {"hash", Tag::kMapField},
+    {"stream", Tag::kStreamPart},
+}};
+
+// By the byte of a tag; nullopt if no tag has that byte.
+constexpr auto kTypeOfTag = [] {
+    std::array<std::optional<Type>, UINT8_MAX + 1> types;
+    for (std::size_t type = 0; type < kTypes; ++type) {
+        const Tag tag = kOfType[type].second;
+        types[std::to_underlying(tag)] = std::optional(static_cast<Type>(type));
+        types[std::to_underlying(amount_tag(tag).value_or(tag))] = types[std::to_underlying(tag)];
     }
-    CHECK(false, "a type that has no name");
+    for (const Tag tag : {Tag::kSummary, Tag::kRenewal, Tag::kDebris, Tag::kIndex}) {
+        types[std::to_underlying(tag)] = std::optional(Type::kNone);
+    }
+    return types;
+}();
+
+}  // namespace
+
+std::string_view name_of(Type type) {
+    CHECK(std::to_underlying(type) < kTypes, "a type that has no name");
+    return kOfType[std::to_underlying(type)].first;
 }
 
 Type type_of(Tag tag) {
-    switch (tag) {
-        case Tag::kHeader:
-        case Tag::kSummary:
-        case Tag::kRenewal:
-        case Tag::kDebris:
-        case Tag::kIndex:
-            return Type::kNone;
-        case Tag::kSiblings:
-            return Type::kSiblings;
-        case Tag::kFlag:
-            return Type::kFlag;
-        case Tag::kEscrow:
-            return Type::kBoundedCounter;
-        case Tag::kSketch:
-            return Type::kHyperLogLog;
-        case Tag::kCount:
-        case Tag::kRegister:
-            return Type::kString;
-        case Tag::kMember:
-            return Type::kAddWinsSet;
-        case Tag::kStrictMember:
-            return Type::kRemoveWinsSet;
-        case Tag::kMapField:
-        case Tag::kMapAmount:
-            return Type::kMap;
-        case Tag::kScore:
-        case Tag::kScoreAmount:
-            return Type::kSortedSet;
-        case Tag::kListItem:
-            return Type::kList;
-        case Tag::kStreamPart:
-            return Type::kStream;
-    }
-    CHECK(false, "a tag that has no type");
+    CHECK(is_known(tag), "a tag that has no type");
+    return *kTypeOfTag[std::to_underlying(tag)];
 }
 
 Tag tag_of(Type type) {
-    switch (type) {
-        case Type::kNone:
-            return Tag::kHeader;
-        case Type::kString:
-            return Tag::kRegister;
-        case Type::kSiblings:
-            return Tag::kSiblings;
-        case Type::kFlag:
-            return Tag::kFlag;
-        case Type::kHyperLogLog:
-            return Tag::kSketch;
-        case Type::kBoundedCounter:
-            return Tag::kEscrow;
-        case Type::kRemoveWinsSet:
-            return Tag::kStrictMember;
-        case Type::kAddWinsSet:
-            return Tag::kMember;
-        case Type::kSortedSet:
-            return Tag::kScore;
-        case Type::kList:
-            return Tag::kListItem;
-        case Type::kMap:
-            return Tag::kMapField;
-        case Type::kStream:
-            return Tag::kStreamPart;
-    }
-    CHECK(false, "a type that has no tag");
+    CHECK(std::to_underlying(type) < kTypes, "a type that has no tag");
+    return kOfType[std::to_underlying(type)].second;
 }
 
 bool is_known(Tag tag) {
-    switch (tag) {
-        case Tag::kHeader:
-        case Tag::kSummary:
-        case Tag::kRenewal:
-        case Tag::kDebris:
-        case Tag::kIndex:
-        case Tag::kSiblings:
-        case Tag::kFlag:
-        case Tag::kEscrow:
-        case Tag::kSketch:
-        case Tag::kCount:
-        case Tag::kRegister:
-        case Tag::kMember:
-        case Tag::kStrictMember:
-        case Tag::kMapField:
-        case Tag::kMapAmount:
-        case Tag::kScore:
-        case Tag::kScoreAmount:
-        case Tag::kListItem:
-        case Tag::kStreamPart:
-            return true;
-    }
-    return false;
+    return kTypeOfTag[std::to_underlying(tag)].has_value();
 }
 
 }  // namespace distkv::crdt

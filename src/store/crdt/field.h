@@ -14,7 +14,7 @@ namespace distkv::crdt {
 
 enum class Tag : std::uint8_t {
     kHeader = 0x08,        // Expiry, and "cleared up to".
-    kSummary = 0x10,       // Not a cell: what this replica counted (summary.h). Never travels.
+    kSummary = 0x10,       // Not a cell: what this replica counted (key_state.h). Never travels.
     kRenewal = 0x12,       // Derived: what an expiry has hidden by mistake is still to be restored.
     kDebris = 0x14,        // Derived: the deleted collections that are still to be swept.
     kSiblings = 0x18,      // Multi-value register.
@@ -48,6 +48,33 @@ constexpr bool has_element(Tag tag) {
     return tag > Tag::kRegister;
 }
 bool is_known(Tag tag);
+
+// These map the tag of what was added to the tag of what was set, and back.
+constexpr Tag value_tag(Tag tag) {
+    switch (tag) {
+        case Tag::kCount:
+            return Tag::kRegister;
+        case Tag::kMapAmount:
+            return Tag::kMapField;
+        case Tag::kScoreAmount:
+            return Tag::kScore;
+        default:
+            return tag;
+    }
+}
+
+constexpr std::optional<Tag> amount_tag(Tag tag) {
+    switch (tag) {
+        case Tag::kRegister:
+            return Tag::kCount;
+        case Tag::kMapField:
+            return Tag::kMapAmount;
+        case Tag::kScore:
+            return Tag::kScoreAmount;
+        default:
+            return std::nullopt;
+    }
+}
 
 // The type that clients see. If concurrent writers gave one key different types, all their cells
 // are kept; the greater type shows, and the others are reported. Types that hold many writes beat

@@ -1,16 +1,32 @@
-// The header of a key: what holds for all of its cells. Every origin has a header cell of its own;
-// what holds is the join of all of them.
+// The header of a key: what holds for all of its cells. Every origin has a header cell of its own,
+// and header_of() combines them.
 //
-//   * "Cleared up to": every value and removal whose dot this vector covers is gone, so deleting a
-//     key of a million members is one small write. (Amounts are absorbed one by one instead, see
-//     cell.h: an increment that the clearing did not see must keep its part, exactly.)
-//   * The expiry. The longest wins between concurrent settings, and to persist beats all of them; a
-//     setting that has seen another replaces it.
+// Deletion. Each header cell has a version vector. Every value and removal whose dot one of
+// these vectors covers is gone, so deleting a key of a million members is one small write, and a
+// concurrent write survives it. Amounts are absorbed one by one instead (cell.h), because an
+// increment that the deletion did not see must keep exactly its part of the total.
 //
-// Where several regions write, a deadline belongs to one *life* of the key, from its creation to
-// its deletion. Otherwise one region's EXPIRE would kill the list that another region has just made
-// anew. So from feature level 2 on, active regions also write a setting when a life begins, and
-// when it ends (docs/decisions/0060-lives-of-active-keys.md).
+// How an expiry merges. Each header cell holds its origin's latest *setting* of the expiry,
+// with a vector of what the writer had seen. A setting lives unless a setting of another origin has
+// seen it, or a deletion covers it. So a later EXPIRE replaces an earlier one, even with a shorter
+// time, and the living settings are concurrent with each other. Of those the latest deadline wins,
+// and a setting without a deadline, such as PERSIST, beats them all: keeping a key for too long is
+// the lesser harm. The result depends only on the cells of the key, not on the order in which they
+// came or on any clock, so all regions arrive at the same deadline (join_expiry() in header.cc).
+//
+// A deadline belongs to one *life* of the key, from its creation to its deletion. Otherwise one
+// region's EXPIRE would kill the list that another region has just deleted and made anew. So from
+// feature level 2 on, active regions write two more kinds of setting. A creation writes one without
+// a deadline, which beats any concurrent deadline for the earlier life. A deletion writes down the
+// deadline that the key had, and concurrent writes that survive the deletion inherit it, unless
+// another setting lives. A plain SET writes no setting. Instead, a setting that has not seen the
+// string cannot give it a deadline.
+//
+// Passing the deadline changes no cell. Each reader compares it with its own time, and the key is
+// removed later by an ordinary deletion. The reaper waits with that until it has all that the other
+// regions wrote up to the deadline, so it misses no renewal. A client's write to an expired key
+// cannot wait. If it has missed a renewal, the region that has the renewal writes the hidden
+// elements again (commands/active/renewals.h). Decision 60 lists what is not restored.
 //
 // In the cell: `clears` is the cleared-up-to vector, `value` the origin's own setting of the
 // expiry, empty when it made none:

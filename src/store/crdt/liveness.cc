@@ -91,32 +91,6 @@ bool shows(Group group, const Header& header) {
     return value && !(removed && group.front().field.tag == Tag::kStrictMember);
 }
 
-Tag value_tag(Tag tag) {
-    switch (tag) {
-        case Tag::kCount:
-            return Tag::kRegister;
-        case Tag::kMapAmount:
-            return Tag::kMapField;
-        case Tag::kScoreAmount:
-            return Tag::kScore;
-        default:
-            return tag;
-    }
-}
-
-std::optional<Tag> amount_tag(Tag tag) {
-    switch (tag) {
-        case Tag::kRegister:
-            return Tag::kCount;
-        case Tag::kMapField:
-            return Tag::kMapAmount;
-        case Tag::kScore:
-            return Tag::kScoreAmount;
-        default:
-            return std::nullopt;
-    }
-}
-
 bool shows(const KeyState& state, Tag tag, ByteView element, const Header& header) {
     if (shows(state.group(value_tag(tag), element), header)) {
         return true;

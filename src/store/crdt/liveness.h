@@ -55,8 +55,4 @@ Hlc last_written(const KeyState& state);
 // Counts the living elements of a whole state.
 Summary summarize(const KeyState& state);
 
-// These map the tag of what was added to the tag of what was set, and back.
-Tag value_tag(Tag tag);
-std::optional<Tag> amount_tag(Tag tag);
-
 }  // namespace distkv::crdt

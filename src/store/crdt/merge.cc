@@ -5,8 +5,8 @@
 #include "base/codec.h"
 #include "crdt/position.h"
 #include "crdt/types/bounded_counter.h"
-#include "crdt/types/sibling_values.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
+#include "crdt/types/siblings.h"
 
 namespace distkv::crdt {
 

@@ -1,7 +1,7 @@
 // Random histories catch the planted bugs: each test finds a seed on which the regions differ.
 #include <gtest/gtest.h>
 
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/subjects_test.h"
 #include "crdt/types/string.h"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/elements_test.h"
 #include "crdt/position.h"
 #include "crdt/types/flag.h"

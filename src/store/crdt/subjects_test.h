@@ -6,9 +6,9 @@
 #include <gtest/gtest.h>
 
 #include "base/seeds_test.h"
-#include "crdt/expiry.h"
 #include "crdt/regions_test.h"
 #include "crdt/types/string.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt::test {
 

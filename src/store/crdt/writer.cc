@@ -114,7 +114,7 @@ Effect empty_cell(const Field& field, const model::Dot& dot) {
         empty.cell.kind = Kind::kAmount;
         empty.cell.absorbed[field.owner].at = dot.hlc;
     } else if (field.tag != Tag::kHeader) {
-        empty.cell.clears.raise(dot);  // That tells it from a removal (void_cell.h).
+        empty.cell.clears.raise(dot);  // That tells it from a removal (is_void() in cell.h).
     }
     return empty;
 }
@@ -293,6 +293,32 @@ Result<void> expect_type(const KeyState& state, Type type, Hlc now) {
     text += ", not a ";
     text += name_of(type);
     return fail(Errc::kInvalid, std::move(text));
+}
+
+// ---- Commands on the expiry
+
+Result<Outcome<bool>> expire_at(const KeyState& state, std::uint64_t at_ms, const Writer& writer) {
+    if (type_at(state, writer.now) == Type::kNone) {
+        return Outcome<bool>{};
+    }
+    if (at_ms <= writer.now.micros() / 1000) {
+        return Outcome<bool>{true, clear_key(state, writer)};
+    }
+    return Outcome<bool>{true, {set_expiry(state, writer, ExpirySetting::Kind::kExpires, at_ms)}};
+}
+
+Result<Outcome<bool>> persist(const KeyState& state, const Writer& writer) {
+    if (!expiry_of(state, writer.now).at_ms) {
+        return Outcome<bool>{};
+    }
+    return Outcome<bool>{true, {set_expiry(state, writer, ExpirySetting::Kind::kPersists, 0)}};
+}
+
+Expiry expiry_of(const KeyState& state, Hlc now) {
+    if (type_at(state, now) == Type::kNone) {
+        return {};
+    }
+    return {.exists = true, .at_ms = header_of(state).expires_ms};
 }
 
 }  // namespace distkv::crdt

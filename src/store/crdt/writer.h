@@ -90,4 +90,55 @@ auto on_visible(const KeyState& state, const Writer& writer, Command command) {
 // kInvalid, in the words of Redis, unless there is no such key or it has that type.
 Result<void> expect_type(const KeyState& state, Type type, Hlc now);
 
+// ---- Commands on one type
+
+// The wrapper for a command on one type. The command runs on the visible state and refuses keys of
+// other types. A key that it creates has no expiry, whatever an earlier key of that name had.
+
+// Whether the key exists with this type. Fails with kInvalid if it has another type.
+inline Result<bool> exists_as(const KeyState& state, Type type, Hlc now) {
+    const Type found = type_at(state, now);
+    if (found != type) {
+        TRY(expect_type(state, type, now));
+    }
+    return found == type;
+}
+
+template <class Command>
+auto on_typed(const KeyState& state, const Writer& writer, Type type, Command command) {
+    using Answer = decltype(command(state));
+    return on_visible(state, writer, [&](const KeyState& visible) -> Answer {
+        const bool existed = TRY(exists_as(visible, type, writer.now));
+        Answer answer = command(visible);
+        if (answer.has_value() && !answer->effects.empty() && !existed &&
+            (writer.marks_lives || header_of(visible).any_setting_lives)) {
+            using enum ExpirySetting::Kind;
+            answer->effects.insert(
+                answer->effects.begin(),
+                set_expiry(visible, writer, writer.marks_lives ? kBegun : kLifted, 0));
+        }
+        return answer;
+    });
+}
+
+// ---- Commands on the expiry
+
+// The expiry of a key. Among concurrent settings the longest wins, and PERSIST beats them all. A
+// setting that has seen others replaces them.
+
+// EXPIREAT, in milliseconds since 1970. A time that has passed deletes the key. Reply: whether the
+// key exists.
+Result<Outcome<bool>> expire_at(const KeyState& state, std::uint64_t at_ms, const Writer& writer);
+
+// PERSIST. Reply: whether there was an expiry to remove.
+Result<Outcome<bool>> persist(const KeyState& state, const Writer& writer);
+
+struct Expiry {
+    bool exists = false;
+    std::optional<std::uint64_t> at_ms;  // nullopt if the key does not expire.
+
+    bool operator==(const Expiry&) const = default;
+};
+Expiry expiry_of(const KeyState& state, Hlc now);
+
 }  // namespace distkv::crdt

@@ -2,7 +2,7 @@
 
 #include <rocksdb/db.h>
 
-#include "rocks_engine/key_filter.h"
+#include "rocks_engine/rocks_store.h"
 
 namespace distkv::rocks_engine {
 

@@ -1,10 +1,9 @@
-#include "rocks_engine/info_log.h"
-
 #include <fstream>
 #include <sstream>
 
 #include <gtest/gtest.h>
 
+#include "rocks_engine/rocks_store.h"
 #include "rocks_engine/rocks_stores_test.h"
 
 namespace distkv::rocks_engine {

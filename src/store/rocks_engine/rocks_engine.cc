@@ -6,7 +6,6 @@
 #include <rocksdb/write_batch.h>
 
 #include "rocks_engine/bring_in.h"
-#include "rocks_engine/key_filter.h"
 #include "rocks_engine/rocks_store.h"
 #include "world/off_reactor.h"
 #include "world/scope.h"

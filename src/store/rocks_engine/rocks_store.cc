@@ -1,15 +1,19 @@
 #include "rocks_engine/rocks_store.h"
 
+#include <cstdarg>
+#include <cstdio>
+#include <ctime>
 #include <filesystem>
+#include <fstream>
+#include <iomanip>
 #include <system_error>
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 
-#include "rocks_engine/info_log.h"
-#include "rocks_engine/key_filter.h"
 #include "rocks_engine/memtable.h"
+#include "storage/version_key.h"
 
 namespace distkv::rocks_engine {
 
@@ -332,6 +336,64 @@ Result<std::uint64_t> Store::disk_bytes(const storage::Range& range) const {
         return std::unexpected(to_error(status));
     }
     return bytes;
+}
+
+// ---- RocksDB's own log
+
+namespace {
+
+constexpr std::uintmax_t kInfoLogBytesMax = 4 << 20;  // Then it becomes LOG.old.
+constexpr std::size_t kInfoLineBytesMax = 2048;
+
+// Warnings are rare, so each one opens the file anew.
+class InfoLog : public rocksdb::Logger {
+public:
+    explicit InfoLog(std::string path) : Logger(rocksdb::WARN_LEVEL), path_(std::move(path)) {}
+
+    // The headers only repeat the file OPTIONS.
+    void LogHeader(const char* /*format*/, va_list /*values*/) override {}
+
+    using Logger::Logv;
+    [[gnu::format(printf, 2, 0)]] void Logv(const char* format, va_list values) override {
+        std::array<char, kInfoLineBytesMax> line{};
+        static_cast<void>(std::vsnprintf(line.data(), line.size(), format, values));
+        const std::time_t now = std::time(nullptr);
+        std::tm utc{};
+        gmtime_r(&now, &utc);
+        const std::lock_guard alone(writing_);
+        std::error_code error;
+        if (std::filesystem::file_size(path_, error) > kInfoLogBytesMax && !error) {
+            std::filesystem::rename(path_, path_ + ".old", error);
+        }
+        std::ofstream(path_, std::ios::app)
+            << std::put_time(&utc, "%FT%TZ ") << line.data() << '\n';
+    }
+
+private:
+    std::string path_;
+    std::mutex writing_;
+};
+
+}  // namespace
+
+std::shared_ptr<rocksdb::Logger> make_info_log(const std::string& directory) {
+    return std::make_shared<InfoLog>(directory + "/LOG");
+}
+
+// ---- Filters
+
+bool PartOfRow::InDomain(const rocksdb::Slice& row) const {
+    return !storage::part_of({row.data(), row.size()}).empty();
+}
+
+rocksdb::Slice PartOfRow::Transform(const rocksdb::Slice& row) const {
+    const ByteView part = storage::part_of({row.data(), row.size()});
+    return {row.data(), part.empty() ? row.size() : part.size()};
+}
+
+bool may_be_filtered(ByteView from, ByteView until) {
+    return storage::is_of_one_part(from, until) ||
+           (MUTANT(engine_filters_too_much) && !storage::part_of(from).empty());
 }
 
 }  // namespace distkv::rocks_engine

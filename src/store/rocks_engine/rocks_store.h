@@ -6,7 +6,9 @@
 #include <mutex>
 
 #include <rocksdb/db.h>
+#include <rocksdb/env.h>
 #include <rocksdb/listener.h>
+#include <rocksdb/slice_transform.h>
 
 #include "rocks_engine/rocks_engine.h"
 #include "rocks_engine/table_files.h"
@@ -105,5 +107,31 @@ using StoreRef = std::shared_ptr<const Store>;
 // For tests, which bring an Env that fails.
 Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(World& world, RocksOptions options,
                                                            rocksdb::Env* env);
+
+// ---- RocksDB's own log
+
+// RocksDB's warnings and errors, in the file LOG of its directory.
+//
+// RocksDB's own logger fails an assertion if it writes again after a failed write, and Debian
+// builds it with assertions. So a full disk ended the process. This one drops what it cannot write.
+std::shared_ptr<rocksdb::Logger> make_info_log(const std::string& directory);
+
+// ---- Filters
+
+// Filters that know the parts of keys (storage/version_key.h), not only rows. A lookup of a new key or
+// element ends at the filters, and searches no memtable and no file.
+
+// Rows that belong to no part are in no such filter.
+class PartOfRow : public rocksdb::SliceTransform {
+public:
+    // Files store this name, so its meaning must never change. Files with another name are searched
+    // without their filters.
+    [[nodiscard]] const char* Name() const override { return "distkv.PartOfRow"; }
+    [[nodiscard]] bool InDomain(const rocksdb::Slice& row) const override;
+    [[nodiscard]] rocksdb::Slice Transform(const rocksdb::Slice& row) const override;
+};
+
+// Whether an iterator over [from, until) may use the filters.
+bool may_be_filtered(ByteView from, ByteView until);
 
 }  // namespace distkv::rocks_engine

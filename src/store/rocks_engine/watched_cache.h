@@ -16,9 +16,9 @@
 #include <rocksdb/version.h>
 #if ROCKSDB_MAJOR >= 8
 #include <rocksdb/advanced_cache.h>
+#endif
 
 #include "base/prelude.h"
-#endif
 
 namespace distkv::rocks_engine {
 

@@ -7,7 +7,6 @@
 #include "base/id_map.h"
 #include "crdt/liveness.h"
 #include "storage/packed_state.h"
-#include "storage/part_version.h"
 
 namespace distkv::storage {
 

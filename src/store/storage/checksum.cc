@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "crdt/merge.h"
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 
 namespace distkv::storage {
 
@@ -15,8 +15,6 @@ void Checksum::add(const Checksum& other) {
 }
 
 namespace {
-
-constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (version_key.h).
 
 Checksum hash_of(base::Encoder digest, ByteView key, std::uint64_t keys) {
     digest.bytes(key.substr(kSpaceBytes));

@@ -46,7 +46,7 @@ struct ChecksumStep {
     Range missing;              // Not empty: bring this into memory first.
 };
 
-// Adds up to `cells_max` cells, at least one. `as_of` must be readable (threshold.h), or null for
+// Adds up to `cells_max` cells, at least one. `as_of` must be readable (version_key.h), or null for
 // the newest versions. Use one snapshot for all steps of a sum: collection may run meanwhile.
 Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector* as_of,
                               const Snapshot& at, std::size_t cells_max, Summer& into);

@@ -1,5 +1,5 @@
 // An ordered map from bytes to bytes that keeps what was flushed: the layer below the versioned
-// store. It has two implementations: RocksDB (rocks_engine), and memory (memory_engine.h), which
+// store. It has two implementations: RocksDB (rocks_engine), and memory (memory_engine), which
 // the simulator uses. A node puts a third in front of either, which writes late and sorted
 // (write_buffer). One conformance suite holds all three to the promises below.
 //
@@ -19,10 +19,87 @@
 // known about what is durable beyond durable().
 #pragma once
 
-#include "storage/batch.h"
+#include <concepts>
+
+#include "base/codec.h"
 #include "world/task.h"
 
 namespace distkv::storage {
+
+// Changes that take effect together or not at all, in the order in which they were added: a later
+// one wins. A batch copies what it is given into one run of bytes.
+class FoldedRows;
+
+class Batch {
+public:
+    enum class Kind : std::uint8_t { kPut, kRemove, kRemoveRange };
+    struct Change {
+        Kind kind;
+        ByteView key;
+        ByteView value;  // For kRemoveRange: the first key that stays.
+    };
+
+    // It stands in the batch as the removal of an empty range.
+    struct Folded {
+        std::size_t place;
+        std::shared_ptr<const FoldedRows> rows;
+    };
+
+    // Changes with more rows than this may come folded. Take it from Engine::rows_at_once().
+    void set_rows_at_once(std::size_t rows) { rows_at_once_ = rows; }
+    [[nodiscard]] std::size_t rows_at_once() const { return rows_at_once_; }
+    void add_folded(std::shared_ptr<const FoldedRows> rows);
+    [[nodiscard]] const std::vector<Folded>& folded() const { return folded_; }
+
+    void put(ByteView key, ByteView value) { add({Kind::kPut, key, value}); }
+    void remove(ByteView key) { add({Kind::kRemove, key, {}}); }
+
+    // Removes every key k with from <= k < until, by unsigned bytes; none if until <= from.
+    void remove_range(ByteView from, ByteView until) { add({Kind::kRemoveRange, from, until}); }
+    void add(const Change& change);
+
+    // As add(), but `write_key` appends the key to the batch's own bytes. That saves a buffer.
+    void add(Kind kind, std::invocable<base::Encoder&> auto write_key, ByteView value) {
+        const std::size_t before = bytes();
+        write_key(bytes_);
+        sizes_.push_back({kind, bytes() - before, value.size()});
+        bytes_.raw(value);
+    }
+
+    // Calls `take` with each change. Its views point into `copy`, which must equal all_bytes().
+    [[nodiscard]] ByteView all_bytes() const { return bytes_.view(); }
+    void for_each(ByteView copy, std::invocable<Change> auto take) const {
+        const char* at = copy.data();
+        for (const Sizes& sizes : sizes_) {
+            take(Change{sizes.kind, {at, sizes.key}, {at + sizes.key, sizes.value}});
+            at += sizes.key + sizes.value;
+        }
+    }
+
+    // The views are valid until the batch changes or moves. Nothing must be folded.
+    [[nodiscard]] std::vector<Change> changes() const;
+    [[nodiscard]] std::size_t size() const { return sizes_.size(); }
+    [[nodiscard]] std::size_t bytes() const { return all_bytes().size(); }
+    [[nodiscard]] bool empty() const { return sizes_.empty(); }
+    // Keeps its memory, unless its bytes were many.
+    void clear() {
+        sizes_.clear();
+        folded_.clear();
+        bytes_.clear();
+    }
+
+private:
+    struct Sizes {
+        Kind kind;
+        std::size_t key;
+        std::size_t value;
+    };
+
+    std::vector<Sizes> sizes_;
+    base::Encoder bytes_;  // Key, value, key, value, ...
+    std::vector<Folded> folded_;
+    std::size_t rows_at_once_ = SIZE_MAX;
+};
 
 // Numbers the applied batches, from an arbitrary start: a later batch has a greater number.
 using Sequence = base::Id<struct SequenceTag>;
@@ -116,7 +193,7 @@ public:
                                                const Snapshot* at) = 0;
 
     virtual Result<Sequence> apply(const Batch& batch) = 0;
-    // A batch may bring more rows than this folded (folded_rows.h).
+    // A batch may bring more rows than this folded (change_set.h).
     [[nodiscard]] virtual std::size_t rows_at_once() const { return SIZE_MAX; }
 
     // Makes durable what was applied before the call.

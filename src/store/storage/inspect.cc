@@ -1,9 +1,9 @@
 #include "storage/inspect.h"
 
 #include "base/digits.h"
-#include "crdt/summary.h"
-#include "storage/threshold.h"
-#include "storage/version_walk.h"
+#include "crdt/key_state.h"
+#include "storage/key_load.h"
+#include "storage/version_key.h"
 
 namespace distkv::storage {
 

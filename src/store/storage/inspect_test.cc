@@ -4,7 +4,7 @@
 
 #include "storage/change_set.h"
 #include "storage/key_change_test.h"
-#include "storage/threshold.h"
+#include "storage/version_key.h"
 #include "storage/versions_model_test.h"
 
 namespace distkv::storage {

@@ -1,5 +1,3 @@
-#include "storage/part.h"
-
 #include <gtest/gtest.h>
 
 #include "storage/version_key.h"

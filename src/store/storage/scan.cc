@@ -1,7 +1,7 @@
 #include "storage/scan.h"
 
 #include "crdt/liveness.h"
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 
 namespace distkv::storage {
 

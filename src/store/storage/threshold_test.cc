@@ -1,6 +1,6 @@
-#include "storage/threshold.h"
-
 #include <gtest/gtest.h>
+
+#include "storage/version_key.h"
 
 namespace distkv::storage {
 namespace {

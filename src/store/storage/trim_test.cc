@@ -4,11 +4,11 @@
 
 #include "base/rng.h"
 #include "crdt/elements_test.h"
-#include "crdt/expiry.h"
 #include "crdt/types/string.h"
+#include "crdt/writer.h"
 #include "storage/key_change_test.h"
+#include "storage/key_load.h"
 #include "storage/version_key.h"
-#include "storage/version_walk.h"
 #include "storage/versions_model_test.h"
 
 namespace distkv::storage {

@@ -19,7 +19,7 @@
 //
 // Before all spaces, the store's own records:
 //
-//     4 bytes 0; byte kind: 2 what of a group's past is kept (threshold.h), 3 the record of a
+//     4 bytes 0; byte kind: 2 what of a group's past is kept (see below), 3 the record of a
 //     partition's group (partition/state/record.h), 4 names of versions that are past
 //     (partition/machine/past.h), 5 the journal (partition/machine/journal.h); 8 bytes id of the
 //     group, big-endian
@@ -28,9 +28,12 @@
 
 #include "crdt/field.h"
 #include "model/key_name.h"
+#include "model/version_vector.h"
 #include "storage/engine.h"
 
 namespace distkv::storage {
+
+inline constexpr std::size_t kSpaceBytes = 4;  // The start of the name of a version.
 
 struct VersionKey {
     model::KeyName name;
@@ -99,5 +102,33 @@ Bytes journal_key(GroupId group, JournalPlace place);
 Range journal_rows(GroupId group);
 // Returns kCorrupt if journal_key() did not make the name.
 Result<JournalPlace> place_of_journal_key(ByteView key);
+
+// ---- Parts
+
+// The rows of a key fall into parts: its core, and each of its elements. Most
+// lookups stay within one part, and many find nothing. So engines keep filters of parts.
+//
+// These functions accept any bytes. The rows of one part are contiguous.
+
+// Returns the prefix that all rows of the row's part share: that of its element, or else of its
+// key. Returns an empty view if the row belongs to no part.
+ByteView part_of(ByteView row);
+// The same, if the length of the prefix of its key is known.
+ByteView part_of(ByteView row, std::size_t key);
+
+// Whether every row in [from, until) belongs to the same part as `from`.
+bool is_of_one_part(ByteView from, ByteView until);
+
+// Whether every row in [prefix, until) begins with `prefix`. The prefix ends with a zero.
+bool ends_with_prefix(ByteView prefix, ByteView until);
+
+// ---- The threshold
+
+// Where the readable past of a partition begins. The row is written with the batch that removes
+// older versions, so that after a crash no read goes where versions are missing.
+//
+//     record: version u8 1, version vector
+Bytes encode_threshold(const model::VersionVector& collected);
+Result<model::VersionVector> decode_threshold(ByteView bytes);
 
 }  // namespace distkv::storage

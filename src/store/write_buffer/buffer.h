@@ -10,7 +10,7 @@
 
 #include <memory_resource>
 
-#include "storage/batch.h"
+#include "storage/engine.h"
 
 namespace distkv::write_buffer {
 
@@ -92,6 +92,22 @@ private:
     Count in_order_until_ = 0;
     std::vector<Count> scratch_;
     std::size_t bytes_ = 0;
+};
+
+// ---- Layers
+
+// One state of a buffer, laid over what lies below it. What lies below may
+// or may not have taken the buffer's changes: the result is the same.
+struct Layer {
+    std::shared_ptr<Buffer> buffer;
+    Buffer::Count count = 0;
+
+    // Nothing: the layer does not say.
+    [[nodiscard]] std::optional<storage::Lookup> get(ByteView key) const;
+
+    // `below` walks that range, which the buffer was asked about: Buffer::touches().
+    [[nodiscard]] std::unique_ptr<storage::Cursor> over(std::unique_ptr<storage::Cursor> below,
+                                                        storage::Range range) const;
 };
 
 }  // namespace distkv::write_buffer

@@ -3,7 +3,7 @@
 #include "world/off_reactor.h"
 #include "world/scope.h"
 #include "world/signal.h"
-#include "write_buffer/layer.h"
+#include "write_buffer/buffer.h"
 
 namespace distkv::write_buffer {
 

@@ -7,7 +7,7 @@
 // prefix of the batches. Readers see both buffers laid over the engine below. They never wait for a
 // write and never cause one, so writers cannot starve them. A snapshot keeps its buffers alive.
 //
-// Folded rows (storage/folded_rows.h) are the exception. They are made and written at once, off the
+// Folded rows (storage/change_set.h) are the exception. They are made and written at once, off the
 // reactor, and readers of their keys wait for that. A snapshot from before makes them itself.
 //
 // A buffer that was refused is kept and tried again. Meanwhile apply() answers with the same error;

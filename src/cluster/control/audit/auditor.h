@@ -6,14 +6,14 @@
 // and the auditor raises an alarm (auditor.h).
 //
 // A question (Service::kAudits): byte version, 1; varint group; varint index. The answer is a sum
-// (partition/upkeep/sum.h), or empty if the replica has not computed it yet.
+// (partition/machine/sum.h), or empty if the replica has not computed it yet.
 #pragma once
 
 #include "control/directory_client.h"
 #include "control/probes/probes.h"
 #include "directory/contents.h"
+#include "partition/machine/sum.h"
 #include "partition/partitions.h"
-#include "partition/upkeep/sum.h"
 #include "raft/membership.h"
 
 namespace distkv::control {

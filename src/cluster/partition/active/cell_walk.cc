@@ -2,7 +2,7 @@
 
 #include "model/hidden.h"
 #include "partition/machine/machine.h"
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 
 namespace distkv::partition {
 

@@ -2,14 +2,14 @@
 
 #include "commands/active/merge.h"
 #include "commands/active/siblings.h"
+#include "crdt/cell.h"
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
-#include "crdt/types/sibling_values.h"
-#include "crdt/void_cell.h"
+#include "crdt/types/siblings.h"
 #include "model/feature_level.h"
 #include "model/hidden.h"
 #include "partition/active/cell_walk.h"
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 #include "world/scope.h"
 
 namespace distkv::partition {
@@ -211,7 +211,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
             backlog.first = backlog.end;
             return Result<void>();
         };
-        static_cast<void>(CO_TRY(writes_.try_merged(id, {}, give_up)));
+        static_cast<void>(CO_TRY(proposer_.try_merged(id, {}, give_up)));
     }
     Walk walk{
         record.state, shared_part(record.seen), before.news.settled(record.state, record.seen),
@@ -291,7 +291,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
         }
         return {};
     };
-    CO_TRY(co_await writes_.write_merged(id, make));
+    CO_TRY(co_await proposer_.write_merged(id, make));
     walk.found.clear();
     co_return Result<void>();
 }

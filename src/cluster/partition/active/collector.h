@@ -9,14 +9,13 @@
 #pragma once
 
 #include "partition/upkeep/upkeep.h"
-#include "partition/write/writes.h"
 
 namespace distkv::partition {
 
 class Collector {
 public:
-    Collector(LocalReplicas& replicas, Writes& writes, Upkeep& upkeep)
-        : replicas_(replicas), writes_(writes), upkeep_(upkeep) {}
+    Collector(LocalReplicas& replicas, Proposer& proposer, Upkeep& upkeep)
+        : replicas_(replicas), proposer_(proposer), upkeep_(upkeep) {}
 
     // Runs until it is cancelled.
     Task<void> run();
@@ -31,7 +30,7 @@ private:
     Task<void> tend_some(GroupId id);
 
     LocalReplicas& replicas_;
-    Writes& writes_;
+    Proposer& proposer_;
     Upkeep& upkeep_;
     World& world_ = replicas_.world();
     std::set<GroupId> tending_;

@@ -10,9 +10,7 @@
 // So each log has every write after its dependencies, and a write that `seen` covers is dropped.
 #pragma once
 
-#include "partition/read/recency.h"
 #include "partition/upkeep/upkeep.h"
-#include "partition/write/writes.h"
 
 namespace distkv::partition {
 
@@ -31,8 +29,13 @@ struct BacklogPiece {
 
 class Merger {
 public:
-    Merger(LocalReplicas& replicas, Recency& recency, Writes& writes, Upkeep& upkeep)
-        : replicas_(replicas), recency_(recency), writes_(writes), upkeep_(upkeep) {}
+    Merger(LocalReplicas& replicas, Recency& recency, Proposer& proposer, Writes& writes,
+           Upkeep& upkeep)
+        : replicas_(replicas),
+          recency_(recency),
+          proposer_(proposer),
+          writes_(writes),
+          upkeep_(upkeep) {}
 
     // Fails while the branch is busy: its `seen` does not say what it has agreed to take.
     Result<PeerStatus> status(GroupId id);
@@ -47,7 +50,6 @@ public:
     // outdated.
     Task<Result<void>> merge(GroupId id, model::Origin peer, std::vector<Bytes> entries);
 
-    // backlog.cc
     using SendPiece = std::function<Task<Result<void>>(BacklogPiece)>;
     // Sends what the applied state has beyond `since`.
     Task<Result<void>> send_difference(GroupId id, model::VersionVector since, SendPiece send);
@@ -84,6 +86,7 @@ private:
 
     LocalReplicas& replicas_;
     Recency& recency_;
+    Proposer& proposer_;
     Writes& writes_;
     Upkeep& upkeep_;
     World& world_ = replicas_.world();

@@ -118,7 +118,7 @@ private:
     model::RegionStamps closed_;
 };
 
-// A leader's part of an active branch. Owner: Merger; Writes for `littered`; Collector from
+// A leader's part of an active branch. Owner: Merger; Proposer for `littered`; Collector from
 // `clean_at` on.
 struct ActiveLead {
     Peering proposed;  // As it will be when all entries are applied.

@@ -52,7 +52,7 @@ struct Two {
     // Returns a copy of the home, in pieces of three rows.
     Task<std::vector<Copied>> pieces() {
         std::vector<Copied> pieces(1);
-        const StoreMachine::TakeRow take_row = [&](Copied::Row row) -> Task<Result<void>> {
+        const TakeRow take_row = [&](Copied::Row row) -> Task<Result<void>> {
             if (pieces.back().rows.size() == 3) {
                 pieces.emplace_back();
             }

@@ -6,6 +6,9 @@ namespace distkv::partition {
 
 namespace {
 
+// Each step leaves a tombstone for a range, and those slow reads down. So they are few.
+constexpr int kStepsOfAJournal = 16;
+
 Bytes journal_row(Hlc previous, ByteView entry) {
     base::Encoder out;
     previous.encode(out);
@@ -57,6 +60,32 @@ void fence_journal(GroupId group, Hlc until, storage::Batch& batch) {
     batch.remove_range(storage::journal_rows(group).from,
                        storage::journal_key(group, {Hlc{until.word + 1}}));
     batch.put(storage::journal_key(group, {until}), journal_row(until, {}));
+}
+
+// A fence above the last write would stop feeds that lack nothing, and a cut could remove one that
+// is not firm.
+Result<std::optional<storage::Range>> JournalTrimmer::trim(storage::Engine& engine, GroupId id,
+                                                           const Record& now, Hlc until) {
+    const Hlc last =
+        std::min(now.seen.newest(), now.state.is_home() ? time::kHlcMax : now.cuts.firm);
+    const Duration step = kept_for(now.state.journal_ms) / kStepsOfAJournal;
+    if (trimmed_ >= last || trimmed_.ahead_by(step) > until) {
+        return std::nullopt;
+    }
+    until = std::min(until, last);
+    storage::Range old{storage::journal_key(id, {{trimmed_.word + 1}}),
+                       storage::journal_key(id, {{until.word + 1}})};
+    const storage::Presence found = TRY(engine.first(old.from, old.until)).presence;
+    if (found == storage::Presence::kWouldBlock) {
+        return old;
+    }
+    if (found == storage::Presence::kFound) {
+        storage::Batch batch;
+        fence_journal(id, until, batch);
+        static_cast<void>(TRY(engine.apply(batch)));
+    }
+    trimmed_ = until;
+    return std::nullopt;
 }
 
 JournalWalk::JournalWalk(const model::JournalQuery& query, model::SlotRange slots,

@@ -13,8 +13,7 @@
 #pragma once
 
 #include "model/journal.h"
-#include "partition/state/entry.h"
-#include "storage/version_key.h"
+#include "partition/machine/past.h"
 
 namespace distkv::partition {
 
@@ -24,6 +23,16 @@ void add_to_journal(GroupId group, Hlc previous, const Entry& entry, ByteView by
 void remove_from_journal(GroupId group, const Entry& entry, storage::Batch& batch);
 // Removes the rows up to that stamp.
 void fence_journal(GroupId group, Hlc until, storage::Batch& batch);
+
+class JournalTrimmer {
+public:
+    // Removes the journal up to about that stamp. Returns what must come into memory first, if any.
+    Result<std::optional<storage::Range>> trim(storage::Engine& engine, GroupId id,
+                                               const Record& now, Hlc until);
+
+private:
+    Hlc trimmed_;  // How far it has come since this process has the replica.
+};
 
 // Makes the page for a query from the rows after its stamp, in their order.
 class JournalWalk {

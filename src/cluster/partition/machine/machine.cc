@@ -1,8 +1,7 @@
 #include "partition/machine/machine.h"
 
-#include "base/overloaded.h"
-#include "partition/machine/journal.h"
 #include "partition/machine/staged.h"
+#include "partition/machine/sum.h"
 
 namespace distkv::partition {
 
@@ -11,14 +10,11 @@ using multiraft::Mark;
 namespace {
 
 constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
-constexpr std::size_t kPoolAppliesBytesMax = std::size_t{256} << 10;
-constexpr std::size_t kPoolForgetsKeysMax = 4096;  // Forgetting their slots needs no lookups.
-constexpr Duration kEmptyPast = std::chrono::minutes(10);
 
 }  // namespace
 
 StoreMachine::StoreMachine(Store& store, GroupId group)
-    : store_(store), group_(group), events_(store.events_of(group)), life_(store.next_life()) {
+    : store_(store), group_(group), keys_(store, group), life_(store.next_life()) {
     store_.enter(group_, *this);
 }
 
@@ -45,8 +41,7 @@ Task<Result<Mark>> StoreMachine::open() {
     if (!record.empty()) {
         now_ = CO_TRY(decode_record(record));
         recorded_ = now_.mark;
-        written_ = LastWrites(now_.seen.newest());
-        transacted_ = LastWrites(now_.transactions.last_commit());
+        keys_.begin_from(now_);
     }
     CO_TRY(co_await open_past());
     has_rows_ = !record.empty();
@@ -54,266 +49,16 @@ Task<Result<Mark>> StoreMachine::open() {
     co_return now_.mark;
 }
 
-// Reads an entry that is to take effect, and adds it to the journal.
-Result<void> StoreMachine::read_and_keep(ByteView bytes, Skimmed& into, Staged& staged) const {
-    TRY(skim_entry(bytes, into));
-    if (const GroupState& state = staged.state ? *staged.state : now_.state; state.journal_ms > 0) {
-        add_to_journal(rows_id(state), staged.seen.newest(), into.entry, bytes, staged.batch);
-    }
-    return {};
-}
-
-Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const {
-    if (entry.kind != raft::EntryKind::kNormal) {
-        return {};
-    }
-    const std::vector<ByteView> bundled = TRY(unbundle(entry.body.view()));
-    staged.position = entry.position();
-    staged.changes.reserve(bundled.size());
-    for (Skimmed one; const ByteView bytes : bundled) {
-        TRY(read_and_keep(bytes, one, staged));
-        TRY(stage(one, entry.index, staged));
-    }
-    // An answer of another shape would end in a CHECK, before any checker could see it.
-    const auto shape_of = [](const auto& done) {
-        const Result<model::Reply> reply = decode_answer(done.answer);
-        return std::pair(done.answer.size(), reply ? reply->answers.size() : 0);
-    };
-    if (MUTANT(partition_answers_the_neighbour) && bundled.size() > 1 &&
-        shape_of(staged.done.back()) == shape_of(*std::prev(staged.done.end(), 2))) {
-        std::swap(staged.done.back().answer, std::prev(staged.done.end(), 2)->answer);
-    }
-    return {};
-}
-
-// Stages an entry of this group's own log. stage_followed() does it for those of the home's log.
-Result<void> StoreMachine::stage(Skimmed& one, std::uint64_t index, Staged& staged) const {
-    const base::Overloaded by_kind{
-        [&](Changes& changes) { return stage(changes.outcomes, one, staged); },
-        [&](Clear& clear) { return stage(std::move(clear), one.entry, staged); },
-        [&](const Configure& configure) { return stage(configure, index, staged); },
-        [&](const Joined& joined) { return stage(joined, staged); },
-        [&](const Recounted& recounted) { return stage(recounted, staged); },
-        [&](Followed& followed) {
-            return stage(staged.received.emplace_front(std::move(followed)), staged);
-        },
-        [&](Copied& copied) { return stage(std::move(copied), staged); },
-        [&](const TakenBack& back) { return stage(back, index, staged); },
-        [&](Merged& merged) {
-            staged.seen.raise(merged.write);
-            staged.seen.join(merged.adds_to_seen);
-            if (merged.peering) {
-                staged.peering = std::move(merged.peering);
-            }
-            return stage(std::span(&merged.outcome, 1), one, staged);
-        },
-        [&](const Closed& closed) {
-            staged.cuts.firm = staged.cuts.firm_at(closed.until);
-            staged.cuts.last_closed = closed.is_last ? closed.until : Hlc{};
-            return Result<void>();
-        },
-        [&](const Audit&) {
-            staged.audits = true;
-            return Result<void>();
-        }};
-    return std::visit(by_kind, one.entry.what);
-}
-
-// `outcomes` has what the views lack, if the entry has any of that.
-Result<void> StoreMachine::stage(std::span<Outcome> outcomes, const Skimmed& one,
-                                 Staged& staged) const {
-    const Entry& entry = one.entry;
-    // A snapshot that began shortly before the first write must find the partition empty.
-    if (staged.past_from.value_or(past_kept_from_) == Hlc{}) {
-        const Hlc before = Hlc::at(entry.header.hlc.physical() - kEmptyPast);
-        begin_past_at(staged.seen.empty() ? std::max(before, Hlc{1}) : entry.header.hlc, staged);
-    }
-    staged.note_stamp(entry.header);
-    const GroupState& state = staged.state ? *staged.state : now_.state;
-    for (std::size_t i = 0; i < one.views.size(); ++i) {
-        const OutcomeView& view = one.views[i];
-        Staged::Set& set = staged.sets.emplace_back(
-            Staged::Set{.at = entry.header.hlc,
-                        .space = state.space(),
-                        .in = staged.position,
-                        .first_change = staged.changes.size(),
-                        .epoch = state.is_home() ? std::nullopt : std::optional(entry.header.epoch),
-                        .writer = view.client.name,
-                        .is_transacted = !outcomes.empty() && outcomes[i].commits()});
-        TRY(storage::split_change_set(view.set, staged.changes));
-        set.end_change = staged.changes.size();
-        const std::span changes = staged.changes_of(set);
-        const bool is_folded =
-            set.is_transacted && storage::add_folded(staged.batch, set.space, view.set, changes);
-        set.is_large = is_folded || (set.is_transacted && view.set.size() > kPoolAppliesBytesMax);
-        if (!is_folded) {
-            for (const storage::EncodedChange& change : changes) {
-                TRY(storage::add_to(&staged.batch, set.space, change));
-            }
-        }
-        staged.counts += view.adds;
-        if (!staged.counts.is_possible()) {
-            return fail(Errc::kCorrupt, "an entry removes more keys than exist");
-        }
-        Bytes answer(view.answer);
-        if (LongReplies::is_long(answer) && !is_failure(answer)) {
-            answer = store_.long_replies().keep_logged(group_, view.request, std::move(answer));
-        }
-        staged.done.emplace_back(view.request, view.needs_from, set.at, std::move(answer));
-    }
-    for (Outcome& outcome : outcomes) {
-        outcome.raise_by_finish(staged.seen);
-        for (TxnStep& step : outcome.steps) {
-            staged.steps.emplace_back(entry.header.hlc, std::move(step));
-        }
-        if (!outcome.span.empty()) {
-            staged.spans.push_back(outcome.span);
-        }
-        for (model::Event& message : outcome.messages) {
-            staged.messages.emplace_back(entry.header.hlc, std::move(message));
-        }
-    }
-    return {};
-}
-
-// Removes the keys and their past. The journal goes on.
-Result<void> StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const {
-    staged.note_stamp(entry.header);
-    GroupState without_journal = staged.state.value_or(now_.state);
-    without_journal.journal_ms = 0;
-    remove(rows_of(without_journal), staged.batch);
-    staged.sets.clear();
-    staged.clears = true;
-    staged.counts = {.evicted = staged.counts.evicted};
-    if (!without_journal.is_counted()) {
-        staged.state = staged.state.value_or(now_.state);
-        staged.state->uncounted->since = staged.position.index;
-    }
-    begin_past_at(entry.header.hlc, staged);
-    staged.done.push_back({.id = entry.header.proposal,
-                           .needs_from = clear.needs_from,
-                           .at = entry.header.hlc,
-                           .answer = std::move(clear.answer)});
-    return {};
-}
-
-void StoreMachine::begin_past_at(Hlc stamp, Staged& staged) const {
-    put_past_from(stamp, staged.state.value_or(now_.state), staged.batch);
-    staged.past_from = stamp;
-}
-
-// Rows without a slot are named by a group id. While a group has its keys in its second space, it
-// uses a second id for these rows.
-GroupId StoreMachine::rows_id(const GroupState& state) const {
-    const bool is_second = state.own_space == model::second_space_of(group_);
-    return is_second ? GroupId{group_.value + model::kGroupIdMax + 1} : group_;
-}
-
-void StoreMachine::put_past_from(Hlc stamp, const GroupState& state, storage::Batch& batch) const {
-    model::VersionVector kept;
-    kept.raise({stamp, state.origin});
-    batch.put(storage::threshold_key(rows_id(state)), storage::encode_threshold(kept));
-}
-
-// Adds to the record what a batch changes beside rows.
-void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
-    if (has_passed(after.at, record.rows_until)) {
-        record.rows_until = {};
-    }
-    if (staged.copied) {
-        record.remembered = std::move(staged.copied->remembered);
-        record.retries = std::move(staged.copied->retries);
-        record.transactions = std::move(staged.copied->transactions);
-        record.tenures = std::move(staged.copied->tenures);
-    }
-    for (const auto& [at, step] : staged.steps) {
-        record.transactions.apply(step, at);
-    }
-    for (const Span& span : staged.spans) {
-        record.spans.add(span);
-    }
-    for (const Tenures::Start& start : staged.starts) {
-        record.tenures.go_on(start);
-    }
-    const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
-    for (Staged::Done& done : staged.done) {
-        if (done.is_taken_back) {
-            record.retries.remove(done.id);
-            record.remembered.remove(done.id);
-            continue;
-        }
-        if (!is_failure(done.answer)) {
-            record.retries.add(done.id, reigns.at(done.at));
-        }
-        record.remembered.add(done.id, done.needs_from, done.at, std::move(done.answer));
-    }
-    record.seen = staged.seen;
-    record.cuts = staged.cuts;
-    record.causes.join(staged.causes);
-    if (staged.peering) {
-        record.peering = *staged.peering;
-    }
-    if (staged.reigns) {
-        record.reigns = *staged.reigns;
-    }
-    if (staged.state) {
-        record.state = *staged.state;
-        record.causes = record.state.rules().has_peers ? record.causes : model::RegionStamps();
-    }
-    record.followed = staged.followed.value_or(record.followed);
-    record.copying = staged.copying.value_or(record.copying);
-    record.counts = staged.counts;
-    record.mark = after;
-}
-
 // After a crash, the rows alone do not say which partition owns them, or which of two spaces to
 // read. So a batch that changes either also writes the record.
 Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
     Record next = now_;
-    settle(staged, after, next);
+    staged.settle(after, next);
     Past past = staged.clears ? Past() : past_;
-    note_past(staged, past);
+    staged.note_past(past);
     past.write_down(rows_id(next.state), staged.batch);
     staged.batch.put(storage::partition_key(group_), encode(next));
     return next;
-}
-
-void StoreMachine::note_past(const Staged& staged, Past& past) {
-    for (const Staged::Set& set : staged.sets) {
-        past.note(set.at, staged.changes_of(set), set.epoch, set.is_transacted);
-    }
-}
-
-// Brings what memory holds about keys up to date with a batch that the engine has taken.
-void StoreMachine::note_keys(const Staged& staged) {
-    if (staged.clears) {
-        store_.pool().forget(staged.state.value_or(now_.state).slots);
-        past_.forget();
-    }
-    const bool by_key = (now_.state.has_standbys || now_.state.commit_wait) && !staged.clears;
-    if (!by_key) {
-        written_ = LastWrites(staged.seen.newest());
-    }
-    for (const Staged::Set& set : staged.sets) {
-        const std::span changes = staged.changes_of(set);
-        if (!set.is_large) {
-            store_.pool().apply(group_, {set.in.term, set.in.index, set.at}, set.space, changes);
-        }
-        for (const storage::EncodedChange& change : changes) {
-            if (set.is_large && changes.size() <= kPoolForgetsKeysMax) {
-                store_.pool().forget(storage::PartName{set.space, change.slot, change.key});
-            } else if (set.is_large) {
-                store_.pool().forget(model::SlotRange{change.slot, {change.slot.value + 1}});
-            }
-            if (by_key) {
-                written_.add(change.key, set.at);
-            }
-        }
-    }
-    if (staged.takes_back) {
-        store_.pool().forget(now_.state.slots);
-        written_ = LastWrites(staged.seen.newest());
-    }
 }
 
 Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
@@ -326,8 +71,9 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     staged.counts = now_.counts;
     staged.seen = now_.seen;
     staged.cuts = now_.cuts;
+    Stager stager(group_, now_, past_.kept_from(), store_.long_replies(), staged);
     for (const raft::Entry& entry : entries) {
-        TRY(stage(entry, staged));
+        TRY(stager.add(entry));
     }
     std::optional<Record> next;
     if (staged.needs_record || (staged.state && *staged.state != now_.state)) {
@@ -348,30 +94,25 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     }
     staged.batch.clear();
     store_.spare_batch = std::move(staged.batch);
-    note_keys(staged);
+    if (staged.clears) {
+        past_.forget();
+    }
+    keys_.note_keys(staged, now_);
     // A Clear has passed these by, or another leader has replaced their entries.
     store_.pool().drop_pending(group_, {after.at.term, after.at.index, time::kHlcMax});
-    note_events(staged);
-    past_kept_from_ = staged.past_from.value_or(past_kept_from_);
+    keys_.note_events(staged, now_);
+    past_.keep_from(staged.past_from.value_or(past_.kept_from()));
     if (next) {
         const bool moved = next->state.own_space != now_.state.own_space;
         now_ = *std::move(next);
-        past_.forget();
-        if (moved || staged.clears || past_written_from_.empty()) {
-            past_written_from_ = storage::past_rows(rows_id(now_.state)).from;
-        }
+        past_.note_written_with_entries(rows_id(now_.state), moved || staged.clears);
     } else {
-        note_past(staged, past_);
-        settle(staged, after, now_);
+        staged.note_past(past_);
+        staged.settle(after, now_);
     }
-    if (staged.clears) {
-        transacted_ = LastWrites(now_.transactions.last_commit());
-    }
-    if (!staged.steps.empty()) {
-        note_steps(staged);
-    }
+    keys_.note_steps(staged, now_);
     store_.applied().wake_all();
-    // The audit is the last entry (ends_batch()). An inexact replica reports that (audit.cc).
+    // The audit is the last entry (ends_batch()). An inexact replica reports that (upkeep/upkeep.cc).
     if (staged.audits && now_.is_whole() &&
         (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
         audited_ = Audited{.index = after.at.index,
@@ -411,35 +152,6 @@ Task<Result<Mark>> StoreMachine::flush() {
     co_return *recorded_;
 }
 
-// Returns all rows but the record: those of the keys, those of their past, and the journal.
-std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
-    if (!of.is_decided()) {
-        return {};
-    }
-    const Bytes past_from = storage::threshold_key(rows_id(of));
-    std::vector<storage::Range> rows{storage::slots(of.space(), of.stored_slots()),
-                                     {past_from, past_from + '\0'},
-                                     storage::past_rows(rows_id(of))};
-    if (of.journal_ms > 0) {
-        rows.push_back(storage::journal_rows(rows_id(of)));
-    }
-    return rows;
-}
-
-std::vector<storage::Range> StoreMachine::rows_of(const Record& of) const {
-    std::vector<storage::Range> rows = rows_of(of.state);
-    if (of.copying.next_piece > 0) {
-        std::ranges::move(rows_of(with_spare_space(of.state)), std::back_inserter(rows));
-    }
-    return rows;
-}
-
-void StoreMachine::remove(std::vector<storage::Range> ranges, storage::Batch& batch) {
-    for (storage::Range& rows : ranges) {
-        batch.remove_range(std::move(rows.from), std::move(rows.until));
-    }
-}
-
 // Only the record says which rows an earlier or lost replica has left. If the record is damaged,
 // they cannot be found.
 Task<Result<void>> StoreMachine::destroy() {
@@ -456,7 +168,7 @@ Task<Result<void>> StoreMachine::destroy() {
     store_.being_removed().insert(group_);
     storage::Batch batch;
     batch.remove(storage::partition_key(group_));
-    remove(rows_of(now_), batch);
+    remove_rows(rows_.all_of(now_), batch);
     reset();
     opened_ = false;  // Later flushes write no record of it.
     CO_TRY(co_await store_.apply(std::move(batch)));
@@ -464,6 +176,151 @@ Task<Result<void>> StoreMachine::destroy() {
     store_.being_removed().erase(group_);
     has_rows_ = false;
     co_return Result<void>();
+}
+
+// ---- The past
+
+Task<Result<void>> StoreMachine::open_past() {
+    const Bytes threshold = CO_TRY(co_await own_row(storage::threshold_key(rows_id(now_.state))));
+    co_return past_.open(threshold, rows_id(now_.state));
+}
+
+Result<Past::Trimmed> StoreMachine::trim(Hlc until) {
+    CHECK(is_exact(), "what a later entry supersedes is still current during a replay");
+    return past_.trim(store_.engine(), rows_, now_, until);
+}
+
+// Writes the record too: names from after the record are noted again from the log, and must not be
+// in the engine before older ones.
+Result<void> StoreMachine::write_past_down() {
+    storage::Batch batch;
+    if (MUTANT(partition_past_goes_out_of_order)) {
+        past_.write_down(rows_id(now_.state), batch);
+    } else {
+        add_record(batch);
+    }
+    static_cast<void>(TRY(store_.engine().apply(batch)));
+    past_was_written();
+    return {};
+}
+
+// ---- Saving and loading
+
+Task<Result<FrozenState>> StoreMachine::freeze(bool may_be_mixed, world::Share share) {
+    if (!is_exact() && !may_be_mixed) {
+        co_return fail(Errc::kRetry, "the replica is still replaying its log");
+    }
+    if (!past_.empty()) {
+        CO_TRY(write_past_down());  // The names are saved as rows.
+    }
+    CHECK(past_.empty(), "the snapshot has the names of all superseded versions");
+    FrozenState frozen{store_.engine().snapshot(), now_, past_.kept_from(), rows_, share};
+    if (!is_exact()) {
+        frozen.record.rows_until = {std::max(rows_until_.index, now_.rows_until.index),
+                                    std::max(rows_until_.term, now_.rows_until.term)};
+    }
+    if (!frozen.record.state.is_decided() || !frozen.record.is_whole() || !is_exact()) {
+        co_return frozen;
+    }
+    // Check the state first: damage must not spread to other replicas.
+    const auto keys = static_cast<std::uint64_t>(frozen.record.counts.keys);
+    const auto sum = CO_TRY(co_await sum_up(store_, frozen.record.state, *frozen.snapshot, share));
+    if (sum.keys != keys) {
+        co_return fail(Errc::kCorrupt, "the replica should have {} keys, but has {}", keys,
+                       sum.keys);
+    }
+    co_return frozen;
+}
+
+// A state with later rows cannot be checked, so it is refused at first. But a leader may be unable
+// to commit, and so to apply the rest, until the member that needs this state has it.
+bool StoreMachine::is_stuck() {
+    constexpr Duration kStuckAfter = std::chrono::seconds(3);
+    const MonoTime now = store_.world().mono_now();
+    if (!asked_ || asked_->first != now_.mark.at.index) {
+        asked_ = {now_.mark.at.index, now};
+    }
+    return now - asked_->second >= kStuckAfter;
+}
+
+Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
+    const world::Share share = sink.is_for_repair ? world::Share::kHalf : world::Share::kTenth;
+    const FrozenState frozen = CO_TRY(co_await freeze(is_stuck(), share));
+    CO_TRY(co_await save_state(store_, frozen, sink));
+    co_return frozen.record.mark;
+}
+
+// The replica may be destroyed during the copy, so `this` is not touched after the first wait.
+Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
+    Store& store = store_;
+    if (!now_.is_whole()) {
+        co_return fail(Errc::kRetry, "the partition has not been copied to this region yet");
+    }
+    if (!now_.state.is_counted()) {
+        co_return fail(Errc::kRetry, "the partition has just split, and is counting its keys");
+    }
+    const FrozenState frozen = CO_TRY(co_await freeze(false, world::Share::kHalf));
+    CHECK(frozen.record.is_whole());
+    CO_TRY(co_await copy_state(store, frozen, take));
+    co_return Copy{frozen.record, frozen.past_from};
+}
+
+// Removes the old rows, and any that an interrupted load has left. From here on the record says
+// where the rows are, and that nothing has been applied to them.
+Task<Result<void>> StoreMachine::begin_load(const Record& saved) {
+    storage::Batch batch;
+    remove_rows(rows_.all_of(now_), batch);
+    remove_rows(rows_.all_of(saved), batch);
+    reset();
+    // A concurrent flush or destroy() needs these too.
+    now_.state = saved.state;
+    now_.copying = saved.copying;
+    add_record(batch);
+    CO_TRY(co_await store_.apply(std::move(batch)));
+    store_.pool().forget(saved.state.slots);
+    co_return Result<void>();
+}
+
+Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mark) {
+    PieceReader in(source);
+    Record record = CO_TRY(co_await read_record(in));
+    if (record.mark != mark) {
+        co_return fail(Errc::kCorrupt, "a snapshot is not the one that was announced");
+    }
+    CO_TRY(co_await begin_load(record));
+    if (record.state.is_decided()) {
+        CO_TRY(co_await load_state(store_, in, rows_.all_of(record)));
+    }
+    CO_TRY(co_await open_past());
+    now_ = std::move(record);
+    keys_.begin_from(now_);
+    co_return co_await store_.flush();
+}
+
+Task<Result<bool>> StoreMachine::would_lose_by(multiraft::Source& snapshot) {
+    PieceReader in(snapshot);
+    const Record theirs = CO_TRY(co_await read_record(in));
+    // In another reign the group may have given writes up by its own log.
+    const bool is_comparable = theirs.mark.at.index > now_.mark.at.index &&
+                               theirs.state.is_global && theirs.reigns == now_.reigns;
+    if (!is_comparable) {
+        co_return false;
+    }
+    co_return now_.tenures.fork(now_.seen.newest(), theirs.tenures, theirs.seen.newest())
+        .has_value();
+}
+
+void StoreMachine::reset() {
+    store_.pool().drop_pending(group_);
+    store_.pool().forget(now_.state.slots);
+    life_ = store_.next_life();
+    now_ = Record();
+    keys_.begin_from(now_);
+    rows_until_ = {};
+    recorded_.reset();
+    past_ = Past();
+    journal_ = JournalTrimmer();
+    audited_ = Audited{};
 }
 
 }  // namespace distkv::partition

@@ -1,19 +1,18 @@
-// The state of one partition, as the host of its group sees it. It blindly applies what the leader
-// has evaluated, and saves and loads the whole state.
+// The state machine of one replica, as Raft sees it. It applies what the leader has evaluated
+// without looking at a key, and saves and loads the whole state. It owns the record, and hands the
+// work to its parts: Stager works out what entries do, AppliedKeys updates what memory knows of
+// keys, Past and JournalTrimmer remove old rows, and saved_state.h moves rows to and from other
+// nodes.
 //
-// Its record is written with the first rows that it may have, and then before each flush of the
-// engine. So after a crash it is always known which partition owns the rows.
+// The record is written with the first rows that the replica may have, and then before each flush
+// of the engine. So after a crash it is always known which partition owns the rows.
 #pragma once
 
 #include "multiraft/machine.h"
-#include "partition/machine/past.h"
+#include "partition/machine/applied_keys.h"
+#include "partition/machine/journal.h"
 #include "partition/machine/saved_state.h"
-#include "partition/machine/store.h"
-#include "partition/state/entry.h"
-#include "partition/state/record.h"
-#include "partition/write/gone_keys.h"
 #include "storage/checksum.h"
-#include "storage/threshold.h"
 
 namespace distkv::partition {
 
@@ -35,14 +34,14 @@ public:
 
     // copy() passes all rows as they are now to `take`, for a branch in another region. It returns
     // the record and the beginning of the past that go with those rows.
-    using TakeRow = std::function<Task<Result<void>>(Copied::Row)>;
     struct Copy {
         Record record;
         Hlc past_from;
     };
     Task<Result<Copy>> copy(const TakeRow& take);
-    // Checks that every replica of this group could apply the piece.
-    [[nodiscard]] Result<void> check(const Copied& copied) const;
+    [[nodiscard]] Result<void> check(const Copied& copied) const {
+        return rows_.check(copied, now_.state);
+    }
 
     [[nodiscard]] bool ends_batch(const raft::Entry& entry) const override;
     void may_have_seen(raft::Position most) override { rows_until_ = most; }
@@ -57,39 +56,37 @@ public:
     [[nodiscard]] const Record& now() const { return now_; }
 
     // Returns a stamp between the last write to that key and the last write to any key.
-    [[nodiscard]] Hlc last_written(ByteView key) const { return written_.last_written(key); }
-    [[nodiscard]] const LastWrites& written() const { return written_; }
+    [[nodiscard]] Hlc last_written(ByteView key) const { return written().last_written(key); }
+    [[nodiscard]] const LastWrites& written() const { return keys_.written(); }
 
     // Returns a stamp no earlier than the entry of the last transaction that wrote that key.
     [[nodiscard]] Hlc last_transacted(ByteView key) const {
         return now_.transactions.last_commit() == Hlc{}
                    ? Hlc{}
-                   : std::min(transacted_.last_written(key), now_.seen.newest());
+                   : std::min(keys_.transacted().last_written(key), now_.seen.newest());
     }
 
     // The past can be read from this stamp on; 0 means not at all.
-    [[nodiscard]] Hlc past_kept_from() const { return past_kept_from_; }
+    [[nodiscard]] Hlc past_kept_from() const { return past_.kept_from(); }
     // Checks that the state as of that moment is still kept. kInvalid says from when on it is.
-    [[nodiscard]] Result<void> check_past(Hlc as_of) const;
+    [[nodiscard]] Result<void> check_past(Hlc as_of) const {
+        return now_.seen.empty() ? Result<void>() : past_.check(as_of);
+    }
 
-    // trim() removes versions that were superseded by `until`, one bounded step per call. It
-    // returns kRetry if the engine takes no writes.
-    struct Trimmed {
-        bool all = false;        // There is nothing more to remove.
-        storage::Range missing;  // Not empty: bring this into memory first.
-    };
-    Result<Trimmed> trim(Hlc until);
+    Result<Past::Trimmed> trim(Hlc until);
     // Bytes of names that await removal in memory. write_past_down() moves them to the engine.
     [[nodiscard]] std::size_t past_waiting() const { return past_.bytes(); }
     Result<void> write_past_down();
-    void past_was_written();
+    void past_was_written() { past_.note_written_down(rows_id(now_.state)); }
 
     // Removes the journal up to about that stamp. Returns what must come into memory first, if any.
-    Result<std::optional<storage::Range>> trim_journal(Hlc until);
+    Result<std::optional<storage::Range>> trim_journal(Hlc until) {
+        return journal_.trim(store_.engine(), rows_id(now_.state), now_, until);
+    }
     // The id under which the store has the rows without a slot.
-    [[nodiscard]] GroupId rows_id(const GroupState& state) const;
+    [[nodiscard]] GroupId rows_id(const GroupState& state) const { return rows_.id(state); }
 
-    // The last audit in the log: a state that is to be summed up (audit.cc).
+    // The last audit in the log: a state that is to be summed up (upkeep/upkeep.cc).
     struct Audited {
         std::uint64_t index = 0;
         GroupState state;
@@ -107,64 +104,26 @@ public:
     [[nodiscard]] std::uint64_t life() const { return life_; }
 
 private:
-    struct Staged;
-
-    Result<void> stage(const raft::Entry& entry, Staged& staged) const;
-    Result<void> stage(Skimmed& one, std::uint64_t index, Staged& staged) const;
-    Result<void> read_and_keep(ByteView bytes, Skimmed& into, Staged& staged) const;
-    Result<void> stage_followed(Skimmed& one, Staged& staged) const;
-    Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
-    void stage_new_mode(const GroupState& before, Staged& staged) const;
-    void stage_split(const GroupState& before, Staged& staged) const;
-    Result<void> stage(const Recounted& recounted, Staged& staged) const;
-    Result<void> stage(const Joined& joined, Staged& staged) const;
-    Result<void> stage(const Followed& followed, Staged& staged) const;
-    Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;
-    Result<void> stage(Copied copied, Staged& staged) const;
-    Result<void> stage_last(const Copied& copied, Staged& staged) const;
-    [[nodiscard]] GroupState with_spare_space(GroupState state) const;
-    [[nodiscard]] Result<Bytes> name_of(const Copied::Row& row, const GroupState& state) const;
-    Result<void> stage(std::span<Outcome> outcomes, const Skimmed& one, Staged& staged) const;
-    Result<void> stage(Clear clear, const Entry& entry, Staged& staged) const;
-    void begin_past_at(Hlc stamp, Staged& staged) const;
     Task<Result<Bytes>> own_row(Bytes key);
     Task<Result<void>> open_past();
-    void reset();
-    void note_keys(const Staged& staged);
-    void note_steps(const Staged& staged);
-    void note_events(Staged& staged);
-    static void settle(Staged& staged, const multiraft::Mark& after, Record& record);
-    static void note_past(const Staged& staged, Past& past);
     Record add_next_record(Staged& staged, const multiraft::Mark& after);
-    static void remove(std::vector<storage::Range> ranges, storage::Batch& batch);
-    [[nodiscard]] std::vector<storage::Range> rows_of(const GroupState& of) const;
-    [[nodiscard]] std::vector<storage::Range> rows_of(const Record& of) const;
-    [[nodiscard]] storage::Range rows_of(const GroupState& state, Copied::Row::Of kind) const;
-    void put_past_from(Hlc stamp, const GroupState& state, storage::Batch& batch) const;
-    struct Whole;
     bool is_stuck();
-    Task<Result<Whole>> begin_save(bool may_be_mixed, world::Share share);
-    using TakeNamed = std::function<Task<Result<void>>(ByteView name, Bytes value)>;
-    static Task<Result<void>> save_rows(Store& store, storage::Range rows, const Whole& whole,
-                                        const TakeNamed& take);
+    Task<Result<FrozenState>> freeze(bool may_be_mixed, world::Share share);
     Task<Result<void>> begin_load(const Record& saved);
-    Task<Result<void>> load_rows(PieceReader& in, const Record& saved);
+    void reset();
 
     Store& store_;
     GroupId group_;
-    GroupEvents& events_;
+    GroupRows rows_{group_};
+    AppliedKeys keys_;
     bool opened_ = false;   // If false, the engine may have a record not reflected here.
     bool has_rows_ = true;  // The engine may have rows or a record of this group.
     std::uint64_t life_;
     Record now_;
     raft::Position rows_until_;  // The rows contain no entry beyond it.
     std::optional<std::pair<std::uint64_t, MonoTime>> asked_;  // To save that index, since.
-    LastWrites written_;  // Tells keys apart only with standbys or commit-wait.
-    LastWrites transacted_;
     Past past_;
-    Hlc past_kept_from_;       // 0: none is kept.
-    Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.
-    Hlc journal_trimmed_;      // Until then, since this process has the replica.
+    JournalTrimmer journal_;
     Audited audited_;
     std::optional<multiraft::Mark> recorded_;  // The mark of the last durable record.
 };

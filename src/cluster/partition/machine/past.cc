@@ -8,7 +8,15 @@ namespace {
 constexpr std::size_t kChunkBytes = std::size_t{32} << 10;
 constexpr Duration kChunkSpan = std::chrono::milliseconds(500);
 
+// For a keyspace that keeps no history: long enough to read several keys as of one moment.
+constexpr Duration kShortHistory = 3s;
+
 }  // namespace
+
+Duration kept_for(std::uint64_t millis) {
+    constexpr auto kMillisMax = static_cast<std::uint64_t>(Duration::max() / 1ms);
+    return std::max<Duration>(kShortHistory, 1ms * std::min(millis, kMillisMax));
+}
 
 void Past::note(Hlc at, std::span<const storage::EncodedChange> changes,
                 std::optional<std::uint64_t> epoch, bool is_transacted) {
@@ -82,6 +90,89 @@ void Past::drop_first() {
     bytes_ -= chunks_.front().names.size();
     chunks_.pop_front();
     CHECK(!chunks_.empty() || bytes_ == 0);
+}
+
+Result<void> Past::open(ByteView threshold, GroupId id) {
+    if (!threshold.empty()) {
+        kept_from_ = std::max(kept_from_, TRY(storage::decode_threshold(threshold)).newest());
+        written_from_ = storage::past_rows(id).from;
+    }
+    return {};
+}
+
+void Past::note_written_down(GroupId id) {
+    if (!empty() && written_from_.empty()) {
+        written_from_ = storage::past_rows(id).from;
+    }
+    forget();
+}
+
+void Past::note_written_with_entries(GroupId id, bool are_rows_new) {
+    if (are_rows_new || written_from_.empty()) {
+        written_from_ = storage::past_rows(id).from;
+    }
+    forget();
+}
+
+Result<void> Past::check(Hlc as_of) const {
+    if (kept_from_ != Hlc{} && as_of >= kept_from_) {
+        return {};
+    }
+    return fail(Errc::kInvalid, kept_from_ == Hlc{}
+                                    ? "no history is kept yet"
+                                    : fmt::format("history begins at {}; {} is too old",
+                                                  kept_from_.physical(), as_of.physical()));
+}
+
+// Chunks in the engine are older than those in memory. The batch that removes versions also writes
+// where the past now begins, so that no read goes where versions are missing.
+Result<Past::Trimmed> Past::trim(storage::Engine& engine, const GroupRows& rows, const Record& now,
+                                 Hlc until) {
+    if (!now.state.is_home() && now.cuts.firm < now.seen.newest() &&
+        !MUTANT(partition_trims_before_it_is_firm)) {
+        until = std::min(until, now.cuts.firm);
+    }
+    storage::Batch batch;
+    batch.set_rows_at_once(engine.rows_at_once());
+    Hlc last;
+    const storage::Range written{written_from_, storage::past_rows(rows.id(now.state)).until};
+    if (!written_from_.empty()) {
+        const storage::First first = TRY(engine.first(written.from, written.until));
+        if (first.presence == storage::Presence::kWouldBlock) {
+            return Trimmed{.all = false, .missing = written};
+        }
+        if (first.presence == storage::Presence::kFound) {
+            last = TRY(storage::last_of_past_key(first.key));
+            if (last > until) {
+                return Trimmed{.all = true, .missing = {}};
+            }
+            TRY(remove(first.value, now.state.space(), now.cuts, batch));
+            written_from_ = Bytes(first.key);
+            batch.remove(written_from_);
+        } else {
+            written_from_.clear();
+        }
+    }
+    const bool from_memory = batch.empty();
+    if (from_memory) {
+        CHECK(written_from_.empty(), "versions are removed oldest first");
+        const Chunk* const chunk = due(until);
+        if (chunk == nullptr) {
+            return Trimmed{.all = true, .missing = {}};
+        }
+        last = chunk->last;
+        TRY(remove(chunk->names, now.state.space(), now.cuts, batch));
+    }
+    CHECK(last <= until);
+    if (!MUTANT(partition_forgets_where_the_past_begins)) {
+        rows.put_past_from(std::max(last, kept_from_), now.state, batch);
+    }
+    static_cast<void>(TRY(engine.apply(batch)));
+    kept_from_ = std::max(last, kept_from_);
+    if (from_memory) {
+        drop_first();
+    }
+    return Trimmed{};
 }
 
 }  // namespace distkv::partition

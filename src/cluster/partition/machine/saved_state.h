@@ -7,6 +7,7 @@
 
 #include "base/codec.h"
 #include "multiraft/machine.h"
+#include "partition/machine/store.h"
 
 namespace distkv::partition {
 
@@ -35,5 +36,23 @@ private:
     Bytes held_;
     std::size_t used_ = 0;
 };
+
+// The whole state at one moment. It does not refer to its machine, which may be gone meanwhile.
+struct FrozenState {
+    std::unique_ptr<storage::Snapshot> snapshot;
+    Record record;
+    Hlc past_from;
+    GroupRows rows;
+    world::Share share;  // Of the reactor, for reading it.
+};
+
+// The first is for a replica of the same group, the second for a branch in another region.
+using TakeRow = std::function<Task<Result<void>>(Copied::Row)>;
+Task<Result<void>> save_state(Store& store, const FrozenState& frozen, multiraft::Sink& sink);
+Task<Result<void>> copy_state(Store& store, const FrozenState& frozen, const TakeRow& take);
+
+// These read what save_state() has written. A row outside of `rows` is an error.
+Task<Result<Record>> read_record(PieceReader& in);
+Task<Result<void>> load_state(Store& store, PieceReader& in, std::vector<storage::Range> rows);
 
 }  // namespace distkv::partition

@@ -1,16 +1,23 @@
-// What machine.cc, branch.cc, cut.cc and listen.cc share.
+// Turns committed entries into one batch for the engine, and the changes to the record that go with
+// it.
+//
+// The engine may refuse a batch, and the same entries then come again. So staging changes neither
+// the record nor the rows. It must also give the same result on every replica, and so looks only at
+// the entries and the record, never at a row or a clock. An entry whose conditions no longer hold
+// when its turn comes changes nothing: its proposer could not know what would be committed before
+// it.
 #pragma once
 
 #include <forward_list>
 
 #include <boost/container/small_vector.hpp>
 
-#include "partition/machine/machine.h"
+#include "partition/machine/past.h"
 
 namespace distkv::partition {
 
 // The effects of a run of entries, collected before any is applied. All of them apply, or none.
-struct StoreMachine::Staged {
+struct Staged {
     // Most runs are one entry with a few requests, and need no allocation for them.
     template <class T>
     using ForEachRequest = boost::container::small_vector<T, kFewRequests>;
@@ -64,6 +71,10 @@ struct StoreMachine::Staged {
         return std::span(changes).first(set.end_change).subspan(set.first_change);
     }
 
+    // Adds to the record what the run changes besides rows. Call it once: it moves from this.
+    void settle(const multiraft::Mark& after, Record& record);
+    void note_past(Past& past) const;
+
     void note_stamp(const model::EntryHeader& header) {
         if (header.begins_tenure) {
             starts.push_back({seen.newest(), header.hlc});
@@ -75,6 +86,52 @@ struct StoreMachine::Staged {
             causes.join(header.causes);
         }
     }
+};
+
+// Adds the effects of entries to a Staged. `now` is the record as it was before the run.
+class Stager {
+public:
+    Stager(GroupId group, const Record& now, Hlc past_kept_from, LongReplies& long_replies,
+           Staged& staged)
+        : group_(group),
+          now_(now),
+          past_kept_from_(past_kept_from),
+          long_replies_(long_replies),
+          staged_(staged) {}
+
+    Result<void> add(const raft::Entry& entry);
+
+private:
+    // The state of the group after the entries that are staged so far.
+    [[nodiscard]] const GroupState& latest_state() const {
+        return staged_.state ? *staged_.state : now_.state;
+    }
+    GroupState& edit_state() {
+        return staged_.state ? *staged_.state : staged_.state.emplace(now_.state);
+    }
+
+    Result<void> read_and_keep(ByteView bytes, Skimmed& into);
+    Result<void> stage(Skimmed& one, std::uint64_t index);
+    Result<void> stage(std::span<Outcome> outcomes, const Skimmed& one);
+    Result<void> stage(Clear clear, const Entry& entry);
+    void begin_past_at(Hlc stamp);
+    Result<void> stage(const Configure& configure, std::uint64_t index);
+    void stage_split(const GroupState& before);
+    Result<void> stage(const Recounted& recounted);
+    void stage_new_mode(const GroupState& before);
+    Result<void> stage(const Joined& joined);
+    Result<void> stage(const Followed& followed);
+    Result<void> stage_followed(Skimmed& one);
+    Result<void> stage(Copied copied);
+    Result<void> stage_last(const Copied& copied);
+    Result<void> stage(const TakenBack& back, std::uint64_t index);
+
+    GroupId group_;
+    GroupRows rows_{group_};
+    const Record& now_;
+    Hlc past_kept_from_;
+    LongReplies& long_replies_;
+    Staged& staged_;
 };
 
 }  // namespace distkv::partition

@@ -9,21 +9,70 @@
 // applied once more, which changes nothing: a cell that is there already is written as it is.
 #pragma once
 
+#include <tuple>
+
 #include "base/id_map.h"
 #include "commands/workspace.h"
 #include "lua/interpreter.h"
-#include "partition/machine/long_replies.h"
 #include "partition/machine/recent_events.h"
-#include "partition/txn/key_waits.h"
+#include "partition/state/entry.h"
+#include "partition/state/record.h"
+#include "partition/state/remembered.h"
 #include "storage/buffer_pool.h"
 #include "storage/key_load.h"
 #include "storage/version_key.h"
+#include "time/hlc.h"
 #include "world/signal.h"
+#include "world/task.h"
 #include "world/world.h"
 
 namespace distkv::partition {
 
+// The requests of this reactor that wait for a locked key. Those of one key wake oldest first.
+class KeyWaits {
+public:
+    // The age is 0 for a request that takes no lock: it is done before the next one wakes.
+    using Waiter = std::tuple<GroupId, Bytes, Hlc>;  // With the key and the age.
+
+    explicit KeyWaits(world::Scheduler& scheduler) : scheduler_(scheduler) {}
+
+    // Returns when the key may be free. It never fails, and has no deadline.
+    Task<Result<void>> wait(Waiter waiter);
+    void wake(GroupId group, ByteView key);
+
+    [[nodiscard]] const std::multimap<Waiter, world::Signal*>& all() const { return waiters_; }
+
+private:
+    world::Scheduler& scheduler_;
+    std::multimap<Waiter, world::Signal*> waiters_;
+};
+
 class StoreMachine;
+
+// Says where the engine has the rows of one group. A group has two spaces, so that a copy from
+// another region can be built in one while reads use the other. Its state says which is current.
+class GroupRows {
+public:
+    explicit GroupRows(GroupId group) : group_(group) {}
+
+    [[nodiscard]] GroupId id(const GroupState& state) const;
+    [[nodiscard]] GroupState with_spare_space(GroupState state) const;
+    [[nodiscard]] std::vector<storage::Range> all_of(const GroupState& of) const;
+    [[nodiscard]] std::vector<storage::Range> all_of(const Record& of) const;
+    [[nodiscard]] storage::Range of_kind(const GroupState& state, Copied::Row::Of kind) const;
+
+    // Returns the name that a copied row has here.
+    [[nodiscard]] Result<Bytes> name_of(const Copied::Row& row, const GroupState& state) const;
+    // Checks that every replica of this group could apply the piece.
+    [[nodiscard]] Result<void> check(const Copied& copied, const GroupState& state) const;
+    // Writes the row that says from which stamp on the past can be read.
+    void put_past_from(Hlc stamp, const GroupState& state, storage::Batch& batch) const;
+
+private:
+    GroupId group_;
+};
+
+void remove_rows(std::vector<storage::Range> ranges, storage::Batch& batch);
 
 class Store {
 public:
@@ -53,6 +102,7 @@ public:
 
     // Woken when some partition here has applied something.
     [[nodiscard]] world::Signal& applied() { return applied_; }
+    Task<Result<void>> next_applied();  // Waits for that, in the form that with_deadline() takes.
     [[nodiscard]] KeyWaits& key_waits() { return key_waits_; }
     [[nodiscard]] LongReplies& long_replies() { return long_replies_; }
 

@@ -1,7 +1,7 @@
-// Whether this replica may answer a read. GETs, other reads and scans all ask here.
+// Whether this replica may answer a read: the class Admission of reads.h.
 
 #include "partition/read/reads.h"
-#include "partition/route.h"
+#include "partition/replica/route.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
@@ -33,7 +33,7 @@ Result<void> check_knows_failover(const Record& record, std::uint64_t epoch) {
 
 }  // namespace
 
-Reads::Way Reads::way_for(GroupId id, const LocalReplica& here, const Need& need) {
+Admission::Way Admission::way_for(GroupId id, const LocalReplica& here, const Need& need) {
     if (need.needs_home()) {
         const bool asks_others = need.who == Answerer::kHomeMajority && !here.group.is_leader();
         return asks_others ? Way::kMajority : Way::kLease;
@@ -43,7 +43,7 @@ Reads::Way Reads::way_for(GroupId id, const LocalReplica& here, const Need& need
     return is_current ? Way::kLease : Way::kFreshness;
 }
 
-Task<Result<void>> Reads::prepare(GroupId id, const model::Context& context, Way way) {
+Task<Result<void>> Admission::prepare(GroupId id, const model::Context& context, Way way) {
     const MonoTime began = world_.mono_now();
     const Need need = consistency::need_of(context);
     if (way == Way::kLease || need.counts_versions()) {
@@ -65,7 +65,7 @@ Task<Result<void>> Reads::prepare(GroupId id, const model::Context& context, Way
 }
 
 // Only the leader of a following branch waits. For any other replica, that leader is close by.
-Duration Reads::patience(GroupId id, const Need& need) {
+Duration Admission::patience(GroupId id, const Need& need) {
     const Result<LocalReplica> here = replicas_.here(id);
     if (!here || here->machine.now().state.is_home() || !here->group.is_leader()) {
         return {};
@@ -78,7 +78,8 @@ Duration Reads::patience(GroupId id, const Need& need) {
     return patience_for(judge(need, fresh), fresh);
 }
 
-Result<void> Reads::admit(GroupId id, const LocalReplica& here, std::uint64_t epoch, Basis& basis) {
+Result<void> Admission::admit(GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                              Basis& basis) {
     const Record& record = here.machine.now();
     TRY(check_reign(record.reigns, epoch));
     if (basis.way == Way::kLease) {
@@ -106,8 +107,8 @@ Result<void> Reads::admit(GroupId id, const LocalReplica& here, std::uint64_t ep
     return {};
 }
 
-Result<void> Reads::admit_as_peer(const Record& record, const Basis& basis,
-                                  const model::Context& context) {
+Result<void> Admission::admit_as_peer(const Record& record, const Basis& basis,
+                                      const model::Context& context) {
     if (!record.state.rules().has_peers) {
         return {};
     }
@@ -116,8 +117,8 @@ Result<void> Reads::admit_as_peer(const Record& record, const Basis& basis,
 }
 
 // A home without permission counts as a following branch of unknown age.
-Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
-                                Basis& basis) {
+Result<void> Admission::admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                                    Basis& basis) {
     const Record& record = here.machine.now();
     if (basis.need.keeps_session) {
         TRY(check_knows_failover(record, epoch));
@@ -140,8 +141,8 @@ Result<void> Reads::admit_fresh(GroupId id, const LocalReplica& here, std::uint6
                                        : std::unexpected(refusal_for(verdict, basis.fresh));
 }
 
-std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
-                                              const Basis& basis) {
+std::optional<std::uint64_t> Admission::age_us_of(GroupId id, const LocalReplica& here,
+                                                  const Basis& basis) {
     Duration age = basis.fresh.age;
     if (here.machine.now().state.rules().has_peers) {
         age = (host_.lease_index(id) ? replicas_.age_of(id) : std::nullopt)

@@ -1,8 +1,8 @@
-// Events: replicas keep them as entries are applied, and the leader serves them to listeners.
+// Serves the changes of a partition: recent events to listeners, and pages of the journal to feeds.
 
-#include "partition/machine/staged.h"
+#include "partition/machine/journal.h"
 #include "partition/read/reads.h"
-#include "partition/route.h"
+#include "partition/replica/route.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
@@ -40,59 +40,33 @@ std::optional<model::Coverage> coverage_of(const Record& record, const Leading& 
     return coverage;
 }
 
+constexpr Duration kFeedLagMax = std::chrono::seconds(2);  // Then a feed asks the home.
+
+storage::Range rows_after(Hlc after, const StoreMachine& machine) {
+    const GroupId id = machine.rows_id(machine.now().state);
+    return {storage::journal_key(id, {Hlc{after.word + 1}}), storage::journal_rows(id).until};
+}
+
+// Returns what must come from the disk; nullopt once the walk has a page.
+Result<std::optional<storage::Range>> walk_journal(storage::Engine& engine, storage::Range rows,
+                                                   JournalWalk& walk) {
+    using enum storage::Cursor::SeekResult;
+    const auto cursor = TRY(engine.cursor(rows, nullptr));
+    auto place = TRY(cursor->seek(rows.from));
+    for (; place == kAtKey; place = TRY(cursor->next())) {
+        if (!TRY(walk.take(cursor->key(), cursor->value()))) {
+            return std::nullopt;
+        }
+        rows.from.assign(cursor->key()).push_back('\0');
+    }
+    if (place == kWouldBlock) {
+        return walk.cut_short() ? std::nullopt : std::optional(std::move(rows));
+    }
+    TRY(walk.take_end());
+    return std::nullopt;
+}
+
 }  // namespace
-
-void StoreMachine::note_events(Staged& staged) {
-    const Hlc newest = staged.seen.newest();
-    events_.stands_at(now_.seen.newest());
-    if (staged.copied || staged.takes_back) {
-        events_.stands_at(newest);
-        return;
-    }
-    events_.newest = newest;
-    if (staged.messages.empty() && !events_.changes_asked) {
-        return;
-    }
-    const MonoTime now = store_.world().mono_now();
-    for (auto& [at, message] : staged.messages) {
-        events_.messages.add(at, now, std::move(message));
-    }
-    if (!events_.changes_asked) {
-        return;
-    }
-    if (staged.clears) {
-        events_.changes.forget_until(newest);
-        return;
-    }
-    for (const Staged::Set& set : staged.sets) {
-        std::optional<ByteView> last;
-        for (const storage::EncodedChange& change : staged.changes_of(set)) {
-            if (std::exchange(last, change.key) != change.key && !model::is_hidden(change.key)) {
-                events_.changes.add(set.at, now,
-                                    {.name = Bytes(change.key), .text = Bytes(set.writer)});
-            }
-        }
-    }
-}
-
-// Notes the keys of transactions, and wakes the requests that wait for them.
-void StoreMachine::note_steps(const Staged& staged) {
-    for (const Staged::Set& set : staged.sets) {
-        for (const storage::EncodedChange& change : staged.changes_of(set)) {
-            if (set.is_transacted) {
-                transacted_.add(change.key, set.at);
-                store_.key_waits().wake(group_, change.key);
-            }
-        }
-    }
-    for (const auto& [at, step] : staged.steps) {
-        if (const auto* const intent = std::get_if<Intent>(&step.what); intent && step.removes) {
-            for (const WrittenKeys::Key& key : intent->keys.all) {
-                store_.key_waits().wake(group_, key.name);
-            }
-        }
-    }
-}
 
 void Reads::forget_old_events() {
     const MonoTime now = world_.mono_now();
@@ -164,6 +138,93 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
         CO_TRY(co_await replicas_.commit_wait().await(page.until));
     }
     co_return page;
+}
+
+// ---- The journal
+
+// Pages of the journal. They end at the safe time, so they are admitted as snapshots are.
+
+Task<Result<model::JournalPage>> Reads::read_journal(GroupId id, model::JournalQuery query) {
+    const Way way =
+        admission_.way_for(id, CO_TRY(replicas_.here(id)), consistency::need_of(query.context));
+    CO_TRY(co_await admission_.prepare(id, query.context, way));
+    for (Tries tries(replicas_, id);;) {
+        model::JournalPage page;
+        TryResult tried = CO_TRY(try_journal(id, query, way, page));
+        if (tries.failed() == 0 && way == Way::kLease && page.until == Hlc{}) {
+            tried = {AwaitCeiling{Hlc::at(clock_.stamping_wall())}};  // It was idle.
+        }
+        if (std::holds_alternative<Scanned>(tried.result)) {
+            counts_.journal_changes += page.changes.size();
+            if (store_.find(id)->now().state.commit_wait && !page.changes.empty()) {
+                CO_TRY(co_await replicas_.commit_wait().await(page.changes.back().at));
+            }
+            co_return page;
+        }
+        CO_TRY(co_await tries.wait(tried));
+    }
+}
+
+Result<TryResult> Reads::try_journal(GroupId id, const model::JournalQuery& query, Way way,
+                                     model::JournalPage& page) {
+    const LocalReplica replica = TRY(replicas_.here(id));
+    const Record& record = replica.machine.now();
+    TRY(check_route(record.state, query.context.keyspace, query.policy_version));
+    TRY(check_slot(record.state, query.slot));
+    if (record.state.journal_ms == 0) {
+        return fail(Errc::kRetry, "the partition has not begun its journal yet");
+    }
+    if (way == Way::kLease) {
+        TRY(standbys_.check_permission(id, replica));
+    }
+    Basis basis{consistency::need_of(query.context), way};
+    TRY(admission_.admit(id, replica, MUTANT(feed_ignores_the_epoch) ? 0 : query.epoch, basis));
+    TRY(admission_.admit_as_peer(record, basis,
+                                 query.context));  // So each backlog in the journal has ended.
+    page.newest = record.seen.newest();
+    page.until = std::max(basis.fresh.safe,
+                          MUTANT(journal_passes_the_safe_time) ? basis.fresh.closed : Hlc{});
+    if (page.until <= query.after && way != Way::kLease && basis.fresh.safe_age > kFeedLagMax) {
+        return fail(Errc::kRedirect, "this replica lags");
+    }
+    const bool names_entries = record.state.rules().merges;
+    if (page.until < query.after || (page.until == query.after && !names_entries)) {
+        return TryResult{Scanned{}};
+    }
+    JournalWalk walk(query, record.state.slots, page);
+    auto missing = walk_journal(store_.engine(), rows_after(query.after, replica.machine), walk);
+    if (!missing && missing.error().code == Errc::kNotFound) {  // The home may have more.
+        missing.error().code = record.state.is_home() ? Errc::kInvalid : Errc::kRedirect;
+    }
+    if (std::optional<storage::Range> rows = TRY(std::move(missing))) {
+        return TryResult{NeedsRows{{*std::move(rows)}}};
+    }
+    page = std::move(walk).page();
+    page.entries.resize(names_entries ? page.entries.size() : 0);
+    return TryResult{Scanned{}};
+}
+
+// A query beyond all stamps is admitted like any other, and tells the safe time.
+Task<Result<OwnPage>> Reads::read_own_journal(GroupId id, model::JournalQuery query) {
+    model::JournalQuery beyond = query;
+    beyond.after = time::kHlcMax;
+    for (Tries tries(replicas_, id);;) {
+        const model::JournalPage safe = CO_TRY(co_await read_journal(id, beyond));
+        if (safe.until <= query.after) {
+            co_return OwnPage{safe};
+        }
+        const StoreMachine& machine = CO_TRY(replicas_.here(id)).machine;
+        JournalWalk walk(query, machine.now().state.slots, safe);
+        const auto missing = walk_journal(store_.engine(), rows_after(query.after, machine), walk);
+        if (!missing && !walk.cut_short()) {
+            co_return OwnPage{{.until = walk.lacks_until(), .has_more = true}, true};
+        }
+        if (!missing || !*missing) {
+            co_return OwnPage{std::move(walk).page()};
+        }
+        TryResult tried{NeedsRows{{**missing}}};
+        CO_TRY(co_await tries.wait(tried));
+    }
 }
 
 }  // namespace distkv::partition

@@ -5,8 +5,8 @@
 // one is loaded whole, and a large one by parts, along its index as of that moment.
 #pragma once
 
-#include "partition/local_replicas.h"
-#include "partition/write/evaluation.h"
+#include "partition/replica/evaluation.h"
+#include "partition/replica/local_replicas.h"
 
 namespace distkv::partition {
 

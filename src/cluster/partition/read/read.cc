@@ -2,8 +2,8 @@
 
 #include "commands/evaluate.h"
 #include "partition/read/reads.h"
-#include "partition/route.h"
-#include "partition/write/evaluation.h"
+#include "partition/replica/evaluation.h"
+#include "partition/replica/route.h"
 #include "world/deadline.h"
 namespace distkv::partition {
 
@@ -126,13 +126,14 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
     }
     Basis basis{consistency::need_of(context)};
     if (!basis.need.needs_home()) {
-        basis.way = way_for(id, *replica, basis.need);
+        basis.way = admission_.way_for(id, *replica, basis.need);
     } else if (!standbys_.check_permission(id, *replica)) {
         return std::nullopt;
     }
     if ((basis.way == Way::kLease && !host_.lease_index(id) &&
          !MUTANT(partition_gets_without_lease)) ||
-        !admit(id, *replica, epoch, basis) || !admit_as_peer(record, basis, context)) {
+        !admission_.admit(id, *replica, epoch, basis) ||
+        !admission_.admit_as_peer(record, basis, context)) {
         return std::nullopt;
     }
     if (CommitWait::holds_back(state, basis.need) &&
@@ -186,7 +187,7 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
     if (!replica || request.context.as_of) {
         return std::nullopt;
     }
-    const Way way = way_for(id, *replica, consistency::need_of(request.context));
+    const Way way = admission_.way_for(id, *replica, consistency::need_of(request.context));
     if (way != Way::kFreshness && !host_.lease_index(id)) {
         return std::nullopt;
     }
@@ -213,8 +214,8 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     const consistency::Need need = consistency::need_of(request.context);
     Progress progress{next_seed_++};
     for (Tries tries(replicas_, id);;) {
-        const Way way = way_for(id, CO_TRY(replicas_.here(id)), need);
-        CO_TRY(co_await prepare(id, request.context, way));
+        const Way way = admission_.way_for(id, CO_TRY(replicas_.here(id)), need);
+        CO_TRY(co_await admission_.prepare(id, request.context, way));
         TryResult tried = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, way, progress));
         if (progress.waits.needs_driver(tried)) {
             CO_TRY(check_takes_writes(store_.find(id)->now().state));
@@ -296,8 +297,8 @@ Result<TryResult> Reads::try_read(GroupId id, const LocalReplica& here, const Re
         TRY(standbys_.check_permission(id, here));
     }
     Basis basis{consistency::need_of(request.context), way};
-    TRY(admit(id, here, request.epoch, basis));
-    TRY(admit_as_peer(here.machine.now(), basis, request.context));
+    TRY(admission_.admit(id, here, request.epoch, basis));
+    TRY(admission_.admit_as_peer(here.machine.now(), basis, request.context));
     if (!request.watched.empty() && (basis.leading == nullptr || basis.need.is_snapshot)) {
         return fail(Errc::kRedirect, "only the leader knows whether a key has changed");
     }
@@ -320,7 +321,7 @@ Result<TryResult> Reads::try_present(GroupId id, const LocalReplica& here, const
     Leading* const leading = basis.leading;
     // Every write stamped up to `at` is applied here. A non-leader may know a later stamp up to
     // which nothing was written. (Only at the home, where the writes are made.)
-    Reply reply{.at = record.seen.newest(), .age_us = age_us_of(id, here, basis)};
+    Reply reply{.at = record.seen.newest(), .age_us = admission_.age_us_of(id, here, basis)};
     if (leading == nullptr && basis.need.takes_anything() && state.is_home() && !state.sealed) {
         reply.at = MUTANT(partition_claims_to_be_recent) ? Hlc::at(clock_.stamping_wall())
                                                          : std::max(reply.at, host_.closed(id));

@@ -15,10 +15,67 @@ namespace distkv::partition {
 
 class ScanWalk;
 
+// Decides whether this replica may answer a read at its level. GETs, other reads, scans and pages of
+// the journal all ask here.
+class Admission {
+public:
+    // How a replica makes sure that it meets a need.
+    enum class Way : std::uint8_t {
+        kLease,      // It leads the home. It then meets every need, at no extra cost.
+        kMajority,   // It has all that a majority of the home has.
+        kFreshness,  // It goes by what it has been told.
+    };
+    // What one try rests on. admit() fills in the last two.
+    struct Basis {
+        consistency::Need need;
+        Way way = Way::kLease;
+        Leading* leading = nullptr;
+        consistency::Freshness fresh = {};  // Only as much as the need calls for.
+
+        // A weak read waits for the intents up to this stamp. An age covers all that are here.
+        [[nodiscard]] Hlc intents_until(Hlc newest) const {
+            return need.age_max != consistency::kAnyAge ? newest : need.closed_min;
+        }
+    };
+
+    Admission(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower, Recency& recency)
+        : replicas_(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
+
+    [[nodiscard]] Way way_for(GroupId id, const LocalReplica& here, const consistency::Need& need);
+    // Waits for the lease, for the majority, or briefly for the branch to catch up.
+    Task<Result<void>> prepare(GroupId id, const model::Context& context, Way way);
+    // For Way::kLease, the caller checks lease and permission.
+    Result<void> admit(GroupId id, const LocalReplica& here, std::uint64_t epoch, Basis& basis);
+    // Adds what a branch with peers must check. Any other passes.
+    Result<void> admit_as_peer(const Record& record, const Basis& basis,
+                               const model::Context& context);
+    [[nodiscard]] std::optional<std::uint64_t> age_us_of(GroupId id, const LocalReplica& here,
+                                                         const Basis& basis);
+
+private:
+    [[nodiscard]] Duration patience(GroupId id, const consistency::Need& need);
+    Result<void> admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
+                             Basis& basis);
+
+    LocalReplicas& replicas_;
+    StandbyGate& standbys_;
+    Follower& follower_;
+    Recency& recency_;
+    World& world_ = replicas_.world();
+    multiraft::Host& host_ = replicas_.host();
+};
+
+// A page of the journal of this very replica.
+struct OwnPage : model::JournalPage {
+    bool is_gap = false;  // The changes up to `until` are trimmed, missing or unreadable.
+};
+
 class Reads {
 public:
     Reads(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower, Recency& recency)
-        : replicas_(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
+        : replicas_(replicas),
+          standbys_(standbys),
+          admission_(replicas, standbys, follower, recency) {}
 
     // The request must not write. It must stay alive and in place until it is answered.
     Task<Result<model::Reply>> read(GroupId id, const model::Request& request);
@@ -44,6 +101,9 @@ public:
 
     // A page of the journal. kInvalid: it lacks some of the changes that are asked for.
     Task<Result<model::JournalPage>> read_journal(GroupId id, model::JournalQuery query);
+    // The same for the audit. A feed asks another replica where this one lacks changes, but for the
+    // audit that is part of the answer.
+    Task<Result<OwnPage>> read_own_journal(GroupId id, model::JournalQuery query);
 
     // Reads of keys that were answered here.
     struct Counts {
@@ -68,39 +128,8 @@ private:
         LockWaits waits = {};
     };
 
-    // How a replica makes sure that it meets a need.
-    enum class Way : std::uint8_t {
-        kLease,      // It leads the home. It then meets every need, at no extra cost.
-        kMajority,   // It has all that a majority of the home has.
-        kFreshness,  // It goes by what it has been told.
-    };
-    // What one try rests on. admit() fills in the last two.
-    struct Basis {
-        consistency::Need need;
-        Way way = Way::kLease;
-        Leading* leading = nullptr;
-        consistency::Freshness fresh = {};  // Only as much as the need calls for.
-
-        // A weak read waits for the intents up to this stamp. An age covers all that are here.
-        [[nodiscard]] Hlc intents_until(Hlc newest) const {
-            return need.age_max != consistency::kAnyAge ? newest : need.closed_min;
-        }
-    };
-
-    // admit.cc
-    [[nodiscard]] Way way_for(GroupId id, const LocalReplica& here, const consistency::Need& need);
-    // Waits for the lease, for the majority, or briefly for the branch to catch up.
-    Task<Result<void>> prepare(GroupId id, const model::Context& context, Way way);
-    [[nodiscard]] Duration patience(GroupId id, const consistency::Need& need);
-    // For Way::kLease, the caller checks lease and permission.
-    Result<void> admit(GroupId id, const LocalReplica& here, std::uint64_t epoch, Basis& basis);
-    // Adds what a branch with peers must check. Any other passes.
-    Result<void> admit_as_peer(const Record& record, const Basis& basis,
-                               const model::Context& context);
-    Result<void> admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
-                             Basis& basis);
-    [[nodiscard]] std::optional<std::uint64_t> age_us_of(GroupId id, const LocalReplica& here,
-                                                         const Basis& basis);
+    using Way = Admission::Way;
+    using Basis = Admission::Basis;
 
     // read.cc
     Result<TryResult> try_read(GroupId id, const LocalReplica& here, const model::Request& request,
@@ -132,15 +161,11 @@ private:
                                    const model::Request& request, const Basis& basis,
                                    std::uint64_t seed);
     Task<Result<model::Reply>> snapshot_at_home(GroupId id, model::Request request);
-
-    // versions.cc
     Task<Result<std::vector<Hlc>>> moments_of(GroupId id, const model::KeyName& name, Hlc until,
                                               std::size_t most);
 
     // listen.cc
     Task<Result<void>> check_recent(GroupId id, const model::EventQuery& query);
-
-    // read_journal.cc
     Result<TryResult> try_journal(GroupId id, const model::JournalQuery& query, Way way,
                                   model::JournalPage& page);
 
@@ -150,8 +175,7 @@ private:
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
-    Follower& follower_;
-    Recency& recency_;
+    Admission admission_;
     World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();

@@ -1,6 +1,6 @@
 #include "partition/read/recency.h"
 
-#include "partition/write/ticks.h"
+#include "partition/state/spans.h"
 
 namespace distkv::partition {
 

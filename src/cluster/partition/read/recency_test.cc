@@ -1,5 +1,5 @@
+#include "partition/state/spans.h"
 #include "partition/txn/participant_test.h"
-#include "partition/write/ticks.h"
 
 namespace distkv::partition::test {
 namespace {

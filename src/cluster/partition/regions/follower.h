@@ -42,15 +42,12 @@ public:
     Result<void> note_closed(GroupId id);
 
 private:
-    // follow.cc
     Result<Leading*> lead_follower(GroupId id, GroupId source, std::uint64_t epoch);
     void take_news(GroupId id, Leading& leading, const HomeStatus& told);
 
-    // loss.cc
     static Result<void> check_listed(Leading& leading, const Record& record, const Reigns& home);
     static Result<void> check_listed(Leading& leading, const Loss& loss);
 
-    // cut.cc
     Task<Result<TakenBack>> latest_writes(GroupId id, Loss& loss, std::uint64_t& index);
 
     LocalReplicas& replicas_;

@@ -1,6 +1,6 @@
 #include "partition/regions/standby_gate.h"
 
-#include "partition/route.h"
+#include "partition/replica/route.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {

@@ -6,8 +6,8 @@
 // Writes are applied as soon as their region has committed them; only answers are held back.
 #pragma once
 
-#include "partition/local_replicas.h"
 #include "partition/regions/following.h"
+#include "partition/replica/local_replicas.h"
 
 namespace distkv::partition {
 

@@ -65,8 +65,8 @@ struct GroupState {
     // At a home: the branches that must have a write before it is acknowledged.
     std::uint64_t standbys_version = 0;
     std::vector<GroupId> standbys;
-    model::MemoryLimit limit = {};      // This partition's share.
-    bool commit_wait = false;           // Stamps follow true time (partition/commit_wait.h).
+    model::MemoryLimit limit = {};  // This partition's share.
+    bool commit_wait = false;       // Stamps follow true time (partition/replica/commit_wait.h).
     std::uint64_t versions_behind = 0;  // If not 0, the bound of consistency/backlog.h.
     // In an active keyspace each branch is a home. It merges only what these send it; ascending.
     std::vector<model::Origin> peers = {};

@@ -10,6 +10,20 @@ constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
 
 }  // namespace
 
+Hlc Cuts::firm_at(Hlc closed) const {
+    return std::max(firm, Hlc::at(closed.physical() - kCutReach));
+}
+
+bool Cuts::took_back(std::uint64_t epoch, Hlc at) const {
+    return std::any_of(made.lower_bound(epoch), made.end(),
+                       [at](const auto& cut) { return at > cut.second; });
+}
+
+void fields(auto& f, base::Like<Cuts> auto& cuts) {
+    f(cuts.firm.word, cuts.last_closed.word);
+    f.table(cuts.made, base::kUnbounded, "cut", [](auto& f, auto& at) { f(at.word); });
+}
+
 void fields(auto& f, base::Like<Record> auto& record) {
     f.version(1);
     f.nested(record.mark, kMarkBytesMax, multiraft::decode_mark, multiraft::encode_mark);

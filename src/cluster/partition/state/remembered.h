@@ -18,6 +18,7 @@
 
 #include "base/codec.h"
 #include "model/entry_header.h"
+#include "partition/state/reigns.h"
 
 namespace distkv::partition {
 
@@ -88,6 +89,88 @@ private:
     std::map<Name, Life> lives_;
     std::size_t bytes_ = 0;        // The total size of all answers.
     std::uint64_t forgotten_ = 0;  // The highest number of any coordinator forgotten as a whole.
+};
+
+// ---- Retries that crossed a failover
+
+// The requests that began before a home took over, and took effect after that. A former home may
+// hold the same requests; they are no orphans. Remembered drops a request as soon as its client has
+// the answer, but a former home may return after weeks. Part of the replicated state.
+//
+//     varint  last reign that was dropped; number of reigns, then of each, ascending:
+//       varint epoch, number of requests, then of each, ascending: sequence, coordinator,
+//       incarnation
+class Retries {
+public:
+    static constexpr std::size_t kRequestsMax = 4096;  // Per reign. The oldest ones stay.
+    static constexpr std::size_t kReignsMax = 16;
+
+    [[nodiscard]] static bool began_before(const model::ProposalId& id, const Reign& reign) {
+        return id.sequence > 0 && id.sequence <= reign.above.word;
+    }
+
+    // Notes a request that has taken effect in that reign, if it began before.
+    void add(const model::ProposalId& id, const Reign& reign);
+    void remove(const model::ProposalId& id);
+
+    [[nodiscard]] bool has(const model::ProposalId& id) const;
+    // Whether the request would be here if it had taken effect in that reign.
+    [[nodiscard]] bool covers(const model::ProposalId& id, const Reign& reign) const;
+    [[nodiscard]] bool empty() const { return reigns_.empty(); }
+
+    void encode(base::Encoder& out) const;
+    static Result<Retries> decode(base::Decoder& in);
+
+    bool operator==(const Retries&) const = default;
+
+private:
+    using Name = std::array<std::uint64_t, 3>;
+    static Name name_of(const model::ProposalId& id) {
+        return {id.sequence, id.coordinator, id.incarnation};
+    }
+
+    std::map<std::uint64_t, std::set<Name>> reigns_;  // By epoch.
+    std::uint64_t dropped_ = 0;
+};
+
+// ---- Long replies
+
+// The long replies to writes, for their retries. A partition's record is written with every flush,
+// so it remembers only a *digest* of such a reply: byte 255, and the reply's CRC-32C. Each replica
+// that applies the entry keeps the reply itself here, in memory. So the next leader or home can
+// still give a popped element to its client.
+//
+// A reply that is not in the log is remembered as empty, and only its leader has it. That is so
+// below feature level 2, if the request has changed nothing, and if the entry has no room for it.
+class LongReplies {
+public:
+    static bool is_long(ByteView answer) { return answer.size() > kShortBytesMax; }
+
+    // Keeps a reply that this leader has made.
+    void keep(GroupId group, const Tenure& tenure, const model::ProposalId& request, Bytes answer);
+    // Keeps the reply in an entry that is being applied, and returns its digest.
+    Bytes keep_logged(GroupId group, const model::ProposalId& request, Bytes answer);
+
+    // Returns the answer that `remembered` stands for; nullopt if it is long, and not here.
+    [[nodiscard]] std::optional<ByteView> find(GroupId group, const Tenure& tenure,
+                                               const model::ProposalId& request,
+                                               ByteView remembered) const;
+
+private:
+    static constexpr std::size_t kShortBytesMax = 4096;
+    static constexpr std::size_t kBytesMax = std::size_t{32} << 20;  // For all groups of a reactor.
+
+    struct Kept {
+        Tenure tenure;
+        Bytes answer;
+    };
+    // The stamp of the request comes first, so that the oldest does.
+    using OfGroup = std::map<std::pair<Hlc, model::ProposalId>, Kept>;
+
+    void drop_one(Hlc now);
+
+    std::map<GroupId, OfGroup> kept_;  // Invariant: none is empty.
+    std::size_t bytes_ = 0;  // Invariant: the sum of the answers' sizes, at most kBytesMax.
 };
 
 }  // namespace distkv::partition

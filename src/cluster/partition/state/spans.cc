@@ -1,7 +1,5 @@
 #include "partition/state/spans.h"
 
-#include "partition/write/ticks.h"
-
 namespace distkv::partition {
 
 void Spans::add(Span span) {

@@ -1,6 +1,6 @@
-#include "partition/state/tenures.h"
-
 #include <gtest/gtest.h>
+
+#include "partition/state/reigns.h"
 
 namespace distkv::partition {
 namespace {

@@ -1,7 +1,7 @@
 // Steps 3 to 5 of a transaction, and the ways to end one that has failed.
 #include "partition/txn/participant.h"
 
-#include "partition/route.h"
+#include "partition/replica/route.h"
 
 namespace distkv::partition {
 
@@ -166,14 +166,14 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
         return *std::move(waits);
     }
     Intent intent = *prepare.intent;
-    if (auto waits =
-            TRY(writes_.stamp_step(home.leading, home.here, prepare.committed_until, intent.at))) {
+    if (auto waits = TRY(
+            proposer_.stamp_step(home.leading, home.here, prepare.committed_until, intent.at))) {
         return *std::move(waits);
     }
     const Hlc at = intent.at;
     PendingWrite pending =
-        TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
-                                {outcome_of(call, {{.what = std::move(intent)}})}));
+        TRY(proposer_.append_step(home.id, home.leading, call.attempt, at,
+                                  {outcome_of(call, {{.what = std::move(intent)}})}));
     note_logged(home, *holder, prepare.intent->keys, pending, bytes);
     return TryResult{std::move(pending)};
 }
@@ -198,11 +198,11 @@ Result<TryResult> Participant::confirm(const Home& home, const TxnCall& call,
         replicas_.unlock(home.id, home.leading, call.attempt);
         return home.rest_on(at);
     }
-    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, promised, at))) {
+    if (auto waits = TRY(proposer_.stamp_step(home.leading, home.here, promised, at))) {
         return *std::move(waits);
     }
     PendingWrite pending =
-        TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome_of(call, {})}));
+        TRY(proposer_.append_step(home.id, home.leading, call.attempt, at, {outcome_of(call, {})}));
     replicas_.unlock(home.id, home.leading, call.attempt);
     return TryResult{std::move(pending)};
 }
@@ -288,7 +288,8 @@ Result<TryResult> Participant::try_decide(const Home& home, const Hold& hold, De
         return *std::move(waits);
     }
     home.leading.promises.raise_expired_until(decide.expired_until);
-    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, decide.above, decision.at))) {
+    if (auto waits =
+            TRY(proposer_.stamp_step(home.leading, home.here, decide.above, decision.at))) {
         return *std::move(waits);
     }
     std::vector<Outcome> outcomes(1);
@@ -299,10 +300,10 @@ Result<TryResult> Participant::try_decide(const Home& home, const Hold& hold, De
         Outcome& own = request->id == outcomes[0].request ? outcomes[0] : outcomes.emplace_back();
         own.request = request->id;
         own.needs_from = request->needs_from;
-        own.answer = writes_.answer_to_log(home.id, home.leading, request->id, *reply);
+        own.answer = proposer_.answer_to_log(home.id, home.leading, request->id, *reply);
     }
-    PendingWrite pending = TRY(writes_.append_step(home.id, home.leading, decision.attempt,
-                                                   decision.at, std::move(outcomes), decide.keys));
+    PendingWrite pending = TRY(proposer_.append_step(
+        home.id, home.leading, decision.attempt, decision.at, std::move(outcomes), decide.keys));
     note_logged(home, *holder, decide.keys, pending, decision.bytes());
     return TryResult{std::move(pending)};
 }
@@ -316,15 +317,15 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, c
         return home.rest_on(home.record().seen.newest());
     }
     Hlc at;
-    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, finish.decided_at, at))) {
+    if (auto waits = TRY(proposer_.stamp_step(home.leading, home.here, finish.decided_at, at))) {
         return *std::move(waits);
     }
     std::vector<Outcome> outcomes(1);
     outcomes[0] = TRY(skim_outcome(intent->changes));
     outcomes[0].steps = {{.removes = true, .what = intent->without_changes()}};
     outcomes[0].decided_at = home.record().state.journal_ms > 0 ? finish.decided_at : Hlc{};
-    return TryResult{TRY(writes_.append_step(home.id, home.leading, call.attempt, at,
-                                             std::move(outcomes), intent->keys))};
+    return TryResult{TRY(proposer_.append_step(home.id, home.leading, call.attempt, at,
+                                               std::move(outcomes), intent->keys))};
 }
 
 Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts, Hlc finished_at) {
@@ -342,12 +343,12 @@ Result<void> Participant::forget(GroupId id, std::span<const AttemptId> attempts
     constexpr AttemptId kForgetting{.sequence = 1};
     Hlc at;
     if (leading.proposals.state() || leading.writes.index_of(kForgetting) ||
-        TRY(writes_.stamp_step(leading, here, finished_at, at))) {
+        TRY(proposer_.stamp_step(leading, here, finished_at, at))) {
         return fail(Errc::kRetry, "the partition is busy");
     }
     if (!outcomes[0].steps.empty()) {
         static_cast<void>(
-            TRY(writes_.append_step(id, leading, kForgetting, at, std::move(outcomes))));
+            TRY(proposer_.append_step(id, leading, kForgetting, at, std::move(outcomes))));
     }
     return {};
 }
@@ -362,11 +363,12 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call,
         return ending(reply, Status::kDone);
     }
     Hlc at;
-    if (auto waits = TRY(writes_.stamp_step(home.leading, home.here, {}, at))) {
+    if (auto waits = TRY(proposer_.stamp_step(home.leading, home.here, {}, at))) {
         return *std::move(waits);
     }
     const Outcome outcome{.steps = {{.removes = true, .what = *intent}}};
-    return TryResult{TRY(writes_.append_step(home.id, home.leading, call.attempt, at, {outcome}))};
+    return TryResult{
+        TRY(proposer_.append_step(home.id, home.leading, call.attempt, at, {outcome}))};
 }
 
 // Only an attempt with locks here can decide, and it keeps them until its decision is applied.

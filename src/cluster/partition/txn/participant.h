@@ -28,8 +28,13 @@ struct Decide {
 
 class Participant {
 public:
-    Participant(LocalReplicas& replicas, StandbyGate& standbys, Reads& reads, Writes& writes)
-        : replicas_(replicas), standbys_(standbys), reads_(reads), writes_(writes) {}
+    Participant(LocalReplicas& replicas, StandbyGate& standbys, Reads& reads, Proposer& proposer,
+                Writes& writes)
+        : replicas_(replicas),
+          standbys_(standbys),
+          reads_(reads),
+          proposer_(proposer),
+          writes_(writes) {}
 
     // The call must stay alive and in place until it is answered.
     Task<Result<TxnReply>> serve(GroupId id, const TxnCall& call);
@@ -111,6 +116,7 @@ private:
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Reads& reads_;
+    Proposer& proposer_;
     Writes& writes_;
     World& world_ = replicas_.world();
     MonoTime next_turn_{};  // See turn_for().

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "partition/leader_test.h"
-#include "partition/write/evaluation.h"
+#include "partition/replica/evaluation.h"
 
 namespace distkv::partition::test {
 

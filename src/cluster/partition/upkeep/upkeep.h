@@ -1,8 +1,8 @@
 // The background work on partitions: it frees space, and checksums replicas.
 #pragma once
 
+#include "partition/machine/sum.h"
 #include "partition/read/reads.h"
-#include "partition/upkeep/sum.h"
 #include "partition/write/writes.h"
 
 namespace distkv::partition {
@@ -43,19 +43,15 @@ public:
     std::map<GroupId, Hlc> held;
 
 private:
-    // reap.cc
     Task<Result<void>> reap(GroupId id);
     Task<Result<model::Reply>> write_for_upkeep(GroupId id, const model::Request& request);
     Task<void> shrink(GroupId id);
 
-    // count.cc
     Task<Result<void>> recount(GroupId id);
     Task<Result<void>> weigh_halves(GroupId id);
 
-    // audit.cc
     Task<void> sum_up(GroupId id);
 
-    // trim.cc
     Task<Result<void>> trim(GroupId id);
     Task<Result<void>> trim_journal(GroupId id);
 

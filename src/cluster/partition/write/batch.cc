@@ -16,13 +16,13 @@ QueuedWrite& take_first(auto& queue) {
 
 }  // namespace
 
-Writes::Writes(LocalReplicas& replicas, StandbyGate& standbys)
-    : replicas_(replicas), standbys_(standbys) {
+Writes::Writes(LocalReplicas& replicas, StandbyGate& standbys, Proposer& proposer)
+    : replicas_(replicas), standbys_(standbys), proposer_(proposer) {
     tasks_.spawn("writes", serve());
 }
 
 void Writes::enqueue(QueuedWrite& write) {
-    CHECK(batch_ == nullptr, "the checks of a batch come after its last request");
+    CHECK(!proposer_.is_in_batch(), "the checks of a batch come after its last request");
     CHECK(!write.is_linked());
     Queue& queue = queues_[write.group_];
     if (queue.empty()) {
@@ -61,7 +61,7 @@ Task<void> Writes::serve() {
              due_.pop_front()) {
             work += run_batch(due_.front());
         }
-        now_.reset();  // It must not be older than a request.
+        proposer_.end_pass();  // Its reading of the clock must not be older than a request.
         while (!answered_.empty()) {
             QueuedWrite& write = take_first(answered_);
             std::exchange(write.reply_to_,
@@ -106,10 +106,11 @@ std::uint64_t Writes::run_batch(GroupId id) {
     }
     const bool rests = batch->state.has_twins && batch->leading.twin_lags;
     const MonoTime began = rests ? world_.mono_now() : MonoTime{};
-    for (batch_ = &*batch; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
+    proposer_.set_in_batch(true);
+    for (; !queue.empty() && batch->work < commands::kWorkAtOnce; ++batch->work) {
         run_one(*batch, take_first(queue));
     }
-    batch_ = nullptr;
+    proposer_.set_in_batch(false);
     if (!queue.empty()) {
         due_.push_back(id);
     }
@@ -140,15 +141,15 @@ Task<void> Writes::rest(GroupId id, Duration worked) {
 
 void Writes::run_one(Batch& batch, QueuedWrite& write) {
     if (write.request_.context.explanation != nullptr) {
-        times_ = WriteTimes{.checking = world_.mono_now()};
+        proposer_.times = WriteTimes{.checking = world_.mono_now()};
     }
     Result<TryResult> tried = check_and_append(batch, write.request_, write.lock_waits_);
     if (!tried) {
         answer(write, std::unexpected(std::move(tried).error()));
     } else if (auto* const pending = std::get_if<PendingWrite>(&tried->result)) {
         write.pending_ = std::move(*pending);
-        if (times_) {
-            write.pending_.times.emplace(*times_).appended = world_.mono_now();
+        if (proposer_.times) {
+            write.pending_.times.emplace(*proposer_.times).appended = world_.mono_now();
         }
         if (write.pending_.awaits_true_time) {
             write.interval_.emplace(replicas_.commit_wait());
@@ -157,7 +158,7 @@ void Writes::run_one(Batch& batch, QueuedWrite& write) {
     } else {
         write.task_.spawn("wait", wait_outside(write, *std::move(tried)));
     }
-    times_.reset();
+    proposer_.times.reset();
 }
 
 // Other tasks run between a try and the start of its wait. Returns whether what it needs has
@@ -251,6 +252,80 @@ void Writes::answer(QueuedWrite& write, const Result<void>& outcome) {
     write.interval_.reset();
     answered_.push_back(write);
     has_work_.wake_all();
+}
+
+// ---- Between the append of a write and its answer
+
+// The entry is applied. The store's step ends now, so it includes the entries applied with it.
+void Writes::explain_entry(GroupId id, model::Explanation& into, const PendingWrite& pending) {
+    using enum model::StepKind;
+    const WriteTimes& times = *pending.times;
+    const multiraft::GroupView* const group = host_.find(id);
+    const MonoTime now = world_.mono_now();
+    const MonoTime applying = std::max(times.appended, group == nullptr ? now : group->apply_began);
+    const auto add = [&](MonoTime from, MonoTime until, model::Step step) {
+        step.node = world_.node();
+        step.group = id;
+        step.span = model::Span::of(from, until);
+        into.add(std::move(step));
+    };
+    add(times.checking, times.stamping, {.kind = kChecked});
+    add(times.stamping, times.evaluating, {.kind = kStamped, .at = pending.reply.at});
+    add(times.evaluating, times.appended, {.kind = kAppended});
+    add(times.appended, applying,
+        {.kind = kCommitted, .at = pending.reply.at, .count = pending.at.index});
+    add(applying, now, {.kind = kApplied});
+}
+
+// Time may have passed since the write began, and its entry may be applied already.
+Task<Result<void>> Writes::await_applied(GroupId id, std::uint64_t life, raft::Position at) {
+    const multiraft::GroupView* const group = host_.find(id);
+    if (group == nullptr || group->life != life || group->reopening) {
+        co_return fail(Errc::kUnknown, "the replica was removed or restarted");
+    }
+    const bool is_applied = group->applied.at.index >= at.index;
+    if (is_applied ? at.index > 0 && !group->core.log().holds(at)
+                   : group->core.term() != at.term || !group->is_leader()) {
+        co_return fail(Errc::kUnknown, "the leader has changed");
+    }
+    if (!is_applied) {
+        CO_TRY(co_await host_.outcome(id, at));
+    }
+    co_return Result<void>();
+}
+
+Result<const Record*> Writes::home_of(GroupId id, const PendingWrite& pending) const {
+    const Result<LocalReplica> replica = replicas_.here(id);
+    if (!replica || replica->group.life != pending.life ||
+        replica->machine.now().state.epoch != pending.epoch) {
+        return fail(Errc::kUnknown, "the home of the partition has changed");
+    }
+    return &replica->machine.now();
+}
+
+// For a write that is applied: waits for the standbys, and for true time.
+Task<Result<void>> Writes::await_acknowledged(GroupId id, const model::Context& context,
+                                              PendingWrite& pending) {
+    if (const GroupState& state = CO_TRY(home_of(id, pending))->state; state.has_branches) {
+        CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
+    }
+    if (pending.awaits_true_time) {
+        if (auto passed = co_await replicas_.await_true_time(id, context, pending.reply.at);
+            !passed) {
+            co_return fail(Errc::kUnknown, passed.error().detail);
+        }
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Writes::await_step(GroupId id, const model::Context& context,
+                                      PendingWrite& pending) {
+    std::optional<CommitWait::Interval> interval;
+    if (pending.awaits_true_time) {
+        interval.emplace(replicas_.commit_wait());
+    }
+    CO_TRY(co_await await_applied(id, pending.life, pending.at));
+    co_return co_await await_acknowledged(id, context, pending);
 }
 
 }  // namespace distkv::partition

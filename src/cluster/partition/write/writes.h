@@ -15,8 +15,8 @@
 
 #include <boost/intrusive/list.hpp>
 
-#include "commands/workspace.h"
 #include "partition/regions/standby_gate.h"
+#include "partition/write/proposer.h"
 #include "world/scope.h"
 
 namespace distkv::partition {
@@ -54,7 +54,7 @@ private:
 
 class Writes {
 public:
-    Writes(LocalReplicas& replicas, StandbyGate& standbys);
+    Writes(LocalReplicas& replicas, StandbyGate& standbys, Proposer& proposer);
 
     // The only way in for a request that writes.
     void enqueue(QueuedWrite& write);
@@ -72,9 +72,9 @@ public:
     void set_sender_check(CheckSender check) { check_sender_ = std::move(check); }
 
     // Counts the values that merges here have put into the conflict log of each keyspace.
-    [[nodiscard]] const auto& conflicts() const { return conflicts_; }
+    [[nodiscard]] const auto& conflicts() const { return proposer_.conflicts(); }
     // Counts the expired keys that leaders here have removed or replaced, outside transactions.
-    [[nodiscard]] std::uint64_t expired() const { return expired_; }
+    [[nodiscard]] std::uint64_t expired() const { return proposer_.expired(); }
 
     // Commits a new state of the group. Returns kInvalid if it has decided on another one.
     Task<Result<void>> configure(GroupId id, GroupState state);
@@ -89,32 +89,13 @@ public:
     // Says which writes a home that is led here has. Retries of the others get kOrphaned.
     Task<Result<std::vector<Fate>>> judge(GroupId id, std::vector<LostWrite> writes);
 
-    // ---- For the steps of transactions (steps.cc). Those with an TryResult return what to wait for.
+    // ---- For the steps of transactions
 
-    // Returns a stamp above all that was stamped or promised here.
-    [[nodiscard]] Hlc floor_for_locks(const Leading& leading, const LocalReplica& here);
     // Makes the checks of a client's write: for a standby, and for room.
     Result<std::optional<TryResult>> admit_step(GroupId id, Leading& leading,
                                                 const LocalReplica& here, bool needs_room);
-    Result<std::optional<TryResult>> stamp_step(Leading& leading, const LocalReplica& here,
-                                                Hlc above, Hlc& at);
-    // `written` are the keys that the outcomes change.
-    Result<PendingWrite> append_step(GroupId id, Leading& leading, const AttemptId& attempt, Hlc at,
-                                     std::vector<Outcome> outcomes,
-                                     const WrittenKeys& written = {});
     // Waits for the entry of a step, as a client's write does for its own.
     Task<Result<void>> await_step(GroupId id, const model::Context& context, PendingWrite& pending);
-    // Appends a Merged entry above that stamp, with what `make` does. It never waits.
-    using MakeMerged = std::function<Result<void>(commands::Workspace&, Merged&)>;
-    Result<TryResult> try_merged(GroupId id, Hlc above, const MakeMerged& make,
-                                 const model::VersionVector& dependencies = {},
-                                 const model::RegionStamps& causes = {});
-    // Tries that until it has all rows, and waits until the entry is committed.
-    Task<Result<void>> write_merged(GroupId id, MakeMerged make);
-
-    // Returns the answer for the log: the encoded reply, or nothing (machine/long_replies.h).
-    Bytes answer_to_log(GroupId id, const Leading& leading, const model::ProposalId& request,
-                        const model::Reply& reply, bool has_changes = true);
 
 private:
     using Queue = boost::intrusive::list<QueuedWrite, boost::intrusive::constant_time_size<false>>;
@@ -136,7 +117,6 @@ private:
         const GroupState& state;  // The proposed one, if there is one.
         Result<void> permitted;
         Result<void> has_room;
-        bool has_expiry_time = false;
         std::uint64_t work = 0;
         Appended* last = nullptr;  // A large batch has several entries.
     };
@@ -153,8 +133,6 @@ private:
     void after_entry(QueuedWrite& write);
     Task<void> answer_when_acknowledged(QueuedWrite& write);
     void answer(QueuedWrite& write, const Result<void>& outcome);
-
-    // await.cc
     Task<Result<void>> await_applied(GroupId id, std::uint64_t life, raft::Position at);
     [[nodiscard]] Result<const Record*> home_of(GroupId id, const PendingWrite& pending) const;
     Task<Result<void>> await_acknowledged(GroupId id, const model::Context& context,
@@ -164,47 +142,16 @@ private:
     // write.cc
     Result<TryResult> check_and_append(Batch& batch, const model::Request& request,
                                        const LockWaits& waits);
-    [[nodiscard]] static Hlc stamped_until(const Leading& leading, const LocalReplica& here);
-    std::optional<TryResult> end_transactions(GroupId id, Leading& leading, const Record& record);
     [[nodiscard]] Result<void> check_request_id(const Leading& leading,
                                                 const model::Request& request) const;
-    Result<void> stamp_above(Leading& leading, const LocalReplica& here, Hlc seen);
-    Result<TryResult> clear(GroupId id, Leading& leading, const LocalReplica& here,
-                            const model::Request& request);
     Result<TryResult> evaluate(Batch& batch, const model::Request& request, const LockWaits& waits);
-    [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
-                                               Hlc at) const;
-    Result<std::uint64_t> append(GroupId id, Leading& leading, Entry& entry,
-                                 const model::ProposalId& request,
-                                 std::span<OutcomeView> views = {});
-    Result<std::optional<TryResult>> take_stamps(Leading& leading, const LocalReplica& here,
-                                                 std::size_t count, Hlc& first);
-    void note_pending(GroupId id, Leading& leading, const storage::LogPlace& at,
-                      Evaluation& evaluation);
-    Result<TryResult> finish(GroupId id, Leading& leading, const model::Request& request,
-                             Evaluation& evaluation, model::Reply&& reply);
 
-    // steps.cc
-    Result<void> leave_out_long_replies(GroupId id, const Leading& leading, Entry& entry,
-                                        std::span<OutcomeView> views);
     [[nodiscard]] static Result<void> check_standby(const GroupState& state);
     [[nodiscard]] Result<void> check_disks(GroupId id) const;
 
-    // merged.cc
-    void begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
-                      Hlc first);
-
-    // evict.cc
-    Result<std::optional<TryResult>> make_room(GroupId id, Leading& leading,
-                                               const LocalReplica& here, const GroupState& state,
-                                               bool shrinks);
-    Result<std::optional<TryResult>> sample(GroupId id, Leading& leading, const GroupState& state);
-    Result<TryResult> evict(GroupId id, Leading& leading, const LocalReplica& here,
-                            const GroupState& state, std::uint64_t bytes);
-    void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
-
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
+    Proposer& proposer_;
     World& world_ = replicas_.world();
     multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
@@ -216,15 +163,8 @@ private:
     std::list<Appended> appended_;
     std::list<Appended> settled_;  // Their fate is known.
     Queue answered_;               // Their callers have not been told yet.
-    // The batches of a pass share it, once one has read it.
-    std::optional<time::ClockReading> now_;
-    Batch* batch_ = nullptr;           // Set only during run_batch().
-    base::Encoder encoded_;            // The buffer of append().
-    std::optional<WriteTimes> times_;  // Set only while an explained request is evaluated.
     std::function<bool(GroupId)> has_room_ = [](GroupId) { return true; };
     CheckSender check_sender_ = [](NodeId) { return Result<void>(); };
-    std::map<KeyspaceId, std::uint64_t> conflicts_;
-    std::uint64_t expired_ = 0;
     world::Signal has_work_{world_.scheduler()};
     world::Scope tasks_{world_.scheduler()};
 };

@@ -1,10 +1,13 @@
 #include "replication/active/exchange.h"
 
+#include "base/fields.h"
 #include "directory/branch.h"
+#include "directory/contents.h"
 #include "world/deadline.h"
 
 namespace distkv::replication {
 
+using base::limits::kFrameBytesMax;
 using model::VersionVector;
 
 namespace {
@@ -24,11 +27,6 @@ constexpr std::size_t kOffersBytes = std::size_t{1} << 20;
 constexpr std::size_t kWindowBytes = std::size_t{8} << 20;
 constexpr std::size_t kWindowCalls = 256;
 constexpr int kDifferencesMax = 32;
-
-Task<Result<void>> next_commit(partition::Store& store) {
-    co_await store.applied().wait();
-    co_return Result<void>();
-}
 
 }  // namespace
 
@@ -118,7 +116,7 @@ Task<void> Exchange::run() {
         if (!co_await round()) {
             static_cast<void>(co_await world::with_deadline(parts_.world.scheduler(),
                                                             parts_.world.mono_now() + kStatusEvery,
-                                                            next_commit(parts_.store)));
+                                                            parts_.store.next_applied()));
         }
     }
 }
@@ -398,6 +396,54 @@ Task<Result<Bytes>> Exchange::serve_piece(Bytes bytes) {
     DifferencePiece sent = CO_TRY(decode_difference_piece(CO_TRY(packer_.unpack(bytes))));
     CO_TRY(co_await merger_.lay_aside(sent.to, sent.from, std::move(sent.piece)));
     co_return Bytes();
+}
+
+void fields(auto& f, base::Like<std::vector<Offer>> auto& offers) {
+    f.version(1);
+    f.list(offers, directory::kPartitionsMax, "offer", [](auto& f, auto& offer) {
+        f(offer.from, offer.to, offer.status);
+        f.list(offer.entries, base::kUnbounded, "entry", base::BytesUpTo{kFrameBytesMax});
+    });
+}
+
+void fields(auto& f, base::Like<std::vector<OfferReply>> auto& replies) {
+    f.version(1);
+    f.list(replies, directory::kPartitionsMax, "reply", [](auto& f, auto& reply) {
+        f.maybe(reply.status, "has a status");
+        f.bits(reply.is_taken, reply.is_outdated);
+    });
+}
+
+void fields(auto& f, base::Like<DifferencePiece> auto& sent) {
+    auto& piece = sent.piece;
+    f.version(1);
+    f(sent.from, sent.to, piece.attempt, piece.number, piece.since, piece.until, piece.is_last);
+    f(piece.causes);
+    f.bytes(piece.cells, kFrameBytesMax);
+}
+
+Bytes encode(const std::vector<Offer>& offers) {
+    return base::to_bytes(offers);
+}
+
+Result<std::vector<Offer>> decode_offers(ByteView bytes) {
+    return base::from_bytes<std::vector<Offer>>(bytes);
+}
+
+Bytes encode(const std::vector<OfferReply>& replies) {
+    return base::to_bytes(replies);
+}
+
+Result<std::vector<OfferReply>> decode_offer_replies(ByteView bytes) {
+    return base::from_bytes<std::vector<OfferReply>>(bytes);
+}
+
+Bytes encode(const DifferencePiece& sent) {
+    return base::to_bytes(sent);
+}
+
+Result<DifferencePiece> decode_difference_piece(ByteView bytes) {
+    return base::from_bytes<DifferencePiece>(bytes);
 }
 
 }  // namespace distkv::replication

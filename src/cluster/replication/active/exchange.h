@@ -8,12 +8,46 @@
 // Nothing is durable here. A new leader asks each peer, and reads its own log from the beginning.
 #pragma once
 
-#include "replication/active/offer.h"
+#include "partition/partitions.h"
 #include "replication/packer.h"
 #include "replication/parts.h"
 #include "world/scope.h"
 
 namespace distkv::replication {
+
+// What the leaders of active branches send each other. One call carries the offers of all branches
+// between two nodes, packed (packer.h). offer.cc lists the fields.
+struct Offer {
+    model::Origin from;
+    GroupId to;
+    partition::PeerStatus status;
+    std::vector<Bytes> entries = {};  // Writes of any origin, in the order of the sender's log.
+
+    bool operator==(const Offer&) const = default;
+};
+
+struct OfferReply {
+    std::optional<partition::PeerStatus> status;  // nullopt: the branch is busy, or not led there.
+    bool is_taken = false;
+    bool is_outdated = false;  // The sender is.
+
+    bool operator==(const OfferReply&) const = default;
+};
+
+struct DifferencePiece {
+    model::Origin from;
+    GroupId to;
+    partition::BacklogPiece piece;
+
+    bool operator==(const DifferencePiece&) const = default;
+};
+
+Bytes encode(const std::vector<Offer>& offers);
+Result<std::vector<Offer>> decode_offers(ByteView bytes);
+Bytes encode(const std::vector<OfferReply>& replies);
+Result<std::vector<OfferReply>> decode_offer_replies(ByteView bytes);
+Bytes encode(const DifferencePiece& sent);
+Result<DifferencePiece> decode_difference_piece(ByteView bytes);
 
 class Exchange {
 public:

@@ -1,8 +1,7 @@
-#include "replication/active/offer.h"
-
 #include <gtest/gtest.h>
 
-#include "replication/region_sums.h"
+#include "replication/active/exchange.h"
+#include "replication/anti_entropy.h"
 
 namespace distkv::replication {
 namespace {

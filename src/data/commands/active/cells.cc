@@ -4,7 +4,7 @@
 #include "commands/families.h"
 #include "commands/workspace.h"
 #include "crdt/elements.h"
-#include "crdt/types/sibling_values.h"
+#include "crdt/types/siblings.h"
 
 namespace distkv::commands {
 

@@ -5,7 +5,7 @@
 #include "commands/collections/collection.h"
 #include "commands/coordination/guard.h"
 #include "commands/evaluate.h"
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/liveness.h"
 #include "model/hidden.h"
 #include "model/slot.h"

@@ -8,7 +8,7 @@
 #include "commands/active/conflicts.h"
 #include "commands/active/merging_region_test.h"
 #include "crdt/liveness.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 #include "storage/checksum.h"
 #include "storage/key_change_test.h"
 

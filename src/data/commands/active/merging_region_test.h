@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/active/merge.h"
-#include "crdt/void_cell.h"
+#include "crdt/cell.h"
 #include "model/slot.h"
 
 namespace distkv::commands {

@@ -9,7 +9,6 @@
 #include "commands/replies.h"
 #include "commands/step.h"
 #include "commands/words.h"
-#include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "model/scan.h"
 

@@ -1,7 +1,7 @@
 #include "commands/collections/set_algebra.h"
 
 #include "commands/collections/collection.h"
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 
 namespace distkv::commands {
 

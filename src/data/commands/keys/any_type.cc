@@ -4,7 +4,7 @@
 #include "commands/families.h"
 #include "commands/keys/dump.h"
 #include "commands/step.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 

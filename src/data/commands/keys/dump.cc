@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "commands/words.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 

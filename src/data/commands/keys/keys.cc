@@ -1,8 +1,8 @@
 // Actions on a key of any type: TYPE with PEXPIRETIME, and DEL. Also GETDEL.
 
 #include "commands/step.h"
-#include "crdt/expiry.h"
 #include "crdt/types/string.h"
+#include "crdt/writer.h"
 
 namespace distkv::commands {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "commands/collections/collection.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 

@@ -5,7 +5,7 @@
 #include "commands/dialogue_test.h"
 #include "commands/keys/dump.h"
 #include "commands/workspace.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "commands/step.h"
 #include "commands/strings/real.h"
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/types/string.h"
 
 namespace distkv::commands {

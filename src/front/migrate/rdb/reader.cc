@@ -10,7 +10,7 @@
 #include "commands/words.h"
 #include "crdt/elements.h"
 #include "crdt/position.h"
-#include "crdt/types/sketch.h"
+#include "crdt/types/hyperloglog.h"
 #include "migrate/rdb/forms.h"
 #include "model/hidden.h"
 #include "model/shared_settings.h"

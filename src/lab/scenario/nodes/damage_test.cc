@@ -4,7 +4,7 @@
 
 #include "admin/status/cluster_status.h"
 #include "crdt/merge.h"
-#include "partition/upkeep/sum.h"
+#include "partition/machine/sum.h"
 #include "scenario/nodes/three_nodes_test.h"
 #include "storage/version_key.h"
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "model/slot.h"
-#include "partition/write/ticks.h"
+#include "partition/state/spans.h"
 #include "scenario/nodes/talk_test.h"
 #include "world/deadline.h"
 

@@ -10,7 +10,7 @@
 #include "model/slot.h"
 #include "scenario/regions/visitor_test.h"
 #include "storage/key_change_test.h"
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 
 namespace distkv::scenario::test {
 namespace {

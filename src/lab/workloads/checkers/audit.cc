@@ -4,8 +4,8 @@
 //  - A home and its branches hold the same data at the same index of the home's log.
 
 #include "crdt/merge.h"
-#include "partition/upkeep/sum.h"
-#include "storage/version_walk.h"
+#include "partition/machine/sum.h"
+#include "storage/key_load.h"
 #include "workloads/support/checksums.h"
 #include "workloads/workload.h"
 
@@ -27,15 +27,15 @@ Task<Result<Contents>> contents_of(partition::Store& store, partition::Record re
     Contents contents;
     const storage::Range rows = storage::slots(record.state.space(), record.state.slots);
     VersionWalk walk = CO_TRY(VersionWalk::over(store.engine(), rows, &at, &record.seen));
-    VersionWalk::Place place = CO_TRY(walk.seek(rows.from));
+    storage::WalkResult place = CO_TRY(walk.seek(rows.from));
     std::map<SlotAndKey, crdt::KeyState> states;
-    while (place != VersionWalk::Place::kEnd) {
-        if (place == VersionWalk::Place::kWouldBlock) {
+    while (place != storage::WalkResult::kEnd) {
+        if (place == storage::WalkResult::kWouldBlock) {
             CO_TRY(co_await store.engine().prefetch_ranges({walk.missing()}, kPrefetchBytes, &at));
             place = CO_TRY(walk.resume());
             continue;
         }
-        if (place == VersionWalk::Place::kAtCell) {
+        if (place == storage::WalkResult::kAtCell) {
             const storage::VersionKey row = CO_TRY(walk.key());
             crdt::Effect cell = CO_TRY(walk.cell());
             states[{row.name.slot, row.name.key}].put(std::move(cell));

@@ -1,6 +1,6 @@
 #include "workloads/support/merged_keyspace.h"
 
-#include "storage/version_walk.h"
+#include "storage/key_load.h"
 
 namespace distkv::workloads {
 

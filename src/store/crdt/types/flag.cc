@@ -1,6 +1,6 @@
 #include "crdt/types/flag.h"
 
-#include "crdt/command.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt {
 

@@ -3,17 +3,48 @@
 // writing with it replaces exactly the values that the token covers. Writing without one replaces
 // nothing.
 //
-// An origin's cell holds its own values that live (sibling_values.h), and clears what it ever
+// An origin's cell holds its own values that live, and clears what it ever
 // replaced of others. Deleting the key clears all that is seen. There is no removal with a context:
-// it would leave a cell newer than all its values (see there).
+// it would leave a cell newer than all its values.
 //
 //     context  byte version, 1; version vector; 4 bytes CRC-32C of the key and of what stands
 //              before (a token of another key would replace what its holder never saw)
 #pragma once
 
+#include "crdt/liveness.h"
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
+
+// What a cell of a multi-value register holds: those values of its owner that the owner has not
+// replaced, each with the stamp at which it was written.
+//
+// A value lives until the header, or a cell of another origin, clears its stamp. The newest value
+// has the stamp of the cell itself (a cell is only written to add a value). So a cell lives exactly
+// if its newest value does, and code that sees only cells counts correctly. But a cell may live
+// while some of its values do not, so collection asks here what a cell hides.
+//
+//     byte    version, 1
+//     varint  number of values, at least one, then of each, stamps ascending:
+//             8 bytes stamp, varint length and bytes
+struct SiblingValue {
+    model::Dot dot;
+    ByteView value;  // A view into the cell.
+
+    bool operator==(const SiblingValue&) const = default;
+};
+using SiblingValues = std::vector<SiblingValue>;
+
+Bytes encode_siblings(const SiblingValues& values);
+
+// kCorrupt unless the newest value has the stamp of the cell.
+Result<SiblingValues> decode_siblings(const Cell& cell);
+
+// All values of the group that live, dots ascending.
+Result<SiblingValues> living_siblings(KeyState::Group group, const Header& header);
+
+// Whether the header hides a value of a cell that it does not cover: the header must stay then.
+bool hides_siblings(KeyState::Group group, const Header& header);
 
 struct Siblings {
     std::vector<Bytes> values;  // Oldest first.

@@ -4,7 +4,6 @@
 
 #include "base/rng.h"
 #include "crdt/replica_test.h"
-#include "crdt/types/sibling_values.h"
 #include "crdt/types/string.h"
 
 namespace distkv::crdt {

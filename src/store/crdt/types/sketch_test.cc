@@ -1,10 +1,9 @@
-#include "crdt/types/sketch.h"
-
 #include <cmath>
 
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::crdt {
 namespace {

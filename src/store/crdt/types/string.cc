@@ -1,9 +1,8 @@
 #include "crdt/types/string.h"
 
-#include "crdt/command.h"
-#include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/types/siblings.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt {
 

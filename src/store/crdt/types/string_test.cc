@@ -2,10 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/elements_test.h"
-#include "crdt/expiry.h"
 #include "crdt/replica_test.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt {
 namespace {
