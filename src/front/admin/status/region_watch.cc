@@ -1,5 +1,8 @@
 #include "admin/status/region_watch.h"
 
+#include <numeric>
+#include <ranges>
+
 #include "admin/status/held_keys.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
@@ -11,20 +14,6 @@
 namespace distkv::admin {
 
 namespace {
-
-// Nodes that do not answer within this time are left out of the overview.
-constexpr Duration kReportTimeout = 1s;
-
-constexpr const char* kQuestion = "\x01";
-constexpr const char* kRpoQuestion = "\x02";
-constexpr const char* kLocksQuestion = "\x03";
-constexpr const char* kHeatQuestion = "\x04";
-constexpr const char* kLedgerQuestion = "\x05";
-constexpr const char* kLinksQuestion = "\x06";
-constexpr const char* kRevisionQuestion = "\x07";
-constexpr const char* kParkedQuestion = "\x08";
-constexpr const char* kReadinessQuestion = "\x09";
-constexpr const char* kCompareQuestion = "\x0a";
 
 constexpr Duration kDirectorySpreadsWithin = 3s;
 constexpr Duration kCompareQuestionTimeout = 3s;  // A missing answer spoils the verdict.
@@ -46,6 +35,11 @@ std::set<KeyspaceId> exposed_keyspaces(const directory::State& state, const Regi
     return keyspaces;
 }
 
+void add_spots(const HotList& more, HotList& all) {
+    all.partitions.append_range(more.partitions);
+    all.keys.append_range(more.keys);
+}
+
 std::set<NodeId> present_members(const directory::State& state) {
     std::set<NodeId> nodes;
     for (const auto& [node, member] : state.contents().members) {
@@ -59,43 +53,61 @@ std::set<NodeId> present_members(const directory::State& state) {
 }  // namespace
 
 RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
-    parts_.calls.serve(
-        peer::Service::kRegions, [this](peer::Call& call, Bytes question) -> Task<Result<Bytes>> {
-            if (question.starts_with(kLocksQuestion)) {
-                const auto asked = CO_TRY(from_json<ListTransactions>(question.substr(1)));
-                co_return to_json(co_await node_transactions(asked, call.from.node)).line();
-            }
-            if (question == kHeatQuestion) {
-                co_return to_json(co_await node_heat(call.from.node)).line();
-            }
-            if (question.starts_with(kLedgerQuestion)) {
-                const auto asked = CO_TRY(from_json<KeyspaceId>(question.substr(1)));
-                co_return to_json(CO_TRY(co_await node_ledger(asked))).line();
-            }
-            if (question == kParkedQuestion) {
-                co_return to_json(co_await node_parked(call.from.node)).line();
-            }
-            if (question == kLinksQuestion) {
-                co_return to_json(own_links()).line();
-            }
-            if (question.starts_with(kRevisionQuestion)) {
-                const auto wanted = CO_TRY(from_json<std::uint64_t>(question.substr(1)));
-                co_await await_revision(wanted);
-                co_return Bytes();
-            }
-            if (question.starts_with(kReadinessQuestion)) {
-                const auto asked = CO_TRY(from_json<AskReadiness>(question.substr(1)));
-                co_return to_json(co_await node_readiness(asked)).line();
-            }
-            if (question.starts_with(kCompareQuestion)) {
-                const auto asked = CO_TRY(from_json<AskToCompare>(question.substr(1)));
-                co_return to_json(co_await node_comparisons(asked)).line();
-            }
-            if (question == kRpoQuestion) {
-                co_return encode(co_await own_for_rpo());
-            }
-            co_return encode(co_await node_report());
-        });
+    parts_.calls.serve(peer::Service::kRegions, [this](peer::Call& call, Bytes question) {
+        return serve(call.from.node, std::move(question));
+    });
+}
+
+Task<Result<Bytes>> RegionWatch::serve(NodeId asker, Bytes question) {
+    const Bytes argument = question.empty() ? Bytes() : question.substr(1);
+    switch (static_cast<Question>(question.empty() ? 0 : question.front())) {
+        case Question::kLocks: {
+            const auto asked = CO_TRY(from_json<ListTransactions>(argument));
+            co_return to_json(co_await node_transactions(asked, asker)).line();
+        }
+        case Question::kLedger: {
+            const auto asked = CO_TRY(from_json<KeyspaceId>(argument));
+            co_return to_json(CO_TRY(co_await node_ledger(asked))).line();
+        }
+        case Question::kRevision: {
+            const auto wanted = CO_TRY(from_json<std::uint64_t>(argument));
+            co_await await_revision(wanted);
+            co_return Bytes();
+        }
+        case Question::kReadiness: {
+            const auto asked = CO_TRY(from_json<AskReadiness>(argument));
+            co_return to_json(co_await node_readiness(asked)).line();
+        }
+        case Question::kCompare: {
+            const auto asked = CO_TRY(from_json<AskToCompare>(argument));
+            co_return to_json(co_await node_comparisons(asked)).line();
+        }
+        case Question::kHeat:
+            co_return to_json(co_await node_heat(asker)).line();
+        case Question::kParked:
+            co_return to_json(co_await node_parked(asker)).line();
+        case Question::kLinks:
+            co_return to_json(own_links()).line();
+        case Question::kRpo:
+            co_return encode(co_await own_for_rpo());
+        case Question::kReport:
+            break;
+    }
+    co_return encode(co_await node_report());  // Also for a question of a later release.
+}
+
+template <class Answer>
+Task<std::map<NodeId, Result<Answer>>> RegionWatch::gather(Question question, Bytes argument,
+                                                           time::Budget budget, Duration most) {
+    const std::set<NodeId> nodes = present_members(parts_.copy.state());
+    const Duration timeout = std::min(most, budget.left(parts_.world.mono_now()));
+    const auto answers = co_await answers_of(nodes, question, std::move(argument), timeout);
+    std::map<NodeId, Result<Answer>> all;
+    for (const NodeId node : nodes) {
+        all.emplace(node, answers.contains(node) ? from_json<Answer>(answers.at(node))
+                                                 : fail(Errc::kUnknown, "no answer"));
+    }
+    co_return all;
 }
 
 RegionReport RegionWatch::own() const {
@@ -204,7 +216,7 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
             leaders.insert(parts_.probes.leader_of(home));
         }
     }
-    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kReportTimeout / 2);
+    RegionReports reports = co_await ask(std::move(leaders), Question::kReport, kReportTimeout / 2);
     reports[parts_.world.node()] = co_await node_report();
     const auto work = [reports](RegionWatch& there) { return there.own_exposed(reports); };
     co_return joined(co_await reactors_.ask_all(work));
@@ -227,14 +239,14 @@ Task<Result<RegionReport>> RegionWatch::own_exposed(RegionReports reports) {
 }
 
 Task<RegionReports> RegionWatch::ask_all(time::Budget budget) {
-    RegionReports reports = co_await ask_others(kQuestion, budget);
+    RegionReports reports = co_await ask_others(Question::kReport, budget);
     reports[parts_.world.node()] = co_await node_report();
     co_return reports;
 }
 
 Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
     const MonoTime began = parts_.world.mono_now();
-    RegionReports reports = co_await ask_others(kRpoQuestion, budget);
+    RegionReports reports = co_await ask_others(Question::kRpo, budget);
     RegionReport here = co_await own_for_rpo();
     const std::uint64_t took = micros(parts_.world.mono_now() - began);
     for (auto& [node, report] : reports) {
@@ -249,15 +261,14 @@ Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
     co_return reports;
 }
 
-Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
+Task<RegionReports> RegionWatch::ask_others(Question question, time::Budget budget) {
     return ask(present_members(parts_.copy.state()), question,
                std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
 }
 
-Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
-                                     Duration timeout) {
+Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, Question question, Duration timeout) {
     RegionReports reports;
-    const auto answers = co_await answers_of(std::move(nodes), question, timeout);
+    const auto answers = co_await answers_of(std::move(nodes), question, {}, timeout);
     for (const auto& [node, answer] : answers) {
         if (auto report = decode_region_report(answer)) {
             reports[node] = *std::move(report);
@@ -279,17 +290,12 @@ TransactionList RegionWatch::own_transactions(const ListTransactions& asked, Nod
 
 Task<TransactionList> RegionWatch::ask_for_transactions(ListTransactions asked,
                                                         time::Budget budget) {
-    const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, Bytes> answers =
-        co_await answers_of(nodes, kLocksQuestion + to_json(asked).line(),
-                            std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    auto all = co_await gather<TransactionList>(Question::kLocks, to_json(asked).line(), budget);
+    all.erase(parts_.world.node());
     std::vector<TransactionList> lists;
     lists.push_back(co_await node_transactions(asked, parts_.world.node()));
-    for (const NodeId node : nodes) {
-        if (node != parts_.world.node()) {
-            lists.push_back(from_json<TransactionList>(answers[node])
-                                .value_or(TransactionList{.unanswered = {node}}));
-        }
+    for (const auto& [node, list] : all) {
+        lists.push_back(list.value_or(TransactionList{.unanswered = {node}}));
     }
     co_return joined(std::move(lists), asked.limit);
 }
@@ -324,34 +330,23 @@ HotList RegionWatch::own_heat(NodeId asker) const {
 }
 
 Task<HotList> RegionWatch::ask_for_heat(time::Budget budget) {
-    const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, Bytes> answers = co_await answers_of(
-        nodes, kHeatQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    auto answers = co_await gather<HotList>(Question::kHeat, {}, budget);
     const HotList here = co_await node_heat(parts_.world.node());
+    answers[parts_.world.node()] = here;
     HotList all;
-    for (const NodeId node : nodes) {
-        if (auto one = node == parts_.world.node() ? here : from_json<HotList>(answers[node])) {
-            std::ranges::move(one->partitions, std::back_inserter(all.partitions));
-            std::ranges::move(one->keys, std::back_inserter(all.keys));
-        } else {
-            all.unanswered.push_back(node);
-        }
+    for (const auto& [node, one] : answers) {
+        one ? add_spots(*one, all) : all.unanswered.push_back(node);
     }
     co_return all;
 }
 
 Task<ParkedSagas> RegionWatch::ask_for_parked(time::Budget budget) {
-    const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, Bytes> answers = co_await answers_of(
-        nodes, kParkedQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    auto answers = co_await gather<std::vector<ParkedSaga>>(Question::kParked, {}, budget);
+    answers.erase(parts_.world.node());
     ParkedSagas all;
     all.sagas = co_await node_parked(parts_.world.node());
-    for (const NodeId node : nodes) {
-        if (auto more = from_json<std::vector<ParkedSaga>>(answers[node])) {
-            std::ranges::move(*more, std::back_inserter(all.sagas));
-        } else if (node != parts_.world.node()) {
-            all.unanswered.push_back(node);
-        }
+    for (const auto& [node, more] : answers) {
+        more ? all.sagas.append_range(*more) : all.unanswered.push_back(node);
     }
     co_return all;
 }
@@ -372,14 +367,10 @@ std::vector<RoundTrip> RegionWatch::own_links() const {
 }
 
 Task<std::vector<RoundTrip>> RegionWatch::ask_for_links(time::Budget budget) {
-    const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    const std::map<NodeId, Bytes> answers = co_await answers_of(
-        nodes, kLinksQuestion, std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    const auto answers = co_await gather<std::vector<RoundTrip>>(Question::kLinks, {}, budget);
     std::vector<RoundTrip> links = own_links();
-    for (const auto& [node, answer] : answers) {
-        if (auto more = from_json<std::vector<RoundTrip>>(answer)) {
-            std::ranges::move(*more, std::back_inserter(links));
-        }
+    for (const auto& [node, more] : answers) {
+        links.append_range(more.value_or(std::vector<RoundTrip>()));
     }
     co_return links;
 }
@@ -388,59 +379,51 @@ Task<void> RegionWatch::await_directory_everywhere(time::Budget budget) {
     co_await await_reactors();
     const std::set<NodeId> nodes = present_members(parts_.copy.state());
     static_cast<void>(co_await answers_of(
-        nodes, kRevisionQuestion + std::to_string(parts_.copy.state().revision()),
+        nodes, Question::kRevision, std::to_string(parts_.copy.state().revision()),
         std::min(kDirectorySpreadsWithin, budget.left(parts_.world.mono_now()) / 2)));
 }
 
 Task<std::map<NodeId, std::optional<Readiness>>> RegionWatch::ask_for_readiness(
     std::optional<std::uint64_t> age_ms_max, time::Budget budget) {
     const AskReadiness asked{parts_.copy.state().revision(), age_ms_max};
-    const std::map<NodeId, Bytes> answers = co_await answers_of(
-        present_members(parts_.copy.state()), kReadinessQuestion + to_json(asked).line(),
-        std::min(kDirectorySpreadsWithin, budget.left(parts_.world.mono_now())));
+    const auto answers = co_await gather<Readiness>(Question::kReadiness, to_json(asked).line(),
+                                                    budget, kDirectorySpreadsWithin);
     std::map<NodeId, std::optional<Readiness>> all;
-    for (const auto& [node, answer] : answers) {
-        const Result<Readiness> one = from_json<Readiness>(answer);
-        all[node] = one ? std::optional(*one) : std::nullopt;
+    for (const auto& [node, one] : answers) {
+        if (one || one.error().code != Errc::kUnknown) {
+            all[node] = one ? std::optional(*one) : std::nullopt;
+        }
     }
     all[parts_.world.node()] = co_await node_readiness(asked);
     co_return all;
 }
 
 Task<void> RegionWatch::ask_for_ledgers(KeyspaceId keyspace, Residency& into, time::Budget budget) {
-    const std::set<NodeId> nodes = present_members(parts_.copy.state());
-    std::map<NodeId, Bytes> answers =
-        co_await answers_of(nodes, kLedgerQuestion + to_string(keyspace),
-                            std::min(kReportTimeout, budget.left(parts_.world.mono_now())));
+    auto answers = co_await gather<NodeLedger>(Question::kLedger, to_string(keyspace), budget);
     const Result<NodeLedger> here = co_await node_ledger(keyspace);
-    for (const NodeId node : nodes) {
-        if (auto one = node == parts_.world.node() ? here : from_json<NodeLedger>(answers[node])) {
-            into.nodes.push_back(*std::move(one));
-        } else {
-            into.unanswered.push_back(node);
-        }
+    answers[parts_.world.node()] = here;
+    for (const auto& [node, one] : answers) {
+        one ? into.nodes.push_back(*one) : into.unanswered.push_back(node);
     }
 }
 
 Task<Comparisons> RegionWatch::ask_to_compare(AskToCompare asked, time::Budget budget) {
-    const std::map<NodeId, Bytes> answers = co_await answers_of(
-        present_members(parts_.copy.state()), kCompareQuestion + to_json(asked).line(),
-        std::min(kCompareQuestionTimeout, budget.left(parts_.world.mono_now())));
+    const auto answers = co_await gather<Comparisons>(Question::kCompare, to_json(asked).line(),
+                                                      budget, kCompareQuestionTimeout);
     Comparisons all = co_await node_comparisons(asked);
-    for (const auto& [node, answer] : answers) {
-        std::ranges::copy(from_json<Comparisons>(answer).value_or(Comparisons()),
-                          std::back_inserter(all));
+    for (const auto& [node, more] : answers) {
+        all.append_range(more.value_or(Comparisons()));
     }
     co_return all;
 }
 
-Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Bytes question,
-                                                      Duration timeout) {
+Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, Question kind,
+                                                      Bytes argument, Duration timeout) {
+    const Bytes question = static_cast<char>(kind) + argument;
     std::map<NodeId, Bytes> answers;
     // A detour might lead these keys out of their pin.
     const bool names_keys =
-        (question.starts_with(kLocksQuestion) || question == kHeatQuestion ||
-         question == kParkedQuestion) &&
+        (kind == Question::kLocks || kind == Question::kHeat || kind == Question::kParked) &&
         std::ranges::any_of(parts_.copy.state().contents().keyspaces,
                             [](const auto& at) { return at.second.pin.is_set(); });
     const auto ask_one = [&](NodeId node) -> Task<void> {
@@ -461,6 +444,86 @@ Task<std::map<NodeId, Bytes>> RegionWatch::answers_of(std::set<NodeId> nodes, By
     }
     co_await asking.join();
     co_return answers;
+}
+
+// ---- The reactors of this node
+//
+// Joins what the reactors of this node know into its answers to RegionWatch.
+
+Task<RegionReport> RegionWatch::node_report() {
+    co_return joined(co_await reactors_.ask_all(std::mem_fn(&RegionWatch::own)));
+}
+
+Task<HotList> RegionWatch::node_heat(NodeId asker) {
+    const auto each =
+        co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_heat(asker); });
+    HotList all;
+    for (const HotList& one : each) {
+        add_spots(one, all);
+    }
+    co_return all;
+}
+
+Task<TransactionList> RegionWatch::node_transactions(ListTransactions asked, NodeId asker) {
+    const auto work = [=](RegionWatch& there) { return there.own_transactions(asked, asker); };
+    co_return joined(co_await reactors_.ask_all(work), asked.limit);
+}
+
+std::vector<ParkedSaga> RegionWatch::own_parked(NodeId asker) const {
+    constexpr std::size_t kListedMax = 100;
+    std::vector<ParkedSaga> all;
+    for (const auto& [name, why] : parts_.sagas.parked) {
+        const directory::Keyspace* const keyspace = parts_.copy.state().find(name.first);
+        if (keyspace != nullptr && all.size() < kListedMax) {
+            all.push_back({keyspace->name, std::string(why)});
+            if (parts_.border.admits(asker, name.first)) {
+                show_bytes(name.second, all.back().id, all.back().id_base64);
+            }
+        }
+    }
+    return all;
+}
+
+Task<std::vector<ParkedSaga>> RegionWatch::node_parked(NodeId asker) {
+    const auto each =
+        co_await reactors_.ask_all([=](RegionWatch& there) { return there.own_parked(asker); });
+    co_return std::ranges::to<std::vector>(std::views::join(each));
+}
+
+Task<Result<std::uint64_t>> RegionWatch::own_journal_bytes(KeyspaceId id) {
+    std::vector<storage::Range> ranges;
+    for (const auto& [group, machine] : parts_.store.machines()) {
+        if (const partition::GroupState& state = machine->now().state; state.keyspace == id) {
+            ranges.push_back(storage::journal_rows(machine->rows_id(state)));
+        }
+    }
+    std::uint64_t bytes = 0;
+    for (const storage::Range& range : ranges) {
+        bytes += (co_await parts_.store.engine().disk_bytes(range)).value_or(0);
+    }
+    co_return bytes;
+}
+
+Task<std::uint64_t> RegionWatch::journal_bytes(KeyspaceId id) {
+    const auto work = [id](RegionWatch& there) { return there.own_journal_bytes(id); };
+    const std::vector<std::uint64_t> each = co_await reactors_.ask_all(work);
+    co_return std::reduce(each.begin(), each.end());
+}
+
+// The asker's timeout ends the wait.
+Task<void> RegionWatch::await_revision(std::uint64_t revision) {
+    while (parts_.copy.state().revision() < revision) {
+        co_await parts_.world.sleep_for(std::chrono::milliseconds(5));
+    }
+    co_await await_reactors();
+}
+
+// The question arrives behind the changes of the directory.
+Task<void> RegionWatch::await_reactors() {
+    const auto ask_all = [](RegionWatch& first) -> Task<Result<bool>> {
+        co_return (co_await first.reactors_.ask_all([](RegionWatch&) { return true; })).front();
+    };
+    static_cast<void>(co_await reactors_.ask(world::kFirstReactor, ask_all));
 }
 
 }  // namespace distkv::admin

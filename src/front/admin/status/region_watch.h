@@ -1,11 +1,7 @@
 // Collects the region reports (region_report.h) of all nodes, and serves this node's own.
 //
-// The same service tells who holds locks. That question is byte 3 and a ListTransactions, and the
-// answer is a TransactionList, both in JSON. Byte 4 asks for a HotList. Byte 5 and the id of a
-// keyspace ask for a NodeLedger. No answer names a key that the asking node may not hold.
-// Byte 6 asks for the percentiles of links, as RoundTrips. Byte 7 and a revision of the directory
-// are answered when the node has that revision. Byte 8 asks for a list of ParkedSaga.
-// Byte 9 and an AskReadiness ask for a Readiness. Byte 10 and an AskToCompare ask for Comparisons.
+// The same service answers the operators' other questions to all nodes (Question). No answer names
+// a key that the asking node may not hold.
 #pragma once
 
 #include "admin/api/hot.h"
@@ -128,10 +124,35 @@ public:
     [[nodiscard]] bool are_voters_settled() const;
 
 private:
-    Task<RegionReports> ask_others(const char* question, time::Budget budget);
-    Task<RegionReports> ask(std::set<NodeId> nodes, const char* question, Duration timeout);
+    // Nodes that do not answer within this time are left out of an overview.
+    static constexpr Duration kReportTimeout = std::chrono::seconds(1);
+
+    // The first byte of a question; its argument follows. These numbers are on the wire. Arguments
+    // and answers are JSON, except for a RegionReport.
+    enum class Question : std::uint8_t {
+        kReport = 1,     // A RegionReport.
+        kRpo = 2,        // The same, with exposed homes.
+        kLocks = 3,      // For a ListTransactions, a TransactionList.
+        kHeat = 4,       // A HotList.
+        kLedger = 5,     // For the id of a keyspace, a NodeLedger.
+        kLinks = 6,      // A list of RoundTrip.
+        kRevision = 7,   // For a revision of the directory, no bytes, once the node has it.
+        kParked = 8,     // A list of ParkedSaga.
+        kReadiness = 9,  // For an AskReadiness, a Readiness.
+        kCompare = 10,   // For an AskToCompare, Comparisons.
+    };
+    Task<Result<Bytes>> serve(NodeId asker, Bytes question);
+
+    // Asks all other nodes at once, and returns a result for each member. That of this node, and of
+    // one that has not answered in time, is kUnknown.
+    template <class Answer>
+    Task<std::map<NodeId, Result<Answer>>> gather(Question question, Bytes argument,
+                                                  time::Budget budget,
+                                                  Duration most = kReportTimeout);
+    Task<RegionReports> ask_others(Question question, time::Budget budget);
+    Task<RegionReports> ask(std::set<NodeId> nodes, Question question, Duration timeout);
     // Asks neither this node nor silent ones.
-    Task<std::map<NodeId, Bytes>> answers_of(std::set<NodeId> nodes, Bytes question,
+    Task<std::map<NodeId, Bytes>> answers_of(std::set<NodeId> nodes, Question kind, Bytes argument,
                                              Duration timeout);
     [[nodiscard]] std::vector<RoundTrip> own_links() const;
     [[nodiscard]] HotList own_heat(NodeId asker) const;
