@@ -63,7 +63,6 @@ private:
 };
 
 // The state machine of the directory's group: applies commands to the copy, in log order.
-
 class DirectoryMachine : public multiraft::BlobMachine {
 public:
     DirectoryMachine(World& world, std::string path, DirectoryCopy& copy, std::uint64_t level_known)

@@ -88,6 +88,9 @@ public:
     // answer is about all of them. Otherwise the partition has split, and it may be about a half.
     [[nodiscard]] Result<model::SlotRange> slots_at(KeyspaceId keyspace, SlotId slot) const;
 
+    // Returns the id of a request that this reactor names by a new stamp of its clock.
+    [[nodiscard]] model::ProposalId id_of(Hlc stamp) const;
+
     // What failovers may have lost, as this node knows it. Valid until the caller waits.
     const model::Losses& losses() { return sessions_.losses(); }
 
@@ -116,7 +119,6 @@ private:
     void add_heat(KeyspaceId keyspace, const model::Op& op);
     [[nodiscard]] bool has_strong_script(const model::Context& context,
                                          std::span<const model::Op> ops) const;
-    [[nodiscard]] model::ProposalId id_of(Hlc stamp) const;
 
     // keys.cc
     struct Stretch {  // The rest of a partition, as it was listed.

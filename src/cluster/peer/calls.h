@@ -27,7 +27,6 @@ namespace distkv::peer {
 
 // Detects duplicates among the questions of one asker. A duplicate from the network must not be
 // served: it could do, much later, what the asker has been told did not happen.
-
 class Once {
 public:
     // Whether this number arrives for the first time. One that arrives after tens of thousands of

@@ -145,10 +145,7 @@ Task<Driver::Driven> Driver::drive(GroupId decider, const Request& request, Driv
 }
 
 Result<model::ProposalId> Driver::new_id() {
-    return model::ProposalId{.coordinator = model::ProposalId::coordinator_at(
-                                 parts_.world.node(), parts_.world.reactor()),
-                             .incarnation = parts_.clock.incarnation(),
-                             .sequence = TRY(parts_.clock.stamp_now()).word};
+    return parts_.coordinator.id_of(TRY(parts_.clock.stamp_now()));
 }
 
 Result<Member*> Driver::join(GroupId decider, const Request& request, bool is_large) {

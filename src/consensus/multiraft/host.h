@@ -4,14 +4,6 @@
 //     timers ──► cores ──┼──► pass: all ready ───┼──► one frame a peer
 //     callers ─► cores ──┘    groups, bounded    └──► machines
 //
-// The work is divided among parts. Their headers are private, and say what each one promises:
-//     loop.h        steps the cores, writes the log, applies entries
-//     calls.h       the callers that wait for a group; quorum_reads.h: reads without a leader
-//     replicas.h    starts, creates and destroys replicas; knows which ones are lost
-//     retention.h   flushes machines, and cuts the log below what they have flushed
-//     snapshots.h   sends, receives and installs snapshots
-//     sleep.h       lets idle groups sleep while hosts vouch for each other; sets timeouts
-//
 // A message for an unknown group creates no replica: higher layers decide where replicas live.
 #pragma once
 
@@ -26,7 +18,7 @@ namespace distkv::multiraft {
 
 // The caller's end of a call to a replica. It is answered once, at the latest when the replica goes
 // away. The caller may destroy it earlier, and is then skipped.
-
+//
 // Its number is also the ticket that the core gets.
 struct Reply : world::PendingCalls::Call {
     explicit Reply(World& world) : Call(world.pending_calls()), changed(world.scheduler()) {}
@@ -279,7 +271,7 @@ private:
 };
 
 // Begins a group anew from a given state, while no host runs on the disk.
-
+//
 // The replica forgets its log and its promises, and starts from what `machine` holds now. All
 // members must be given the same state, and must never hear the former group again. After an error
 // or a crash this must be repeated before a host opens the log.

@@ -16,7 +16,6 @@ namespace distkv::multiraft {
 
 // Counts and logs won elections: a line for each group, or one line for all if there are many, as
 // after the death of a node that led hundreds.
-
 class Elections {
 public:
     struct PerGroup {
@@ -105,7 +104,7 @@ private:
     };
     using Timer = std::pair<MonoTime, GroupId>;
 
-    // loop.cc: inputs and timers
+    // Inputs and timers.
     Task<Result<void>> wait_for_work();
     void after_step(Group& group);
     void set_timer(Group& group);
@@ -113,7 +112,7 @@ private:
     [[nodiscard]] bool trim_to_room(const Group& group, raft::Message& message) const;
     void refuse_future(world::Address from, const Group& group, raft::Message& message);
 
-    // loop.cc: effects
+    // Effects.
     void pass();
     void drain(Group& group, Batch& batch);
     void obey(Group& group, raft::Effects effects, Batch& batch);

@@ -1,4 +1,5 @@
-// Receives snapshots: pulls them piece by piece, checks them, logs an intent, and installs them.
+// The leader saves a snapshot to a file and offers it. The receiver pulls it piece by piece, checks
+// it, logs an intent, and installs it:
 //
 //     offer ──► part file grows ──► verified, durable ──► core takes it
 //                 │    ▲                                        │

@@ -13,8 +13,7 @@
 
 namespace distkv::multiraft {
 
-// A whole state as a file on the way from one node to another.
-
+// Writes a snapshot to the file in which it travels from one node to another.
 class FileSink : public Sink {
 public:
     explicit FileSink(world::File& file) : file_(file) {}
@@ -112,7 +111,7 @@ public:
     Task<void> remove_files(GroupId id);
 
 private:
-    // snapshots.cc
+    // Sending.
     Task<Guard> await_turn(Group& group, raft::ReplicaId to);
     Task<Result<void>> have_outgoing(Group& group);
     Task<Result<void>> save(Group& group);
@@ -121,7 +120,7 @@ private:
     Task<void> drop_outgoing(Group& group);
     Task<void> drop_unwanted(Group& group);
 
-    // snapshots.cc
+    // Receiving.
     Task<void> receive(Group& group);
     void give_to_core(Group& group, world::Address from, const SnapshotOffer& offer);
     Task<Result<void>> pull(Group& group, std::string path);

@@ -171,7 +171,7 @@ private:
     void lose(const SummaryLine& line);
     void report(const Damage& damage);
 
-    // write.cc
+    // write.cc: batches
     struct Batch;
     [[nodiscard]] std::uint64_t balanced_bytes(const Batch& first) const;
     [[nodiscard]] Batch take_batch(std::uint64_t bytes);
@@ -185,7 +185,7 @@ private:
     Task<Result<void>> wait_for_work();
     void refuse_all(const Error& why, const std::deque<Batch>& in_flight);
 
-    // write.cc
+    // write.cc: blocks and segments
     struct Block;
     [[nodiscard]] bool segment_is_full() const;
     Task<Result<std::vector<Location>>> write_block(const std::vector<const Record*>& records);
@@ -210,7 +210,7 @@ private:
     Task<Result<void>> free_oldest();
     Task<bool> keep_as_spare(std::uint64_t number, std::shared_ptr<world::File> file);
 
-    // log.cc
+    // log.cc: reads
     Task<Result<std::vector<Record>>> read_run(GroupId group, IndexRange range);
     [[nodiscard]] IndexRange run_on_disk(const GroupLog& group, std::uint64_t first,
                                          std::uint64_t last, std::size_t bytes_max) const;

@@ -16,8 +16,6 @@
 
 namespace distkv::wal {
 
-// A Raft group.
-
 enum class RecordKind : std::uint8_t {
     kEntry = 1,      // At `index`; what stood there and beyond is gone.
     kCopy = 2,       // An entry written again further on; changes nothing but its place.

@@ -3,7 +3,7 @@
 //
 // A replica that differs from a majority of its group is reported as lost, and is replaced by a new
 // one filled from the others. If the group might be unable to commit without its vote, it stays,
-// and the auditor raises an alarm (auditor.h).
+// and the auditor raises an alarm.
 //
 // A question (Service::kAudits): byte version, 1; varint group; varint index. The answer is a sum
 // (partition/machine/sum.h), or empty if the replica has not computed it yet.
@@ -18,7 +18,7 @@
 
 namespace distkv::control {
 
-// Which of a group's replicas are right, when their sums differ. Pure.
+// ---- Which of a group's replicas are right, when their sums differ
 
 using Sums = std::map<raft::ReplicaId, partition::Sum>;
 

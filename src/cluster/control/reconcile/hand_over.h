@@ -14,7 +14,7 @@ using Successor = std::function<std::optional<Duration>(GroupId, raft::ReplicaId
 // lead, or until `due`. Returns how many groups it still leads.
 Task<std::size_t> hand_over(World& world, multiraft::Host& host, Successor how_far, MonoTime due);
 
-// Chooses the voter that should take over from a group's leader. Pure.
+// ---- Which voter should take over from a group's leader
 
 struct Voter {
     raft::ReplicaId id;
