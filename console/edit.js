@@ -31,12 +31,19 @@ const changeItem = `
   redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
   return ARGV[4] and redis.call('LREM', KEYS[1], 1, ARGV[3])`;
 
+// HSET would overwrite what another client has written meanwhile, and end the field's lifetime.
+const changeField = `
+  if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then
+    return redis.error_reply('ERR the field has changed meanwhile; look at it again')
+  end
+  return redis.call('HSETEX', KEYS[1], 'KEEPTTL', 'FIELDS', 1, ARGV[1], ARGV[3])`;
+
 // For each type: the fields of a new element, and the commands that add one, remove a row, and give
 // a row's last column another value.
 const editors = {
   'hash': {fields: ['Field', 'Value'],
            add: (key, field, value) => ['HSET', key, field, value],
-           change: (key, [field], value) => ['HSET', key, field, value],
+           change: (key, row, value) => ['EVAL', changeField, 1, key, ...row, value],
            remove: (key, [field]) => ['HDEL', key, field]},
   'set': {fields: ['Member'],
           add: (key, member) => ['SADD', key, member],

@@ -206,6 +206,7 @@ def edit_keys(page, redis):
     page.click("#expire button", "Never")  # It is there only if the key has kept its lifetime.
     becomes("ttl doc", ":-1")
     redis.ask(["rpush", "jobs", "first"])
+    redis.ask("hexpire user:1 900 fields 1 age".split())
     for key, fields, rows, changed, words, wanted in (
             ("user:1", {"Field": "zip", "Value": "1"}, 3, "Eve", "hmget user:1 age name zip",
              ["*", "Eve", "Bob", "$-1"]),
@@ -226,6 +227,7 @@ def edit_keys(page, redis):
             page.look(f"keys-{key.partition(':')[0]}")
             save(changed)
         becomes(words, wanted)
+    must(redis.ask("hpersist user:1 fields 1 age".split()) == ["*", ":1"], "an edit has ended a lifetime")
     page.click("#delete")
     page.confirm()
     becomes("exists log", ":0")
