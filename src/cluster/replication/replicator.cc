@@ -65,7 +65,7 @@ Task<void> Replicator::run() {
         if (!is_busy) {
             const Result<void> is_new = co_await world::with_deadline(
                 parts_.world.scheduler(), parts_.world.next_multiple(kQuiet),
-                parts_.store.next_applied());
+                partition::woken_by(parts_.store.applied()));
             if (!is_new) {
                 continue;  // There is nothing to gather.
             }

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "base/codec.h"
+#include "base/digits.h"
 
 namespace distkv::crdt {
 
@@ -80,25 +81,16 @@ Result<Effects> add_to_score(KeyState state, ByteView member, double by, const W
 // ---- Increments
 
 std::optional<std::int64_t> parse_integer(ByteView text) {
-    std::int64_t value = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, value);
     const ByteView digits = text.substr(text.starts_with('-') ? 1 : 0);
     const bool padded = digits.starts_with('0') && text != "0";
-    if (error != std::errc{} || stop != end || padded) {
-        return std::nullopt;
-    }
-    return value;
+    return padded ? std::nullopt : base::to_number<std::int64_t>(text);
 }
 
 namespace {
 
 std::optional<double> parse_fraction(ByteView text) {
-    double value = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, value);
-    return error == std::errc{} && stop == end && std::isfinite(value) ? std::optional(value)
-                                                                       : std::nullopt;
+    const std::optional<double> value = base::to_number<double>(text);
+    return value && std::isfinite(*value) ? value : std::nullopt;
 }
 
 // Rounds to 15 digits, so that 0.1 + 0.2 shows as 0.3. Like Redis, it prints no exponent.

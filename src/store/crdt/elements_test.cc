@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "crdt/replica_test.h"
-#include "crdt/types/flag.h"
 #include "crdt/types/string.h"
 
 namespace distkv::crdt {

@@ -82,4 +82,19 @@ inline auto adding_to_score(const Bytes& member, double by) {
         });
 }
 
+// The server reads strings and clears flags without these two.
+inline Result<std::optional<Bytes>> string_get(const KeyState& state, Hlc now) {
+    if (!TRY(exists_as(state, Type::kString, now))) {
+        return std::optional<Bytes>();
+    }
+    return counted_text(state, Tag::kRegister, {}, header_of(state));
+}
+
+inline Result<Outcome<bool>> flag_disable(const KeyState& state, const Writer& writer) {
+    if (!TRY(flag_is_enabled(state, writer.now))) {
+        return Outcome<bool>{};
+    }
+    return Outcome<bool>{true, {remove_value(state, Tag::kFlag, {}, writer)}};
+}
+
 }  // namespace distkv::crdt

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "crdt/elements.h"
+#include "crdt/elements_test.h"
 #include "crdt/subjects_test.h"
 #include "crdt/types/string.h"
 

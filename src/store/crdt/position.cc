@@ -24,11 +24,7 @@ void put_bytes(Bytes& out, std::uint64_t value, unsigned count) {
 }
 
 unsigned bytes_of(std::uint64_t value) {
-    unsigned count = 1;
-    while (count < kNumberBytesMax && (value >> (8 * count)) != 0) {
-        ++count;
-    }
-    return count;
+    return static_cast<unsigned>(std::bit_width(value | 1U) + 7) / 8;
 }
 
 void put_number(Bytes& out, std::int64_t number) {

@@ -5,7 +5,7 @@
 #include "crdt/elements.h"
 #include "crdt/elements_test.h"
 #include "crdt/position.h"
-#include "crdt/types/flag.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt::test {
 namespace {

@@ -287,12 +287,10 @@ Result<void> expect_type(const KeyState& state, Type type, Hlc now) {
     if (found == Type::kNone || found == type) {
         return {};
     }
-    std::string text =
-        "WRONGTYPE Operation against a key holding the wrong kind of value: it is a ";
-    text += name_of(found);
-    text += ", not a ";
-    text += name_of(type);
-    return fail(Errc::kInvalid, std::move(text));
+    return fail(Errc::kInvalid,
+                "WRONGTYPE Operation against a key holding the wrong kind of value: it is a {}, "
+                "not a {}",
+                name_of(found), name_of(type));
 }
 
 // ---- Commands on the expiry

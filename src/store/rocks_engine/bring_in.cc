@@ -25,9 +25,7 @@ Result<std::size_t> walk(rocksdb::Iterator& at, const storage::Range& range,
             return bytes;
         }
     }
-    if (!at.status().ok()) {
-        return std::unexpected(to_error(at.status()));
-    }
+    TRY(to_result(at.status()));
     return bytes;
 }
 

@@ -62,11 +62,11 @@ public:
     }
     [[nodiscard]] ByteView key() const override {
         CHECK(at_key());
-        return {walk_->key().data(), walk_->key().size()};
+        return walk_->key().ToStringView();
     }
     [[nodiscard]] ByteView value() const override {
         CHECK(at_key());
-        return {walk_->value().data(), walk_->value().size()};
+        return walk_->value().ToStringView();
     }
 
 private:
@@ -99,7 +99,7 @@ private:
             how.max_skippable_internal_keys = steps_ ? kRemovedInStepMax : 0;
             walk_.reset(state_->store().db().NewIterator(how));
         }
-        walk_->Seek(rocksdb::Slice(from.data(), from.size()));
+        walk_->Seek(from);
         return place(misses);
     }
 
@@ -214,8 +214,7 @@ public:
         Lookup found;
         rocksdb::DB& db = store_->db();
         lookup_.snapshot = at == nullptr ? nullptr : state_of(*at)->at();
-        const rocksdb::Status status = db.Get(lookup_, db.DefaultColumnFamily(),
-                                              rocksdb::Slice(key.data(), key.size()), &found.value);
+        const rocksdb::Status status = db.Get(lookup_, db.DefaultColumnFamily(), key, &found.value);
         if (status.ok()) {
             found.presence = Presence::kFound;
         } else if (status.IsIncomplete()) {
@@ -231,14 +230,12 @@ public:
         if (status.IsIncomplete()) {
             return storage::First{.presence = Presence::kWouldBlock};
         }
-        if (!status.ok()) {
-            return std::unexpected(to_error(status));
-        }
+        TRY(to_result(status));
         if (!walk_->Valid()) {
             return storage::First{};
         }
-        return storage::First{Presence::kFound, ByteView(walk_->key().data(), walk_->key().size()),
-                              ByteView(walk_->value().data(), walk_->value().size())};
+        return storage::First{Presence::kFound, walk_->key().ToStringView(),
+                              walk_->value().ToStringView()};
     }
 
     Result<std::unique_ptr<storage::Cursor>> cursor(Range range, const Snapshot* at) override {
@@ -364,7 +361,7 @@ private:
             return fresh;
         }
         const std::uint64_t misses = store_->cache().misses();
-        walk_->Seek(rocksdb::Slice(from.data(), from.size()));
+        walk_->Seek(from);
         rocksdb::Status status = walk_->status();
         if (store_->cache().misses() != misses) {
             status = rocksdb::Status::Incomplete();  // See WatchedCache.
@@ -446,7 +443,6 @@ Result<void> check(const RocksOptions& options) {
     }
     if (options.cache_bytes < kCacheBytesMin) {
         return fail(Errc::kInvalid,
-
                     "a cache of {} bytes; at least {} are needed for values of the largest size",
                     options.cache_bytes, kCacheBytesMin);
     }
@@ -469,7 +465,7 @@ Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(World& world, RocksOp
 }
 
 Task<Result<std::unique_ptr<storage::BulkEngine>>> open(World& world, RocksOptions options) {
-    co_return co_await open_on(world, std::move(options), nullptr);
+    return open_on(world, std::move(options), nullptr);
 }
 
 }  // namespace distkv::rocks_engine

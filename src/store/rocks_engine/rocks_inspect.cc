@@ -78,17 +78,14 @@ std::string text_of(rocksdb::DB& db, const std::string& directory) {
     db.GetLiveFilesMetaData(&files);
     std::uint64_t keys = 0;
     db.GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &keys);
-    std::string text = directory + "\n";
-    text += "keys, estimated     " + std::to_string(keys) + "\n";
-    text += "last sequence       " + std::to_string(db.GetLatestSequenceNumber()) + "\n";
-    text += "tables              " + std::to_string(files.size()) + "\n";
+    std::string text =
+        fmt::format("{}\nkeys, estimated     {}\nlast sequence       {}\ntables              {}\n",
+                    directory, keys, db.GetLatestSequenceNumber(), files.size());
     std::ranges::sort(files, {}, [](const auto& file) { return std::pair(file.level, file.name); });
     for (const auto& file : files) {
-        text += "  level " + std::to_string(file.level) + "  " + file.name.substr(1) + "  " +
-                megabytes(file.size) + "  " + std::to_string(file.num_entries) + " entries, " +
-                std::to_string(file.num_deletions) + " removals, sequences " +
-                std::to_string(file.smallest_seqno) + " to " + std::to_string(file.largest_seqno) +
-                "\n";
+        text += fmt::format("  level {}  {}  {}  {} entries, {} removals, sequences {} to {}\n",
+                            file.level, file.name.substr(1), megabytes(file.size), file.num_entries,
+                            file.num_deletions, file.smallest_seqno, file.largest_seqno);
     }
     return text;
 }
@@ -126,11 +123,9 @@ Result<void> for_each_entry(const std::string& directory,
         how.total_order_seek = true;
         const std::unique_ptr<rocksdb::Iterator> walk(db->NewIterator(how));
         for (walk->SeekToFirst(); walk->Valid(); walk->Next()) {
-            each({walk->key().data(), walk->key().size()},
-                 {walk->value().data(), walk->value().size()});
+            each(walk->key().ToStringView(), walk->value().ToStringView());
         }
-        return walk->status().ok() ? Result<void>()
-                                   : Result<void>(std::unexpected(to_error(walk->status())));
+        return to_result(walk->status());
     });
 }
 

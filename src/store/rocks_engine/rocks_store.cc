@@ -139,9 +139,7 @@ rocksdb::Status allow_deletions(rocksdb::DB& db) {
 Result<void> begin_manifest(rocksdb::DB& db) {
     const std::string before = manifest_of(db);
     for (std::uint64_t n = 0; n < kManifestBytesMax && manifest_of(db) == before; ++n) {
-        if (const auto set = db.SetOptions({{"disable_auto_compactions", "false"}}); !set.ok()) {
-            return std::unexpected(to_error(set));
-        }
+        TRY(to_result(db.SetOptions({{"disable_auto_compactions", "false"}})));
     }
     const bool is_gone =
         manifest_of(db) != before && db.DisableFileDeletions().ok() && allow_deletions(db).ok();
@@ -156,7 +154,7 @@ Result<void> sync_deletions(rocksdb::DB& db) {
     if (status.ok()) {
         status = directory->Fsync();
     }
-    return status.ok() ? Result<void>() : std::unexpected(to_error(status));
+    return to_result(status);
 }
 
 Result<void> check_current_is_there(const std::string& directory) {
@@ -168,11 +166,9 @@ Result<void> check_current_is_there(const std::string& directory) {
          it.increment(error)) {
         const std::string name = it->path().filename().string();
         if (name.ends_with(".sst") || name.starts_with("MANIFEST-")) {
-            std::string text = directory;
-            text += "/CURRENT is missing, though ";
-            text += name;
-            text += " is there: it says which files count";
-            return fail(Errc::kCorrupt, std::move(text));
+            return fail(Errc::kCorrupt,
+                        "{}/CURRENT is missing, though {} is there: it says which files count",
+                        directory, name);
         }
     }
     return {};
@@ -317,11 +313,7 @@ Result<void> Store::compact(const storage::Range& range) const {
     how.allow_write_stall = true;
     const rocksdb::Slice from(range.from);
     const rocksdb::Slice until(range.until);
-    const rocksdb::Status status =
-        db_->CompactRange(how, &from, range.until.empty() ? nullptr : &until);
-    if (!status.ok()) {
-        return std::unexpected(to_error(status));
-    }
+    TRY(to_result(db_->CompactRange(how, &from, range.until.empty() ? nullptr : &until)));
     TRY(begin_manifest(*db_));
     return sync_deletions(*db_);
 }
@@ -332,9 +324,7 @@ Result<std::uint64_t> Store::disk_bytes(const storage::Range& range) const {
     const rocksdb::Status status =
         db_->GetApproximateSizes({.include_memtables = false, .include_files = true},
                                  db_->DefaultColumnFamily(), &asked, 1, &bytes);
-    if (!status.ok()) {
-        return std::unexpected(to_error(status));
-    }
+    TRY(to_result(status));
     return bytes;
 }
 
@@ -383,11 +373,11 @@ std::shared_ptr<rocksdb::Logger> make_info_log(const std::string& directory) {
 // ---- Filters
 
 bool PartOfRow::InDomain(const rocksdb::Slice& row) const {
-    return !storage::part_of({row.data(), row.size()}).empty();
+    return !storage::part_of(row.ToStringView()).empty();
 }
 
 rocksdb::Slice PartOfRow::Transform(const rocksdb::Slice& row) const {
-    const ByteView part = storage::part_of({row.data(), row.size()});
+    const ByteView part = storage::part_of(row.ToStringView());
     return {row.data(), part.empty() ? row.size() : part.size()};
 }
 

@@ -18,6 +18,9 @@ namespace distkv::rocks_engine {
 
 // kFull for no space, kCorrupt, kRetry for a stall or a held lock, else kUnknown.
 Error to_error(const rocksdb::Status& status);
+inline Result<void> to_result(const rocksdb::Status& status) {
+    return status.ok() ? Result<void>() : std::unexpected(to_error(status));
+}
 
 // Returns our settings, with that block cache. A null `env` means the default one.
 rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::Cache> cache,

@@ -185,12 +185,6 @@ Bytes element_prefix(const KeyName& name, Tag tag, ByteView element) {
     return std::move(out).take();
 }
 
-Bytes field_prefix(const KeyName& name, const Field& field) {
-    Encoder out = begin_name(name, field.element);
-    put_field(out, field);
-    return std::move(out).take();
-}
-
 Bytes version_key(const KeyName& name, const Field& field, const model::Dot& dot) {
     Encoder out = begin_name(name, field.element);
     put_version_suffix(field, dot, out);

@@ -55,14 +55,13 @@ Result<VersionKey> decode_version_key(ByteView bytes);
 // Decodes what follows the tag in the name of a register's row.
 Result<model::Dot> decode_register_suffix(ByteView suffix);
 
-// The common prefix of all names in a space, slot, key, tag, element or field.
+// The common prefix of all names in a space, slot, key, tag or element.
 Bytes space_prefix(model::SpaceId space);
 Bytes slot_prefix(model::SpaceId space, SlotId slot);
 Bytes key_prefix(const model::KeyName& name);
 void put_key_prefix(model::SpaceId space, SlotId slot, ByteView key, base::Encoder& into);
 Bytes tag_prefix(const model::KeyName& name, crdt::Tag tag);
 Bytes element_prefix(const model::KeyName& name, crdt::Tag tag, ByteView element);
-Bytes field_prefix(const model::KeyName& name, const crdt::Field& field);
 
 // The lengths of two prefixes of a name: that of its key, and that of its field.
 struct Extents {

@@ -7,6 +7,12 @@
 namespace distkv::storage {
 namespace {
 
+// A version's name without its marker, its stamp, and the origin of a shared cell.
+Bytes field_prefix(const model::KeyName& name, const crdt::Field& field) {
+    const Bytes whole = version_key(name, field, {{1}, field.owner});
+    return whole.substr(0, whole.size() - 9 - (crdt::is_shared(field.tag) ? 6 : 0));
+}
+
 using crdt::Field;
 using crdt::Tag;
 using model::KeyName;

@@ -191,7 +191,7 @@ struct Collector::Walk {
 Task<void> Collector::run() {
     for (;;) {
         co_await world_.sleep_for(kCollectEvery);
-        for (const GroupId group : replicas_.host().groups()) {
+        for (const GroupId group : host_.groups()) {
             static_cast<void>(co_await collect(group));  // The next walk finds it again.
         }
     }
@@ -201,7 +201,7 @@ Task<Result<void>> Collector::collect(GroupId id) {
     Leading& leading = *CO_TRY(replicas_.lead_now(id));
     const Tenure tenure = leading.tenure;
     ActiveLead& before = leading.active;
-    const Record& record = replicas_.store().find(id)->now();
+    const Record& record = store_.find(id)->now();
     if (record.state.was_active) {
         co_return co_await remove_strays(id);
     }
@@ -232,8 +232,8 @@ Task<Result<void>> Collector::collect(GroupId id) {
     if (!record.state.rules().merges || (is_clean && before.counters_found == members)) {
         co_return Result<void>();
     }
-    CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),
-                               feeding(walk), [&] { return drop_found(id, walk); }));
+    CO_TRY(co_await walk_cells(store_, CellRange::all_of(store_, id), feeding(walk),
+                               [&] { return drop_found(id, walk); }));
     walk.end_key();
     CO_TRY(co_await drop_found(id, walk));
     Leading& after = *CO_TRY(replicas_.lead_now(id));
@@ -275,11 +275,11 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
     const auto make = [&](commands::Workspace& keys, Merged& merged) -> Result<void> {
         Peering& peering = merged.peering.emplace(replicas_.last_led(id)->active.proposed);
         if (peering.is_busy() || peering.is_outdated || upkeep_.held.contains(id) ||
-            replicas_.store().find(id)->now().state.sealed) {
+            store_.find(id)->now().state.sealed) {
             return fail(Errc::kRetry, "this region's copy must stay as it is for now");
         }
         peering.collected.join(MUTANT(active_collects_too_early) ? VersionVector() : walk.settled);
-        keys.branch().marks_lives = replicas_.options().feature_level() >= model::kFeatureLevel2;
+        keys.branch().marks_lives = options_.feature_level() >= model::kFeatureLevel2;
         for (const auto& [name, what] : walk.found) {  // An error spoils the workspace.
             if (const auto key = keys.open(name)) {
                 static_cast<void>(std::visit(
@@ -299,7 +299,7 @@ Task<Result<void>> Collector::drop_found(GroupId id, Walk& walk) {
 // A primary partition leaves no strays, so one walk finds them all.
 Task<Result<void>> Collector::remove_strays(GroupId id) {
     const Leading& before = *CO_TRY(replicas_.lead_now(id));
-    const GroupState state = replicas_.store().find(id)->now().state;
+    const GroupState state = store_.find(id)->now().state;
     if (!state.is_home() || before.active.clean_at) {
         co_return Result<void>();
     }
@@ -311,8 +311,7 @@ Task<Result<void>> Collector::remove_strays(GroupId id) {
         CO_TRY(co_await upkeep_.reap_each(id, state, std::exchange(walk.elements, {})));
         co_return co_await upkeep_.reap_each(id, state, std::exchange(walk.keys, {}));
     };
-    CO_TRY(co_await walk_cells(replicas_.store(), CellRange::all_of(replicas_.store(), id),
-                               feeding(walk), remove_found));
+    CO_TRY(co_await walk_cells(store_, CellRange::all_of(store_, id), feeding(walk), remove_found));
     walk.end_key();
     CO_TRY(co_await remove_found());
     if (Leading& after = *CO_TRY(replicas_.lead_now(id)); after.tenure == tenure) {
@@ -325,7 +324,7 @@ Task<Result<void>> Collector::remove_strays(GroupId id) {
 Task<void> Collector::tend_counters() {
     world::Scope tending(world_.scheduler());
     for (;; co_await world_.sleep_aligned(kTendEvery)) {
-        for (const auto& [id, machine] : replicas_.store().machines()) {
+        for (const auto& [id, machine] : store_.machines()) {
             Leading* const leading = replicas_.last_led(id);
             if (leading != nullptr && !leading->active.escrow.open.empty() &&
                 tending_.insert(id).second) {
@@ -347,8 +346,8 @@ Task<void> Collector::tend_some(GroupId id) {
         }
         lead.tended_last = next == open.end() ? "" : names.back();
         // To reap a counter is to tend it.
-        static_cast<void>(co_await upkeep_.remove_keys(id, replicas_.store().find(id)->now().state,
-                                                       std::move(names)));
+        static_cast<void>(
+            co_await upkeep_.remove_keys(id, store_.find(id)->now().state, std::move(names)));
     }
     tending_.erase(id);
 }

@@ -12,10 +12,10 @@
 
 namespace distkv::partition {
 
-class Collector {
+class Collector : OnReplicas {
 public:
     Collector(LocalReplicas& replicas, Proposer& proposer, Upkeep& upkeep)
-        : replicas_(replicas), proposer_(proposer), upkeep_(upkeep) {}
+        : OnReplicas(replicas), proposer_(proposer), upkeep_(upkeep) {}
 
     // Runs until it is cancelled.
     Task<void> run();
@@ -29,10 +29,8 @@ private:
     Task<Result<void>> remove_strays(GroupId id);
     Task<void> tend_some(GroupId id);
 
-    LocalReplicas& replicas_;
     Proposer& proposer_;
     Upkeep& upkeep_;
-    World& world_ = replicas_.world();
     std::set<GroupId> tending_;
 };
 

@@ -59,7 +59,7 @@ Result<Leading*> Merger::lead_to_merge(GroupId id, const Origin& peer) {
 
 bool Merger::is_drained(GroupId id) {
     const Result<Leading*> leading = replicas_.lead_now(id);
-    if (!leading || !replicas_.host().is_current(id)) {
+    if (!leading || !host_.is_current(id)) {
         return false;
     }
     const ActiveLead& lead = (*leading)->active;
@@ -89,7 +89,7 @@ Result<PeerStatus> Merger::status(GroupId id) {
                       .closed = lead.news.closed(),
                       .is_whole = is_whole,
                       .wants_copy = !is_whole && lead.news.has_heard_all(record.state),
-                      .is_current = replicas_.host().is_current(id)};
+                      .is_current = host_.is_current(id)};
     if (record.state.sealed) {
         status.sealed_in = record.peering.renewals == 0 ? record.state.epoch : 0;
         status.promised = TRY(writes_.promised(id));
@@ -155,7 +155,7 @@ Result<Merger::Write> Merger::decode_write(ByteView bytes, const GroupState& sta
 
 // One wrong clock must not drag the stamps of all regions along.
 Result<void> Merger::check_stamp(Leading& leading, Hlc stamp) {
-    const Hlc now = Hlc::at(replicas_.clock().stamping_wall());
+    const Hlc now = Hlc::at(clock_.stamping_wall());
     if (stamp > std::max(leading.writes.newest(), now.ahead_by(time::SkewLimits{}.refusal))) {
         ++counts_.from_the_future;
         leading.active.refuses_stamps_until = world_.mono_now() + kAwaitsDependenciesFor;
@@ -220,8 +220,8 @@ Task<Result<void>> Merger::merge_one(GroupId id, Origin peer, Write write) {
         }
         if (!CO_TRY(is_next(leading, peer, write))) {
             const bool is_late = world_.mono_now() >= due;
-            if (is_late ||
-                !co_await world::with_deadline(world_.scheduler(), due, store_.next_applied())) {
+            if (is_late || !co_await world::with_deadline(world_.scheduler(), due,
+                                                          woken_by(store_.applied()))) {
                 co_return fail(Errc::kRetry, "this region's copy lacks what a write depends on");
             }
             continue;
@@ -268,7 +268,7 @@ Task<Result<void>> Merger::await_commit(GroupId id) {
     const Leading& leading = *CO_TRY(replicas_.lead_now(id));
     const raft::Position last{leading.proposals.last_index(), leading.tenure.term};
     if (last.index > store_.find(id)->now().mark.at.index) {
-        CO_TRY(co_await replicas_.host().outcome(id, last));
+        CO_TRY(co_await host_.outcome(id, last));
     }
     co_return Result<void>();
 }

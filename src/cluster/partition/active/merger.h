@@ -27,11 +27,11 @@ struct BacklogPiece {
     bool operator==(const BacklogPiece&) const = default;
 };
 
-class Merger {
+class Merger : OnReplicas {
 public:
     Merger(LocalReplicas& replicas, Recency& recency, Proposer& proposer, Writes& writes,
            Upkeep& upkeep)
-        : replicas_(replicas),
+        : OnReplicas(replicas),
           recency_(recency),
           proposer_(proposer),
           writes_(writes),
@@ -84,13 +84,10 @@ private:
     Task<Result<void>> lay_aside(GroupId id, model::Origin peer, Write write);
     Task<Result<void>> await_commit(GroupId id);
 
-    LocalReplicas& replicas_;
     Recency& recency_;
     Proposer& proposer_;
     Writes& writes_;
     Upkeep& upkeep_;
-    World& world_ = replicas_.world();
-    Store& store_ = replicas_.store();
     Counts counts_;
 };
 

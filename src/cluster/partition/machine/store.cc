@@ -130,11 +130,6 @@ Task<Result<void>> Store::flush_alone() {
     co_return Result<void>();
 }
 
-Task<Result<void>> Store::next_applied() {
-    co_await applied_.wait();
-    co_return Result<void>();
-}
-
 void Store::enter(GroupId group, StoreMachine& machine) {
     CHECK(!machines_.contains(group));
     machines_[group] = &machine;

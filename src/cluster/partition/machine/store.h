@@ -47,6 +47,12 @@ private:
     std::multimap<Waiter, world::Signal*> waiters_;
 };
 
+// Waits for the signal, in the form that with_deadline() takes.
+inline Task<Result<void>> woken_by(world::Signal& signal) {
+    co_await signal.wait();
+    co_return Result<void>();
+}
+
 class StoreMachine;
 
 // Says where the engine has the rows of one group. A group has two spaces, so that a copy from
@@ -102,7 +108,6 @@ public:
 
     // Woken when some partition here has applied something.
     [[nodiscard]] world::Signal& applied() { return applied_; }
-    Task<Result<void>> next_applied();  // Waits for that, in the form that with_deadline() takes.
     [[nodiscard]] KeyWaits& key_waits() { return key_waits_; }
     [[nodiscard]] LongReplies& long_replies() { return long_replies_; }
 

@@ -56,8 +56,8 @@ Task<Result<void>> Admission::prepare(GroupId id, const model::Context& context,
     } else if (need.keeps_session) {
         for (auto due = began + patience(id, need); world_.mono_now() < due;
              due = began + patience(id, need)) {
-            static_cast<void>(
-                co_await world::with_deadline(world_.scheduler(), due, follower_.wait_followed()));
+            static_cast<void>(co_await world::with_deadline(world_.scheduler(), due,
+                                                            woken_by(follower_.followed())));
         }
         replicas_.explain(id, context, began, {.kind = model::StepKind::kCaughtUp});
     }

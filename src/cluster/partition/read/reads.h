@@ -17,7 +17,7 @@ class ScanWalk;
 
 // Decides whether this replica may answer a read at its level. GETs, other reads, scans and pages of
 // the journal all ask here.
-class Admission {
+class Admission : OnReplicas {
 public:
     // How a replica makes sure that it meets a need.
     enum class Way : std::uint8_t {
@@ -39,7 +39,7 @@ public:
     };
 
     Admission(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower, Recency& recency)
-        : replicas_(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
+        : OnReplicas(replicas), standbys_(standbys), follower_(follower), recency_(recency) {}
 
     [[nodiscard]] Way way_for(GroupId id, const LocalReplica& here, const consistency::Need& need);
     // Waits for the lease, for the majority, or briefly for the branch to catch up.
@@ -57,12 +57,9 @@ private:
     Result<void> admit_fresh(GroupId id, const LocalReplica& here, std::uint64_t epoch,
                              Basis& basis);
 
-    LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Follower& follower_;
     Recency& recency_;
-    World& world_ = replicas_.world();
-    multiraft::Host& host_ = replicas_.host();
 };
 
 // A page of the journal of this very replica.
@@ -70,10 +67,10 @@ struct OwnPage : model::JournalPage {
     bool is_gap = false;  // The changes up to `until` are trimmed, missing or unreadable.
 };
 
-class Reads {
+class Reads : OnReplicas {
 public:
     Reads(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower, Recency& recency)
-        : replicas_(replicas),
+        : OnReplicas(replicas),
           standbys_(standbys),
           admission_(replicas, standbys, follower, recency) {}
 
@@ -173,14 +170,8 @@ private:
     Task<Result<void>> await_intents(GroupId id, Hlc until);
     Result<TryResult> try_scan(GroupId id, const model::Scan& scan, Way way, ScanWalk& walk);
 
-    LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Admission admission_;
-    World& world_ = replicas_.world();
-    multiraft::Host& host_ = replicas_.host();
-    Store& store_ = replicas_.store();
-    clock::DurableClock& clock_ = replicas_.clock();
-    const PartitionOptions& options_ = replicas_.options();
     Counts counts_;
     Bytes loaded_;  // The last value of load_string().
     std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.

@@ -42,13 +42,13 @@ Recency::Closing Recency::close(GroupId id) {
         return {};
     }
     Leading& leading = **found;
-    const Record& record = replicas_.store().find(id)->now();
+    const Record& record = store_.find(id)->now();
     CHECK(record.state.is_home(), "only the home closes time");
     Hlc closed = record.seen.newest();
     const bool is_idle = leading.proposals.last_index() <= record.mark.at.index ||
                          MUTANT(partition_closes_too_early);
-    const raft::Core& core = replicas_.host().find(id)->core;
-    const Hlc now = Hlc::at(replicas_.clock().stamping_wall());
+    const raft::Core& core = host_.find(id)->core;
+    const Hlc now = Hlc::at(clock_.stamping_wall());
     // A global group would stand still for a round trip after its last write.
     if (is_idle || record.state.is_global) {
         replicas_.renew_ceiling(id, leading, core.ceiling(), now);
@@ -77,7 +77,7 @@ Freshness Recency::of_leader(GroupId id, const LocalReplica& here, Leading& lead
         fresh.age = {};
         // An idle group has no ceiling, so its time stands still. close() has asked for one.
         if (leading.proposals.last_index() <= record.mark.at.index &&
-            here.group.core.ceiling() < Hlc::at(replicas_.clock().stamping_wall())) {
+            here.group.core.ceiling() < Hlc::at(clock_.stamping_wall())) {
             fresh.safe = {};
         }
     }
@@ -88,7 +88,7 @@ Freshness Recency::of_leader(GroupId id, const LocalReplica& here, Leading& lead
 // new home may still take back what it would report.
 std::optional<FreshnessReport> Recency::report(GroupId id) {
     const Result<Leading*> leading = replicas_.lead_now(id);
-    if (!leading || !replicas_.host().lease_index(id)) {
+    if (!leading || !host_.lease_index(id)) {
         return std::nullopt;
     }
     const LocalReplica here = *replicas_.here(id);
@@ -132,7 +132,7 @@ std::optional<Freshness> Recency::of_follower(GroupId id, const LocalReplica& he
 }
 
 Duration Recency::lifetime(GroupId id) const {
-    const StoreMachine* const machine = replicas_.store().find(id);
+    const StoreMachine* const machine = store_.find(id);
     return machine != nullptr && machine->now().state.is_global ? kFarReportLasts : kReportLasts;
 }
 

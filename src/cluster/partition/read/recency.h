@@ -15,10 +15,10 @@ struct FreshnessReport {
     bool operator==(const FreshnessReport&) const = default;
 };
 
-class Recency {
+class Recency : OnReplicas {
 public:
     Recency(LocalReplicas& replicas, StandbyGate& standbys)
-        : replicas_(replicas), standbys_(standbys) {}
+        : OnReplicas(replicas), standbys_(standbys) {}
 
     // ---- At a leader
 
@@ -61,9 +61,7 @@ private:
         std::optional<Answer> latest;  // Its index may not be applied yet.
     };
 
-    LocalReplicas& replicas_;
     StandbyGate& standbys_;
-    World& world_ = replicas_.world();
     std::map<GroupId, Polled> polled_;
     std::function<void()> begin_polls_;
 };

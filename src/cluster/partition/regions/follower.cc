@@ -213,11 +213,6 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
                     : fail(Errc::kRetry, "the piece does not continue the current copy");
 }
 
-Task<Result<void>> Follower::wait_followed() {
-    co_await followed_.wait();
-    co_return Result<void>();
-}
-
 // ---- Lost writes. A new leader lists everything again, which changes nothing.
 
 Result<void> Follower::check_listed(Leading& leading, const Record& record, const Reigns& home) {

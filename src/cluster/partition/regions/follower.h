@@ -8,10 +8,10 @@
 
 namespace distkv::partition {
 
-class Follower {
+class Follower : OnReplicas {
 public:
     Follower(LocalReplicas& replicas, StandbyGate& standbys)
-        : replicas_(replicas), standbys_(standbys) {}
+        : OnReplicas(replicas), standbys_(standbys) {}
 
     // Appends entries that the followed branch has committed (entry.h), and returns once they are
     // committed here too. Appends nothing if they do not begin at BranchStatus::expects.
@@ -23,8 +23,8 @@ public:
     // Takes a piece of a copy. Returns kRetry if another piece, or another copy, is expected.
     Task<Result<void>> take_copy(GroupId id, std::uint64_t epoch, Copied piece);
 
-    // Waits until some branch here has made progress.
-    Task<Result<void>> wait_followed();
+    // Woken when some branch here has made progress.
+    [[nodiscard]] world::Signal& followed() { return followed_; }
 
     // Describes a branch that is led here and could take over: it has had its first copy, or
     // `may_be_empty` is set.
@@ -50,11 +50,7 @@ private:
 
     Task<Result<TakenBack>> latest_writes(GroupId id, Loss& loss, std::uint64_t& index);
 
-    LocalReplicas& replicas_;
     StandbyGate& standbys_;
-    World& world_ = replicas_.world();
-    multiraft::Host& host_ = replicas_.host();
-    Store& store_ = replicas_.store();
     world::Signal followed_{world_.scheduler()};
 };
 

@@ -20,7 +20,7 @@ public:
     Waiting(const Waiting&) = delete;
     Waiting& operator=(const Waiting&) = delete;
 
-    world::Signal::Wait wait() { return woken_.wait(); }
+    world::Signal& woken() { return woken_; }
 
 private:
     StandbyGate& owner_;
@@ -171,10 +171,6 @@ Task<Result<void>> StandbyGate::keep_promises(GroupId id, const Reply& reply) {
     const consistency::Backlog::Write write{reply.at,
                                             is_counted ? reply.answers.size() : UINT64_MAX};
     Waiting waiting(*this, id, {});
-    const auto receipt = [&waiting]() -> Task<Result<void>> {
-        co_await waiting.wait();
-        co_return Result<void>();
-    };
     for (bool is_first = true;; is_first = false) {
         Leading& leading = *CO_TRY(replicas_.lead_now(id));
         const auto again = leading.backlog.acknowledge(
@@ -183,7 +179,8 @@ Task<Result<void>> StandbyGate::keep_promises(GroupId id, const Reply& reply) {
             co_return Result<void>();
         }
         throttled_ += is_first ? 1 : 0;
-        static_cast<void>(co_await world::with_deadline(world_.scheduler(), *again, receipt()));
+        static_cast<void>(
+            co_await world::with_deadline(world_.scheduler(), *again, woken_by(waiting.woken())));
     }
 }
 
@@ -231,7 +228,7 @@ Task<Result<void>> StandbyGate::await_standbys(GroupId id, Hlc stamp, WriteLevel
     }
     const auto history = std::pair(record->state.epoch, record->tip().reign);
     stamp = std::min(stamp, record->seen.newest());
-    for (Waiting waiting(*this, id, stamp);; co_await waiting.wait()) {
+    for (Waiting waiting(*this, id, stamp);; co_await waiting.woken().wait()) {
         Leading& leading = *CO_TRY(replicas_.lead_now(id));
         record = &store_.find(id)->now();
         if (history != std::pair(record->state.epoch, record->tip().reign)) {

@@ -11,9 +11,9 @@
 
 namespace distkv::partition {
 
-class StandbyGate {
+class StandbyGate : OnReplicas {
 public:
-    explicit StandbyGate(LocalReplicas& replicas) : replicas_(replicas) {}
+    explicit StandbyGate(LocalReplicas& replicas) : OnReplicas(replicas) {}
 
     // Fails unless the group is a home that is led here, and no other region can have taken over.
     [[nodiscard]] Result<void> check_permission(GroupId id, const LocalReplica& here);
@@ -63,10 +63,6 @@ private:
                                               GroupId but = {});
     [[nodiscard]] static Hlc held_elsewhere(Leading& leading, const Record& record);
 
-    LocalReplicas& replicas_;
-    World& world_ = replicas_.world();
-    Store& store_ = replicas_.store();
-    const PartitionOptions& options_ = replicas_.options();
     std::function<History(GroupId)> history_of_ = [](GroupId) { return History::kAgreed; };
     std::multimap<std::pair<GroupId, Hlc>, world::Signal*> waiting_;
     std::uint64_t throttled_ = 0;

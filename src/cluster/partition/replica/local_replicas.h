@@ -189,6 +189,20 @@ private:
     world::Signal loaded_{world_.scheduler()};
 };
 
+// The base of the classes in partitions.h. They all work on the same replicas, with the same means.
+class OnReplicas {
+public:
+    explicit OnReplicas(LocalReplicas& replicas) : replicas_(replicas) {}
+
+protected:
+    LocalReplicas& replicas_;
+    World& world_ = replicas_.world();
+    multiraft::Host& host_ = replicas_.host();
+    Store& store_ = replicas_.store();
+    clock::DurableClock& clock_ = replicas_.clock();
+    const PartitionOptions& options_ = replicas_.options();
+};
+
 // The tries at one request, with a wait between two. If it needs very many, something is wrong
 // with the store or the network, and the client may retry.
 class Tries {

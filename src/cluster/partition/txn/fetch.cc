@@ -212,7 +212,7 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, c
     bool has_new_keys = false;
     for (const auto& [key, wanted] : fetch.keys) {
         has_new_keys = has_new_keys || !wanted.has_core;
-        if (replicas_.store().pool().is_pending({state.space(), model::slot_of(key), key})) {
+        if (store_.pool().is_pending({state.space(), model::slot_of(key), key})) {
             return home.await(home.leading.proposals.last_index());
         }
     }
@@ -224,7 +224,7 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& call, c
     fetched.now = replicas_.expiry_time(home.leading);
     fetched.seen = home.record().seen;
     fetched.origin = state.origin;
-    Evaluation store(replicas_.store(), state);
+    Evaluation store(store_, state);
     const Result<void> recorded = record(fetch.keys, store.workspace().source(), fetched);
     if (!store.is_complete()) {
         return store.needs();
@@ -250,22 +250,21 @@ std::optional<crdt::KeyState> Participant::peek(GroupId id, const AttemptId& att
         return std::nullopt;
     }
     name.space = here->machine.now().state.space();
-    Store& store = replicas_.store();
     const auto& [tag, bytes] = element;
-    if (crdt::KeyState cells; store.pool().find(storage::PartName::of(name, tag, bytes),
-                                                storage::BufferPool::Which::kApplied,
-                                                cells) != storage::BufferPool::Found::kNothing) {
+    if (crdt::KeyState cells; store_.pool().find(storage::PartName::of(name, tag, bytes),
+                                                 storage::BufferPool::Which::kApplied,
+                                                 cells) != storage::BufferPool::Found::kNothing) {
         return cells;
     }
     // It is not kept: one large request would push all else out of the pool.
-    return storage::load_element(store.engine(), name, tag, bytes).value_or(storage::Load()).state;
+    return storage::load_element(store_.engine(), name, tag, bytes).value_or(storage::Load()).state;
 }
 
 // The clock that chose the moment may be ahead of this one. Then the moment is yet to come.
 Task<Result<void>> Participant::close_past(GroupId id, Hlc as_of) {
     constexpr Duration kEarlyMax = std::chrono::milliseconds(250);
     const Duration early =
-        as_of.physical() - end_of_tick(Hlc::at(replicas_.clock().stamping_wall())).physical();
+        as_of.physical() - end_of_tick(Hlc::at(clock_.stamping_wall())).physical();
     if (early > Duration::zero() && early < kEarlyMax) {
         co_await world_.sleep_for(early);
     }
@@ -293,7 +292,7 @@ Result<TryResult> Participant::try_step(const Home& home, const TxnCall& /*call*
         reply = {.status = TxnReply::Status::kLost, .at = moment};
         return TryResult{Answered{}};
     }
-    PastKeys past(replicas_.store(), home.here.machine, home.leading.writes.removed(), fetch.as_of);
+    PastKeys past(store_, home.here.machine, home.leading.writes.removed(), fetch.as_of);
     reply.fetched = {.floor = fetch.as_of,
                      .now = fetch.as_of,
                      .seen = past.seen(),

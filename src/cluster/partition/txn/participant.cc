@@ -64,7 +64,7 @@ std::optional<TryResult> Participant::earlier_entry(const Home& home, const Atte
 // reactor, and so would their entries. So each begins when the last has had time to end.
 std::optional<MonoTime> Participant::turn_for(GroupId id, const TxnCall& call) {
     Leading* const leading = replicas_.last_led(id);
-    const StoreMachine* const machine = replicas_.store().find(id);
+    const StoreMachine* const machine = store_.find(id);
     if (leading == nullptr || machine == nullptr || std::holds_alternative<Fetch>(call.step) ||
         std::holds_alternative<Inquire>(call.step)) {
         return std::nullopt;
@@ -97,8 +97,7 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
     for (Tries tries(replicas_, id);;) {
         // The other steps may be answered without an entry, and are strong reads then.
         if (!is_abort && !std::holds_alternative<Fetch>(call.step)) {
-            static_cast<void>(
-                CO_TRY(co_await replicas_.host().read(id, multiraft::ReadKind::kLease)));
+            static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
         }
         const Home home = CO_TRY(home_for(id, call));
         const auto step = [&](const auto& each) { return try_step(home, call, each, reply); };
@@ -230,7 +229,7 @@ bool Participant::has_run(GroupId id, const model::ProposalId& request) {
     if (!leading) {
         return false;  // Then nothing is decided here either.
     }
-    const auto answer = replicas_.store().find(id)->now().remembered.find(request);
+    const auto answer = store_.find(id)->now().remembered.find(request);
     return !answer || *answer || (*leading)->writes.index_of(request);
 }
 

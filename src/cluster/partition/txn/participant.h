@@ -26,11 +26,11 @@ struct Decide {
     WrittenKeys keys;
 };
 
-class Participant {
+class Participant : OnReplicas {
 public:
     Participant(LocalReplicas& replicas, StandbyGate& standbys, Reads& reads, Proposer& proposer,
                 Writes& writes)
-        : replicas_(replicas),
+        : OnReplicas(replicas),
           standbys_(standbys),
           reads_(reads),
           proposer_(proposer),
@@ -113,12 +113,10 @@ private:
     void note_logged(const Home& home, Locks::Holder& holder, const WrittenKeys& keys,
                      const PendingWrite& pending, std::size_t record_bytes);
 
-    LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Reads& reads_;
     Proposer& proposer_;
     Writes& writes_;
-    World& world_ = replicas_.world();
     MonoTime next_turn_{};  // See turn_for().
 };
 

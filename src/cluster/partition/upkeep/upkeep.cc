@@ -280,10 +280,6 @@ Task<Result<void>> Upkeep::trim(GroupId id) {
 // belongs to the other. Until then, DBSIZE waits.
 
 Task<void> Upkeep::count() {
-    const auto woken = [this]() -> Task<Result<void>> {
-        co_await may_count_.wait();
-        co_return Result<void>();
-    };
     for (;;) {
         bool is_left = false;
         for (const GroupId group : host_.groups()) {
@@ -301,7 +297,7 @@ Task<void> Upkeep::count() {
         }
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + (is_left ? kCountAgainAfter : kCountEvery),
-            woken()));
+            woken_by(may_count_)));
     }
 }
 

@@ -7,10 +7,10 @@
 
 namespace distkv::partition {
 
-class Upkeep {
+class Upkeep : OnReplicas {
 public:
     Upkeep(LocalReplicas& replicas, Follower& follower, Reads& reads, Writes& writes)
-        : replicas_(replicas), follower_(follower), reads_(reads), writes_(writes) {}
+        : OnReplicas(replicas), follower_(follower), reads_(reads), writes_(writes) {}
 
     // Runs until cancelled. Removes expired keys where this node leads; they are invisible already,
     // so this only frees space. Also evicts where a partition is above its memory limit.
@@ -55,15 +55,9 @@ private:
     Task<Result<void>> trim(GroupId id);
     Task<Result<void>> trim_journal(GroupId id);
 
-    LocalReplicas& replicas_;
     Follower& follower_;
     Reads& reads_;
     Writes& writes_;
-    World& world_ = replicas_.world();
-    multiraft::Host& host_ = replicas_.host();
-    Store& store_ = replicas_.store();
-    clock::DurableClock& clock_ = replicas_.clock();
-    const PartitionOptions& options_ = replicas_.options();
     world::Signal may_count_{world_.scheduler()};
 };
 

@@ -17,7 +17,7 @@ QueuedWrite& take_first(auto& queue) {
 }  // namespace
 
 Writes::Writes(LocalReplicas& replicas, StandbyGate& standbys, Proposer& proposer)
-    : replicas_(replicas), standbys_(standbys), proposer_(proposer) {
+    : OnReplicas(replicas), standbys_(standbys), proposer_(proposer) {
     tasks_.spawn("writes", serve());
 }
 

@@ -467,11 +467,10 @@ void Proposer::begin_active(Evaluation& evaluation, Leading& leading, const mode
         leading.active.escrow.leaves = state.is_paused;
         evaluation.workspace().branch().may_be_dropped = [this,
                                                           &state](const model::Origin& origin) {
-            return replicas_.options().may_be_dropped(state, origin);
+            return options_.may_be_dropped(state, origin);
         };
     }
-    evaluation.workspace().branch().marks_lives =
-        replicas_.options().feature_level() >= model::kFeatureLevel2;
+    evaluation.workspace().branch().marks_lives = options_.feature_level() >= model::kFeatureLevel2;
     evaluation.workspace().branch().expired_until = leading.promises.expired_until();
     evaluation.workspace().begin(now, {first, leading.active.writer}, leading.writes.seen_);
 }

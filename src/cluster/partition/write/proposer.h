@@ -16,9 +16,9 @@ bool follows_true_time(const GroupState& state, const model::Request& request);
 TryResult pending_write(const Leading& leading, const GroupState& state,
                         const model::Request& request, std::uint64_t index, model::Reply&& reply);
 
-class Proposer {
+class Proposer : OnReplicas {
 public:
-    explicit Proposer(LocalReplicas& replicas) : replicas_(replicas) {}
+    explicit Proposer(LocalReplicas& replicas) : OnReplicas(replicas) {}
 
     // Reading the clock is costly, so all batches of one pass share a reading.
     void set_in_batch(bool is_in_batch) {
@@ -84,12 +84,6 @@ private:
                       Evaluation& evaluation);
     void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
 
-    LocalReplicas& replicas_;
-    World& world_ = replicas_.world();
-    multiraft::Host& host_ = replicas_.host();
-    Store& store_ = replicas_.store();
-    clock::DurableClock& clock_ = replicas_.clock();
-    const PartitionOptions& options_ = replicas_.options();
     std::optional<time::ClockReading> now_;
     bool is_in_batch_ = false;
     bool has_expiry_time_ = false;  // The batch has raised Promises::expired_until().

@@ -52,7 +52,7 @@ private:
     world::Scope task_;  // Most writes need none. It is last, so it ends before what it uses.
 };
 
-class Writes {
+class Writes : OnReplicas {
 public:
     Writes(LocalReplicas& replicas, StandbyGate& standbys, Proposer& proposer);
 
@@ -149,14 +149,8 @@ private:
     [[nodiscard]] static Result<void> check_standby(const GroupState& state);
     [[nodiscard]] Result<void> check_disks(GroupId id) const;
 
-    LocalReplicas& replicas_;
     StandbyGate& standbys_;
     Proposer& proposer_;
-    World& world_ = replicas_.world();
-    multiraft::Host& host_ = replicas_.host();
-    Store& store_ = replicas_.store();
-    clock::DurableClock& clock_ = replicas_.clock();
-    const PartitionOptions& options_ = replicas_.options();
     base::IdMap<GroupId, Queue> queues_;  // The requests of the next batches.
     std::deque<GroupId> due_;  // Has each group whose queue is not empty, unless it rests.
     std::set<GroupId> resting_;

@@ -114,9 +114,9 @@ Task<void> Exchange::run() {
     for (;; co_await parts_.world.sleep_for(kGatherOffersFor)) {
         find_streams();
         if (!co_await round()) {
-            static_cast<void>(co_await world::with_deadline(parts_.world.scheduler(),
-                                                            parts_.world.mono_now() + kStatusEvery,
-                                                            parts_.store.next_applied()));
+            static_cast<void>(co_await world::with_deadline(
+                parts_.world.scheduler(), parts_.world.mono_now() + kStatusEvery,
+                partition::woken_by(parts_.store.applied())));
         }
     }
 }

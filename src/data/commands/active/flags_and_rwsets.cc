@@ -2,7 +2,7 @@
 // set lacks a member if any concurrent write has removed it.
 #include "commands/collections/collection.h"
 #include "commands/families.h"
-#include "crdt/types/flag.h"
+#include "crdt/types/string.h"
 
 namespace distkv::commands {
 

@@ -14,7 +14,6 @@
 #include "commands/streams/stream.h"
 #include "crdt/elements.h"
 #include "crdt/position.h"
-#include "crdt/types/flag.h"
 #include "crdt/types/hyperloglog.h"
 #include "crdt/types/siblings.h"
 #include "crdt/types/string.h"

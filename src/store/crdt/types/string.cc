@@ -2,7 +2,6 @@
 
 #include "crdt/elements.h"
 #include "crdt/types/siblings.h"
-#include "crdt/writer.h"
 
 namespace distkv::crdt {
 
@@ -71,13 +70,6 @@ Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet o
     });
 }
 
-Result<std::optional<Bytes>> string_get(const KeyState& state, Hlc now) {
-    if (!TRY(exists_as(state, Type::kString, now))) {
-        return std::optional<Bytes>();
-    }
-    return counted_text(state, Tag::kRegister, {}, header_of(state));
-}
-
 Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
                                                const Writer& writer) {
     return on_typed(state, writer, Type::kString, [&](const KeyState& visible) {
@@ -102,6 +94,20 @@ Result<Outcome<Bytes>> string_add_fraction(const KeyState& state, double by, con
     return on_typed(state, writer, Type::kString, [&](const KeyState& visible) {
         return add_fraction(visible, Tag::kRegister, {}, by, writer);
     });
+}
+
+// ---- Flags
+
+Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer) {
+    return on_typed(state, writer, Type::kFlag,
+                    [&](const KeyState& visible) -> Result<Outcome<bool>> {
+                        const bool on = shows(visible.group(Tag::kFlag), header_of(visible));
+                        return Outcome<bool>{!on, {set_value(visible, Tag::kFlag, {}, writer, {})}};
+                    });
+}
+
+Result<bool> flag_is_enabled(const KeyState& state, Hlc now) {
+    return exists_as(state, Type::kFlag, now);
 }
 
 }  // namespace distkv::crdt

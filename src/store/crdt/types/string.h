@@ -16,8 +16,6 @@ struct StringSet {
 Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet options,
                                  const Writer& writer);
 
-Result<std::optional<Bytes>> string_get(const KeyState& state, Hlc now);
-
 Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
                                                const Writer& writer);
 
@@ -26,5 +24,15 @@ Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer);
 
 // INCRBYFLOAT among several writers. Reply: the sum.
 Result<Outcome<Bytes>> string_add_fraction(const KeyState& state, double by, const Writer& writer);
+
+// ---- Flags
+
+// A flag, on or off. A concurrent enable wins over a disable. Off is the same as no such key.
+
+// Reply: whether the flag changed. Enabling a flag that is on still writes: the new dot protects it
+// from a concurrent disable.
+Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer);
+
+Result<bool> flag_is_enabled(const KeyState& state, Hlc now);
 
 }  // namespace distkv::crdt
