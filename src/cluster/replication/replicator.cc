@@ -20,8 +20,9 @@ constexpr int kInFlightMax = 256;  // Batches in flight to one node; enough to c
 constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
-// No branch gets a copy before the home's log says that the home needs permission. No twin gets one
-// before each write names the one before it.
+// A branch with a copy could take over, so it gets none until the home's log says that the home
+// needs permission. A twin checks that each write continues the one before, so it gets no copy
+// until the log says that writes name their predecessors.
 std::vector<GroupId> followers_to_feed(const directory::State& directory, GroupId home,
                                        const partition::GroupState& state) {
     std::vector<GroupId> all;

@@ -24,6 +24,11 @@ struct Writer {
     [[nodiscard]] bool is_active() const { return dot.origin.is_active(); }
     // Whether it may write the sum in place of an increment. That would undo concurrent increments.
     [[nodiscard]] bool may_set_sum() const { return !is_active(); }
+    // Whether a write that keeps a string's expiry must set it again. The new value would outdate
+    // the setting of an active region (header.h).
+    [[nodiscard]] bool must_repeat_expiry(const Header& of) const {
+        return is_active() || of.is_inherited || of.newest_setting.origin.is_active();
+    }
     [[nodiscard]] const Header& header_for(const KeyState& state) const {
         return header != nullptr ? *header : header_of(state);
     }

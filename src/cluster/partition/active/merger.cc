@@ -38,7 +38,9 @@ bool has_merged_what_missed_its_writes(const Leading& leading, const GroupState&
 
 }  // namespace
 
-// This is the fence: once a branch has proposed to drop a peer, it takes nothing more from it.
+// This fences a dropped region. The other regions stop waiting for it before they collect dead
+// cells, so a late write of it could bring back what was deleted. So a branch takes nothing more
+// from a peer as soon as it has proposed a state without it.
 Result<Leading*> Merger::lead_for(GroupId id, const Origin& peer) {
     Leading* const leading = TRY(replicas_.lead_now(id));
     const auto& next = leading->proposals.state();
@@ -164,9 +166,10 @@ Result<void> Merger::check_stamp(Leading& leading, Hlc stamp) {
     return {};
 }
 
-// Each write names the one before it, and has seen all that was collected. Only a region that has
-// gone back to an old disk breaks that. A stand-in's writes are taken all the same: they replace
-// none.
+// Returns whether the write can be merged now. A write depends on the previous one of its origin,
+// and on all that was collected here. If it does not, its region has gone back to an old disk, and
+// the write is refused. A stand-in is excused from the second rule: its origin is new, so its cells
+// replace none.
 Result<bool> Merger::is_next(Leading& leading, const Origin& peer, const Write& write) {
     const model::VersionVector& seen = leading.writes.seen();
     const Origin& writer = write.dot.origin;

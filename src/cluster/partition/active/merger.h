@@ -7,7 +7,24 @@
 //        ▲
 //     a difference: the cells of a peer's snapshot that this branch lacks
 //
-// So each log has every write after its dependencies, and a write that `seen` covers is dropped.
+// Regions that have merged the same writes show the same values, because merging cells does not
+// depend on their order (crdt/doc.h). It remains to deliver each write once, and after its causes.
+// A write carries the version vector of what its branch had seen, which includes the previous write
+// of its own origin. It is merged only when this branch's `seen` covers that vector, and the same
+// entry raises `seen`. So `seen` has no gaps: a write that it covers is here, and is dropped if it
+// comes again, by whatever way. A backlog takes many entries, so the branch serves no client until
+// the last of them has raised `seen`.
+//
+// Only the cells of the write's own origin are taken. Each branch derives its indexes and counts
+// itself. A merge runs at time zero, at which no key has expired, so its result does not depend on
+// when it happens. How the expiries of several regions combine is in crdt/header.h.
+//
+// Two things could make regions differ for good. The first is a dead cell that is collected while a
+// write which it should hide is still on its way. So only *settled* cells are collected (PeerNews),
+// and a branch takes nothing more from a peer once it has proposed to drop it. The second is a
+// region that starts on an old disk, and gives its origin a second history. So a node writes as a
+// stand-in until it has compared its data with all peers (peering.h), and a branch that finds a
+// peer ahead of its own origin declares itself outdated, and never serves again.
 #pragma once
 
 #include "partition/upkeep/upkeep.h"

@@ -72,7 +72,8 @@ Result<PeerStatus> PeerStatus::decode(base::Decoder& in) {
     return base::read_fields<PeerStatus>(in);
 }
 
-// The oldest stay, or a branch that always lags a little would never count any.
+// When too many statuses wait, the newest is replaced. If the oldest were dropped instead, a branch
+// that always lags a little would never catch up with any of them.
 void PeerNews::add(const Origin& peer, PeerStatus status, std::optional<MonoTime> asked_at) {
     auto& waiting = heard_[peer].waiting;
     if (waiting.size() == kStatusesWaitingMax) {

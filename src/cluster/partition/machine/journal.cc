@@ -62,8 +62,9 @@ void fence_journal(GroupId group, Hlc until, storage::Batch& batch) {
     batch.put(storage::journal_key(group, {until}), journal_row(until, {}));
 }
 
-// A fence above the last write would stop feeds that lack nothing, and a cut could remove one that
-// is not firm.
+// Trimming leaves a fence, which tells feeds that changes are missing up to it. So it stays at or
+// below the last write, or it would stop feeds that lack nothing. At a following branch it also
+// stays at or below the firm stamp, or taking a write back could remove the fence.
 Result<std::optional<storage::Range>> JournalTrimmer::trim(storage::Engine& engine, GroupId id,
                                                            const Record& now, Hlc until) {
     const Hlc last =

@@ -304,9 +304,29 @@ Result<void> Stager::stage(const Configure& configure, std::uint64_t index) {
     return {};
 }
 
-// The writes so far become firm, because a cut would take each of them back in both halves, and
-// list it twice. The journal stays whole, and its readers leave out other slots.
+// A split, as one group sees it (directory/splits.h has the steps). No key moves. A *twin* has
+// copied the whole partition and followed its log, and now the old group and the twin each log a
+// state with half of the slots. Each drops the rows of the other half later (Recounted).
+//
+// No write is lost, and no key has two homes. The home seals itself once no transaction is left,
+// and the directory decides the split only when every twin and branch has the home's last write.
+// Only a new epoch lifts a seal, and the decision names the old one, so a split that the home has
+// given up cannot take effect later. A group can only give up slots, and only in a new epoch
+// (GroupState::check_next). Both halves stamp above all that the whole has promised, and both have
+// its remembered answers, so a retry is recognised on either side.
+//
+// A feed neither loses nor repeats a change. Both halves keep the journal of the whole, and a page
+// leaves out the slots of the other half (JournalWalk::page). So each earlier change is served by
+// exactly one of them, under its old stamp. A feed's cursor names no partition, and thus stays
+// valid. The one danger is a page that the lower half has served while the feed took it for the
+// whole. So after each round of pages the feed lists the partitions again, and if they have
+// changed, it discards those pages and asks both halves (service/feed.cc).
+//
+// The writes so far become firm here, because a cut would take each of them back in both halves,
+// and list it twice.
 void Stager::stage_split(const GroupState& before) {
+    CHECK(staged_.state->epoch > before.epoch, "slots change only with a new epoch");
+    CHECK(before.holds(staged_.state->slots.from), "a group only gives up slots");
     staged_.state->uncounted = {before.stored_slots(), staged_.position.index};
     staged_.cuts.firm = std::max(staged_.cuts.firm, staged_.seen.newest());
     if (staged_.copying.value_or(now_.copying).next_piece > 0) {
@@ -335,9 +355,12 @@ Result<void> Stager::stage(const Recounted& recounted) {
                : fail(Errc::kCorrupt, "an entry removes more keys than exist");
 }
 
-// Decision 42 has the reasons.
+// Changes between one home and several. All branches are sealed and have the same writes by now.
+// What describes the history of the former mode means nothing in the new one, and is reset
+// (decision 42).
 void Stager::stage_new_mode(const GroupState& before) {
     const GroupState& next = staged_.state.value();
+    CHECK(next.epoch > before.epoch, "the mode changes only with a new epoch");
     staged_.reigns = Reigns();
     staged_.starts.emplace_back();  // No tenure is left.
     staged_.peering = Peering();
@@ -356,7 +379,8 @@ void Stager::stage_new_mode(const GroupState& before) {
         }
         return;
     }
-    // Merges have changed what lies before.
+    // Merges have added versions with old stamps, so the past before this moment cannot be read as
+    // the history of one home.
     begin_past_at(std::max(staged_.seen.newest(), Hlc{1}));
     // All branches have the same writes, but indexes of their own. So each ends at another stamp,
     // and takes a copy instead of joining a log. The home's is the greatest, so none has orphans.
@@ -393,6 +417,7 @@ Result<void> Stager::stage(const Followed& followed) {
         TRY(read_and_keep(bytes, one));
         TRY(stage_followed(one));
     }
+    CHECK(followed.until > stands.index, "a branch only moves forward in its home's log");
     staged_.followed = Record::Cursor{followed.source, followed.until};
     const Record::Copying copying = staged_.copying.value_or(now_.copying);
     if (copying.next_piece > 0 && copying.as_of.index <= followed.until) {

@@ -35,7 +35,9 @@ bool has_reached(const Record& record, const FreshnessReport& report) {
 
 }  // namespace
 
-// Stamps ascend along the log, and the next leader begins above the ceiling.
+// Stamps ascend along the log, so time is closed up to the last applied write. If no write is
+// pending, the leader can close it up to its clock, by stamping all later writes above that. It
+// stops at the ceiling, because the next leader is bound only by that.
 Recency::Closing Recency::close(GroupId id) {
     const Result<Leading*> found = replicas_.lead_now(id);
     if (!found) {

@@ -25,7 +25,7 @@ public:
     // For a home that has its lease and permission. Both stamps are zero if it is not led here.
     struct Closing {
         Hlc closed;   // All entries up to this are applied, and no more will be stamped.
-        Hlc settled;  // The same for rows. It is the end of a tick (write/ticks.h).
+        Hlc settled;  // The same for rows. It is the end of a tick (state/spans.h).
     };
     Closing close(GroupId id);
 

@@ -64,7 +64,9 @@ constexpr std::size_t kTakenBackBytes = std::size_t{1} << 20;  // Per entry, or 
 
 }  // namespace
 
-// This is the fence: once a branch has proposed another epoch, it takes nothing of the former one.
+// This fences a deposed home. The proposed state counts as well as the applied one: an entry of the
+// old home that was appended behind it would be applied after the branch had reported its last
+// write to the failover.
 Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64_t epoch) {
     Leading* const leading = TRY(replicas_.lead_now(id));
     CHECK(leading->tenure.epoch == store_.find(id)->now().state.epoch);
@@ -98,8 +100,9 @@ void Follower::take_news(GroupId id, Leading& leading, const HomeStatus& told) {
     followed_.wake_all();
 }
 
-// A leader gives permission only if it is sure that it leads: its lease holds, or it commits an
-// entry. A later leader then knows that all permissions were given before it began.
+// After a failover, the leader of this branch must say how long ago it last permitted the old home
+// to answer. So a leader gives permission only while it is sure that it leads: its lease holds, or
+// it commits an entry. A later leader then knows that all permissions were given before it began.
 Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatus told) {
     const GroupId source = next.source;
     const std::uint64_t until = next.until;
@@ -146,7 +149,8 @@ Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatu
 Task<Result<void>> Follower::join(GroupId id, std::uint64_t epoch, Joined home) {
     Leading* const leading = CO_TRY(lead_follower(id, home.source, epoch));
     const Record& record = store_.find(id)->now();
-    // Writes above that stamp are no orphans. This very home made them, and has forgotten them.
+    // This branch has writes of the present reign. They are not orphans of a failover: the home
+    // itself has made them, and has lost them with its disk. The receipt will show it that.
     if (taken_from(home.source, record) > 0 && record.seen.newest() > home.reigns.last().above) {
         co_return Result<void>();
     }
@@ -253,6 +257,29 @@ void Follower::note_listed(GroupId id, const Loss& loss) {
 }
 
 // ---- The cut
+//
+// The logs of different partitions reach another region at different speeds. If each successor of a
+// failover with loss simply kept what it has, an order could survive although the payment before it
+// is lost. So all partitions of the keyspace go back to one stamp, the *cut*: the least closed time
+// of their successors (control/failover/succession.cc).
+//
+// That leaves a state which once existed. A branch has every write of its home up to its closed
+// time, so nothing at or below the cut is missing. A write is stamped above all that its session
+// has seen, in any partition (Proposer::stamp_above), so no write that stays rests on one that
+// goes.
+//
+// A successor first lists its writes above the cut as orphans, and check_cut() keeps it from
+// becoming the home until it has none left. take_back() finds them by reading the branch's log
+// backwards: each write names the one before it, so a gap would be noticed. It logs them as
+// TakenBack entries, and every replica undoes them, newest first. A write only adds rows, so
+// removing those makes the replaced versions show again; the entry has what is needed to restore
+// summaries, counts, answers and intents. The replaced versions are still there, because a branch
+// trims only up to its *firm* stamp, which is replicated and trails the closed time (Cuts). A write
+// at or below that stamp is never taken back. The state machine checks this again when it applies
+// the entry, so a late or repeated entry does no harm.
+//
+// If a write above the cut is firm, or the log no longer has it, take_back() fails with kNotFound.
+// The successor then gives up the cut, and the report of the failover says so (decision 27).
 
 // Closed time goes into the log only when the home falls silent, and when it makes the last write
 // firm. So a branch that gets no writes makes no entries.
@@ -283,7 +310,8 @@ Result<void> Follower::check_cut(GroupId id, Hlc cut) {
         return fail(Errc::kRetry, "this region's copy is still applying its log");
     }
     const Loss loss{record.tip(), cut};
-    // The cut may take back their decisions, and the old home may have no loss that names them.
+    // The cut may take back the decisions of transactions that are prepared here, and the old home
+    // may have no lost write that names them. So this branch lists its intents first.
     if (!record.transactions.intents().empty() && leading.following.listed_ != loss) {
         leading.following.loss_ = loss;
         return fail(Errc::kRetry,

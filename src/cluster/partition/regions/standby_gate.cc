@@ -104,7 +104,8 @@ Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, 
     return std::max(held, leading.acknowledgements.until_);
 }
 
-// Never decreases: a branch that becomes a standby later is confirmed only when it has all this.
+// What was acknowledged stays so when the standbys change. That is safe because a new standby
+// counts for a failover only once it has taken the entry that names it, and so all earlier ones.
 Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
     if (record.state.is_home()) {
         leading.acknowledgements.until_ = held_by_standbys(leading, record);

@@ -1,9 +1,32 @@
-// What must hold before a client is answered, where another region could take over.
+// What must hold before a home answers a client, where another region could take over.
 //
-// Permission: no other branch is the home yet. The directory gives it for some seconds, and so does
-// each standby with its receipts. A successor waits until one of the two has run out.
-// Acknowledgement: every standby has the writes that the answer shows, so a successor has them too.
-// Writes are applied as soon as their region has committed them; only answers are held back.
+// A home that is cut off keeps its Raft majority, which is all in its own region. It goes on
+// committing, and may not learn that it has been deposed. So a commit is not enough for an answer.
+// Writes are applied as soon as their region has committed them, and two further conditions hold
+// the answers back.
+//
+// The first is *acknowledgement*: every standby has committed the writes that the answer shows.
+// This is why a deposed home cannot acknowledge a write that its successor lacks. A failover begins
+// a new epoch, and a branch that has proposed that epoch refuses all batches of the old one
+// (Follower::lead_follower). The successor is the most advanced of the branches that have done so
+// (control/failover/succession.cc), and in a failover without loss a standby is among them. Take
+// any write of the old home. If that standby committed it before it learned of the new epoch, the
+// successor has it too. If not, the standby never sends a receipt for it, acknowledge() never
+// succeeds, and the client's outcome is unknown. No clock takes part in this argument.
+//
+// The second is *permission*, a lease which says that no other branch is the home yet. It protects
+// reads, which leave nothing in a log, and failovers in which no standby survives. The directory
+// grants it for some seconds, and so does each standby with each receipt; the home needs all of
+// them. It counts each from the moment at which it asked, so its count ends before that of the
+// grantor. A successor begins only when one of them has certainly run out: that of a standby which
+// refuses the old epoch, or else that of the directory. Permission is checked before a batch of
+// writes or a strong read is evaluated. A commit can take any time, so acknowledge() checks the
+// directory's permission once more afterwards. This argument assumes that steady clocks run at
+// nearly the same rate.
+//
+// A write of an async keyspace, or one whose client has chosen to skip the standbys, is
+// acknowledged while only the home has it. A failover can lose it, and it is then listed as an
+// orphan.
 #pragma once
 
 #include "partition/regions/following.h"

@@ -133,18 +133,19 @@ private:
     LastWrites removed_;
     Bundle bundle_;                  // The last entry of requests. More may join it.
     std::uint64_t clear_index_ = 0;  // The last Clear. Nothing is evaluated before it is applied.
-    bool has_begun_tenure_ = false;  // An entry says so (tenures.h).
+    bool has_begun_tenure_ = false;  // An entry says so (state/reigns.h).
 };
 
 // What this leader has told readers and other branches about stamps. It outlasts a change of epoch.
 class Promises {
 public:
-    // No write is stamped at or below the floor: the past was read up to there, or a session has
-    // seen it.
+    // A reader has been shown the past up to the floor, or a session has seen that stamp. A new
+    // write at or below it would change what they saw, so all writes are stamped above it.
     [[nodiscard]] Hlc floor() const { return floor_; }
     void raise_floor(Hlc to) { floor_ = std::max(floor_, to); }
 
-    // Every write that will ever be stamped up to this is applied here. Only a cut lowers it.
+    // Every write that will ever be stamped up to this is applied here. It only grows, except when
+    // a failover with loss takes writes back: those above the cut are then no longer here.
     [[nodiscard]] Hlc closed() const { return closed_; }
     void raise_closed(Hlc to) { closed_ = std::max(closed_, to); }
     void cut_closed(Hlc to) { closed_ = std::min(closed_, to); }

@@ -34,7 +34,8 @@ Result<LocalReplica> LocalReplicas::here(GroupId id) const {
     return LocalReplica{*group, *machine};
 }
 
-// What an earlier leader has proposed must have been applied before anything is built on it.
+// A write must build on all earlier ones, and a retry must find the first answer. So a new leader
+// does nothing until it has applied an entry of its own term, and with it all earlier entries.
 Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     const raft::Core& core = here.group.core;
     if (core.role() != raft::Role::kLeader) {
@@ -49,7 +50,8 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     if (clock_.asks()) {
         return fail(Errc::kRetry, "this node has not checked its clock against its peers yet");
     }
-    // Raft may elect any voter. One write before the handover would take the group ahead too.
+    // Raft may elect a node whose stamps are far ahead. A single write of it would move the stamps
+    // of the whole group ahead, so it waits until it has handed the lead to another node.
     if (clock_.is_ahead() && options_.has_other_leader(id)) {
         return fail(Errc::kRetry, "the timestamps of this node are ahead, so another will lead");
     }
@@ -81,7 +83,8 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     return &leading;
 }
 
-// If the branch has used its origin since this node started, another leader has compared it.
+// Chooses the origin of this leader's writes (active/peering.h). The branch's own is safe once all
+// peers have been heard, or if another leader has used it since this node started.
 void LocalReplicas::compare_with_peers(GroupId id, ActiveLead& lead, const Record& record) {
     const model::Origin& own = record.state.origin;
     const WallTime started = clock_.stamping_wall() - (world_.mono_now() - started_at_);
@@ -311,7 +314,8 @@ void LocalReplicas::wake(GroupId id, const std::vector<Bytes>& keys) {
     }
 }
 
-// A driver can list neither keys nor conflicts. Upkeep and fills come in pieces anyway.
+// A large request goes to the driver of transactions, which runs it in steps. But a driver can list
+// neither keys nor conflicts, and upkeep and fills come in small pieces anyway.
 std::uint64_t LocalReplicas::work_at_once(const GroupState& state, const model::Request& request,
                                           const LockWaits& waits) const {
     const bool is_upkeep_or_fill =

@@ -23,7 +23,7 @@
 //         varint number below which the coordinator needs no answers
 //         bytes name of the client, varint its region
 //         bytes answer: a reply (model/request.h), or byte 0, byte code, bytes text: a failure;
-//             none: only the leader has it (machine/long_replies.h)
+//             none: only the leader has it (state/remembered.h)
 //         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
 //         (storage/change_set.h)
 //       then, if any request has one of these, of each: byte 1 skips the standbys + 2 is strong + 4
@@ -200,7 +200,7 @@ struct Copied {
     bool operator==(const Copied&) const = default;
 };
 
-// A branch has every write up to that stamp (cut.h).
+// A branch has every write up to that stamp (Cuts).
 struct Closed {
     Hlc until;
     bool is_last = false;  // Its home is silent.
@@ -209,7 +209,7 @@ struct Closed {
 };
 
 // The latest writes of a branch as they stood in the home's log, newest first. Each is undone if it
-// is the newest write at that point, and not firm (cut.h).
+// is the newest write at that point, and not firm (Cuts).
 struct TakenBack {
     std::vector<Bytes> entries;
 

@@ -30,7 +30,7 @@
 namespace distkv::partition {
 
 // After a split a group keeps the rows of the other half for a moment, because its counts still
-// include them. A Recounted entry ends that (upkeep/count.cc).
+// include them. A Recounted entry ends that (upkeep/upkeep.cc).
 struct Uncounted {
     model::SlotRange slots;   // It has the rows of all these, and its counts are theirs.
     std::uint64_t since = 0;  // A position of its log. No count from before it is of any use.
@@ -46,7 +46,7 @@ struct GroupState {
     model::SlotRange slots;
     bool sealed = false;  // No more writes as of this epoch, and no strong reads.
     // The space under which the store keeps the rows; 0 means the keyspace's (model/key_name.h).
-    // Only a copy from another branch changes it (branch.cc).
+    // Only a copy from another branch changes it (machine/staged.cc).
     model::SpaceId own_space;
     model::Origin origin{{1}, 1};  // The origin of writes made here.
     // How long superseded versions are kept; 0 means kShortHistory.

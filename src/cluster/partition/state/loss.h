@@ -10,7 +10,8 @@ namespace distkv::partition {
 struct Loss {
     Tip tip;
     Hlc cutoff;
-    bool is_forgotten = false;  // An old disk has lost them (tenures.h), and no failover says so.
+    bool is_forgotten =
+        false;  // An old disk has lost them (state/reigns.h), and no failover says so.
 
     bool operator==(const Loss&) const = default;
 };

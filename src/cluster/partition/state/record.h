@@ -8,11 +8,11 @@
 //             proposals (remembered.h)
 //     varint  group that is followed, position in its log
 //     varint  of the copy: group, position, attempt, next piece
-//     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
+//     ...     reigns (reigns.h), retries (remembered.h), cuts (below)
 //     varint  index, term of rows_until; then, in an active keyspace, its peering and causes
 //     ...     intents and decisions (transactions.h), then the spans, each as two stamps; neither
 //             if there never were any, and nothing follows
-//     ...     tenures (tenures.h), if there are any; from feature level 2 on
+//     ...     tenures (state/reigns.h), if there are any; from feature level 2 on
 #pragma once
 
 #include "base/codec.h"

@@ -74,7 +74,7 @@ struct Tenure {
 
 // Which leaders have written what a replica holds.
 //
-// A group that goes back to older disks stays in its reign (reigns.h), and uses its log positions
+// A group that goes back to older disks stays in its reign, and uses its log positions
 // again. But it needs a new leader, and stamps are not used again. So the first stamp of each
 // leader names its tenure, and two replicas tell from their lists where their histories part.
 struct Tenures {

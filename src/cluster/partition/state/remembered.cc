@@ -82,7 +82,9 @@ void Remembered::remove(const model::ProposalId& id) {
 }
 
 void Remembered::drop_first(Life& life) {
+    CHECK(!life.answers.empty());
     const Answer& first = life.answers.front();
+    CHECK(life.bytes >= first.bytes.size());
     life.gone = std::max(life.gone, first.sequence);
     life.bytes -= first.bytes.size();
     bytes_ -= first.bytes.size();

@@ -1,11 +1,26 @@
-// Applied proposals with their answers. A request that is sent again (to another leader, or after a
-// timeout) takes effect once and gets the first answer. Part of the replicated state: every replica
-// remembers the same.
+// Recognises retries. A coordinator that gets no answer cannot know whether its write has happened,
+// so it sends the write again, perhaps to another leader or another region. The write must take
+// effect once, and every attempt must get the first answer. The method is that of Raft's client
+// sessions (Ongaro, 2014, section 6.3) and of RIFL (Lee et al., 2015).
 //
-// A coordinator numbers its requests by its clock (the word of a stamp), so the numbers ascend.
-// Each request says below which number the coordinator needs no more answers, so little is kept.
-// Beyond the bounds, the lowest numbers are dropped first. A request at or below a dropped number
-// is answered kUnknown: it may have happened.
+// All attempts at a write carry one id. The leader looks for it in Writes::check_and_append, before
+// it evaluates anything, in two places. If an entry with that id is appended and not yet applied
+// (WritesInFlight::index_of), the attempt waits for it and begins again. If Remembered has the id,
+// the attempt gets the stored answer, and waits for the standbys as the first one did. A
+// transaction asks the same before it logs its decision (Participant::has_run).
+//
+// No attempt falls between the two. A leader knows its own pending entries, and evaluates nothing
+// until it has applied all those of earlier terms (LocalReplicas::lead). The id and the answer are
+// in the same entry as the changes, so a replica remembers a write exactly if it has applied it.
+// Remembered is part of the record: snapshots, copies, the branches of other regions and both
+// halves of a split all have it. A write that a cut takes back is forgotten with its changes. In an
+// active keyspace the id does not travel with the write, so only the branch that has run it
+// recognises a retry.
+//
+// Memory is bounded without giving that up. A coordinator numbers its requests by its clock (the
+// word of a stamp), so the numbers ascend, and each request says below which number it needs no
+// more answers. Beyond the bounds, the lowest numbers are dropped first. An unknown request at or
+// below a dropped number is never run. It is answered kUnknown, since it may have happened.
 //
 //     byte    version, 1
 //     varint  number of coordinators, then of each, ascending:

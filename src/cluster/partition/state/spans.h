@@ -22,7 +22,7 @@ constexpr Span span_of(Hlc first, Hlc last) {
 
 struct Spans {
     // Beyond this, the oldest two become one. The moments between them then move too, but only to
-    // the end of their tick (write/ticks.h).
+    // the end of their tick (see below).
     static constexpr std::size_t kKeptMax = 64;
 
     std::vector<Span> all;  // Invariant: ascending. Those of transactions may overlap.
@@ -36,7 +36,7 @@ struct Spans {
 
 // A request with thousands of writes has stamps in several microseconds. But they all lie in one
 // *tick* of 256 microseconds, and BEGIN takes the end of a tick as its moment. So that moment is
-// within no span (state/spans.h), and never has to move after the client has seen replies.
+// within no span, and never has to move after the client has seen replies.
 inline constexpr std::uint64_t kStampsOfTick = std::uint64_t{256} << Hlc::kCounterBits;
 
 constexpr Hlc end_of_tick(Hlc at) {

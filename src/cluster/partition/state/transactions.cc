@@ -95,6 +95,7 @@ const Intent* Transactions::find_on(ByteView key) const {
 
 void Transactions::apply(const TxnStep& step, Hlc at) {
     std::visit([&](const auto& what) { step.removes ? remove(what) : add(what); }, step.what);
+    CHECK(!intents_.empty() || !decisions_.empty() || bytes_ == 0);
     if (step.commits()) {
         last_commit_ = std::max(last_commit_, at);
     }

@@ -51,7 +51,8 @@ Result<Participant::Home> Participant::home_for(GroupId id, const TxnCall& call)
     return Home{id, here, leading};
 }
 
-// So a step sees the applied state only: its own earlier steps, and the group's state.
+// A step looks only at the applied state. So it first waits for a pending change of the group's
+// state, and for a pending entry of its own attempt.
 std::optional<TryResult> Participant::earlier_entry(const Home& home, const AttemptId& attempt) {
     if (home.leading.proposals.state()) {
         return home.await(home.leading.proposals.state_index());
@@ -126,7 +127,8 @@ Task<Result<TxnReply>> Participant::serve(GroupId id, const TxnCall& call) {
 
 // ---- Step 3
 
-// A finish is never refused, so all that it needs is checked here.
+// Once a transaction has committed, an owner must be able to finish it. So all reasons to refuse
+// its changes are checked here, before the intent or the decision is logged.
 Result<std::optional<TryResult>> Participant::check_room(const Home& home, bool needs_room,
                                                          std::size_t record_bytes) {
     if (home.record().transactions.bytes() + home.leading.locks.logged_bytes() + record_bytes >

@@ -173,8 +173,8 @@ Result<std::optional<TryResult>> Proposer::take_stamps(Leading& leading, const L
     return std::nullopt;
 }
 
-// A session may move stamps only a little. A step must be above the one before it at any price:
-// else a cut could keep it, and drop the other.
+// Unlike a session, a step of a transaction may move the stamps ahead by any amount. It must lie
+// above the step before it, or a cut could keep the later step and drop the earlier one.
 Result<std::optional<TryResult>> Proposer::stamp_step(Leading& leading, const LocalReplica& here,
                                                       Hlc above, Hlc& at) {
     leading.promises.raise_floor(above);
@@ -183,7 +183,8 @@ Result<std::optional<TryResult>> Proposer::stamp_step(Leading& leading, const Lo
 
 // ---- Appending
 
-// Each write names the one before it, so a branch can tell whether its log has all its orphans.
+// Where other groups follow the log, each write names the one before it. A branch can then tell
+// whether entries continue what it has, and whether its log has all its orphans.
 model::EntryHeader Proposer::header_of(const Leading& leading, const GroupState& state,
                                        Hlc at) const {
     const bool spans_regions =
@@ -316,7 +317,7 @@ Result<TryResult> Proposer::finish(GroupId id, Leading& leading, const Request& 
     const bool may_be_retry = (request.is_pipeline && reply.answers.size() < request.ops.size()) ||
                               request.is_repeated ||
                               Retries::began_before(request.id, record.reigns.last());
-    // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
+    // A strong write makes the state that it has found firm (Cuts), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
     const bool has_changes = evaluation.workspace().has_changes();
     if (!has_changes && !evaluation.rests_on_pending() && !may_be_retry && !is_strong &&
@@ -445,8 +446,9 @@ Result<raft::Position> Proposer::append_refusals(GroupId id, Leading& leading,
 
 // ---- The entries of an active branch. active/merger.h says when each is written.
 
-// The reaper has no id. It must not undo an EXPIRE that another region has made in time, so it goes
-// by the time that all peers have closed.
+// A request without an id is the reaper's. It must not delete a key that another region has renewed
+// in time, so for it keys expire only by the time up to which this branch has all writes of its
+// peers.
 void Proposer::begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
                             Hlc first) {
     const GroupState& state = evaluation.state();

@@ -42,6 +42,7 @@ public:
                              Evaluation& evaluation, model::Reply&& reply);
     Result<TryResult> clear(GroupId id, Leading& leading, const LocalReplica& here,
                             const model::Request& request);
+    // Frees the loose locks, bars new ones, and returns what to wait for if a transaction is left.
     std::optional<TryResult> end_transactions(GroupId id, Leading& leading, const Record& record);
     // Appends a step of a transaction. `written` are the keys that the outcomes change.
     Result<PendingWrite> append_step(GroupId id, Leading& leading, const AttemptId& attempt, Hlc at,
@@ -50,11 +51,11 @@ public:
     // Logs kOrphaned as the answer to each of these requests, so that no retry runs them.
     Result<raft::Position> append_refusals(GroupId id, Leading& leading, const LocalReplica& here,
                                            const std::set<model::ProposalId>& requests);
-    // Returns the answer for the log: the encoded reply, or nothing (machine/long_replies.h).
+    // Returns the answer for the log: the encoded reply, or nothing (state/remembered.h).
     Bytes answer_to_log(GroupId id, const Leading& leading, const model::ProposalId& request,
                         const model::Reply& reply, bool has_changes = true);
 
-    // merged.cc
+    // Prepares the evaluation of a request at an active branch, with stamps from `first` on.
     void begin_active(Evaluation& evaluation, Leading& leading, const model::Request& request,
                       Hlc first);
     // Appends a Merged entry above that stamp, with what `make` does. It never waits.
@@ -77,7 +78,6 @@ private:
     Result<std::uint64_t> append(GroupId id, Leading& leading, Entry& entry,
                                  const model::ProposalId& request,
                                  std::span<OutcomeView> views = {});
-    // steps.cc
     Result<void> leave_out_long_replies(GroupId id, const Leading& leading, Entry& entry,
                                         std::span<OutcomeView> views);
     void note_pending(GroupId id, Leading& leading, const storage::LogPlace& at,

@@ -122,6 +122,7 @@ Result<TryResult> Writes::evaluate(Batch& batch, const Request& request, const L
     Leading& leading = batch.leading;
     const GroupState& state = batch.state;
     CHECK(state.is_home());
+    CHECK(batch.permitted.has_value(), "only a home with permission evaluates a write");
     CHECK(!leading.writes.pending_clear(here.machine.now().mark.at.index));
     const Record& record = here.machine.now();
     const bool has_locks = LocalReplicas::has_locks(leading, record);
@@ -242,7 +243,9 @@ Result<Hlc> Writes::promised(GroupId id) {
                      leading.promises.floor(), leading.promises.expired_until()});
 }
 
-// It does not wait for standbys: the only one may be the branch that asks.
+// A former home asks this before it lists its writes as orphans. A retry of such a write may still
+// be on its way here, and would make the list wrong, so a refusal is logged as its answer. This
+// does not wait for the standbys, since the only one may be the branch that asks.
 Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite> writes) {
     const LocalReplica replica = CO_TRY(replicas_.here(id));
     Leading& leading = *CO_TRY(replicas_.lead(id, replica));

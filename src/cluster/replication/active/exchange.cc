@@ -47,6 +47,7 @@ void Exchange::Stream::confirm(const partition::Record& source, MonoTime now) {
         sent = taken = source.mark.at.index;
         unconfirmed.clear();
     }
+    CHECK(taken <= sent, "a peer confirms only what the stream has passed");
     if (theirs.covers(owed)) {
         owed = ours;
         paid_at = now;

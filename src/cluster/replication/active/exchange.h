@@ -16,7 +16,7 @@
 namespace distkv::replication {
 
 // What the leaders of active branches send each other. One call carries the offers of all branches
-// between two nodes, packed (packer.h). offer.cc lists the fields.
+// between two nodes, packed (packer.h). exchange.cc lists the fields.
 struct Offer {
     model::Origin from;
     GroupId to;

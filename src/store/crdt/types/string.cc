@@ -21,9 +21,7 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     effects.reserve(2);
     put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
     const bool keeps = options.keeps_ttl && type_at(state, header, writer.now) == Type::kString;
-    // The value would outdate the setting of an active region (header.cc).
-    if (keeps &&
-        (writer.is_active() || header.is_inherited || header.newest_setting.origin.is_active())) {
+    if (keeps && writer.must_repeat_expiry(header)) {
         options.expires_ms = header.expires_ms;
     }
     if (options.expires_ms) {

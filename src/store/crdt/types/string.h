@@ -1,6 +1,6 @@
 // Strings and counters: a register that all origins share, in which the greatest dot stays, plus
 // what each origin has added. SET takes away the additions that it saw; one that it did not see is
-// added to the winning value. This file also has DEL, for a key of any type.
+// added to the winning value. This file also has flags, and DEL for a key of any type.
 #pragma once
 
 #include "crdt/writer.h"
