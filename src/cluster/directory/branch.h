@@ -35,8 +35,9 @@ namespace distkv::directory {
 [[nodiscard]] bool holds_any(const Branch& branch, NodeId node);
 
 // Returns the node's replica if it is leaving, but still votes and has all its data; else kNobody.
-// A PlaceReplica or PlaceAll that adds this node then keeps that replica, from feature level 2 on. So a
-// move can be taken back if its target dies, and the only node that is left for it is its source.
+// A PlaceReplica or PlaceAll that adds this node then keeps that replica, from feature level 2 on.
+// So a move can be taken back if its target dies, and the only node that is left for it is its
+// source.
 [[nodiscard]] ReplicaId may_stay_on(const Cluster& cluster, const Branch& branch, NodeId node);
 // Whether the node has a replica that is in the way of a new one, and cannot be kept in its place.
 [[nodiscard]] bool must_leave_first(const Cluster& cluster, const Branch& branch, NodeId node);

@@ -1,7 +1,7 @@
-// A replication batch carries committed entries from the homes that one node leads to the branches that a node
-// of another region leads. One batch covers all of them. Its answer acknowledges the entries, says
-// where to continue, and carries a reading of the receiver's clock. Batches and pieces of copies
-// travel packed (packer.h).
+// A replication batch carries committed entries from the homes that one node leads to the branches
+// that a node of another region leads. One batch covers all of them. Its answer acknowledges the
+// entries, says where to continue, and carries a reading of the receiver's clock. Batches and
+// pieces of copies travel packed (packer.h).
 //
 //     byte    version, 1
 //     varint  life of the receiver, its time in nanoseconds: from its last answer; 0: none yet

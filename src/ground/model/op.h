@@ -129,8 +129,8 @@ struct Expire {
 // else 0; or kMore, if a large collection needs another turn.
 struct Reap {
     static constexpr std::int64_t kMore = 2;
-    // These remove what a key has left from its time in an active keyspace (crdt/key_state.h). While
-    // the keyspace is active, they restore instead (commands/active/renewals.h). They are not
+    // These remove what a key has left from its time in an active keyspace (crdt/key_state.h).
+    // While the keyspace is active, they restore instead (commands/active/renewals.h). They are not
     // encoded: only the leader itself reaps.
     std::uint8_t stray_tag = 0;  // If not 0: the crdt::Tag of an element that may be dead.
     Bytes stray = {};

@@ -17,7 +17,7 @@
 // The files, in reading order:
 //
 //     rocks_engine.h    opens the engine; rocks_engine.cc has its reads, writes and cursors
-//     rocks_store.h     the database with our settings, its background errors, its log and its filters
+//     rocks_store.h     the database: our settings, background errors, its log and its filters
 //     bring_in.h        prefetches, and the pins that keep their blocks in memory
 //     table_files.h     lets the reactor read what the kernel's page cache has
 //     watched_cache.h   notices a missed block that RocksDB does not report

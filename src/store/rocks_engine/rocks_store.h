@@ -121,8 +121,8 @@ std::shared_ptr<rocksdb::Logger> make_info_log(const std::string& directory);
 
 // ---- Filters
 
-// Filters that know the parts of keys (storage/version_key.h), not only rows. A lookup of a new key or
-// element ends at the filters, and searches no memtable and no file.
+// Filters that know the parts of keys (storage/version_key.h), not only rows. A lookup of a new key
+// or element ends at the filters, and searches no memtable and no file.
 
 // Rows that belong to no part are in no such filter.
 class PartOfRow : public rocksdb::SliceTransform {

@@ -22,8 +22,8 @@ namespace {
 
 constexpr Duration kHandOver = 2s;         // The longest that a handover blocks writes.
 constexpr Duration kNextStandbys = 500ms;  // The wait for the receipts of the next standbys.
-// Any other branch needs no copy if the last replication batch reaches it before the news of the move does.
-// Both travel equally far, so this head start need not grow with the distance.
+// Any other branch needs no copy if the last replication batch reaches it before the news of the
+// move does. Both travel equally far, so this head start need not grow with the distance.
 constexpr Duration kOthers = 150ms;
 constexpr Duration kLook = 5ms;
 constexpr Duration kRecentAnswer = 1s;  // Of the directory.

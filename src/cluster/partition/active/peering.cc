@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t kStatusesWaitingMax = 16;
 
-// A peer that still takes replication batches from a dropped region could pass on a write that has seen less.
+// A peer that still takes replication batches from a dropped region could pass on a write that has
+// seen less.
 bool has_same_members(const GroupState& state, const Origin& peer, const PeerStatus& status) {
     std::vector<Origin> expected = state.peers;
     std::ranges::replace(expected, peer, state.origin);

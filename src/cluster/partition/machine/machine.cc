@@ -112,7 +112,8 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     }
     keys_.note_steps(staged, now_);
     store_.applied().wake_all();
-    // The audit is the last entry (ends_batch()). An inexact replica reports that (upkeep/upkeep.cc).
+    // The audit is the last entry (ends_batch()). An inexact replica reports that
+    // (upkeep/upkeep.cc).
     if (staged.audits && now_.is_whole() &&
         (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
         audited_ = Audited{.index = after.at.index,

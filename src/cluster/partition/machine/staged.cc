@@ -304,12 +304,12 @@ Result<void> Stager::stage(const Configure& configure, std::uint64_t index) {
     return {};
 }
 
-// A split, as one group sees it (directory/splits.h has the steps). No key moves. A *twin* has
-// copied the whole partition and followed its log, and now the old group and the twin each log a
-// state with half of the slots. Each drops the rows of the other half later (Recounted).
+// A split, as one group sees it (directory/splits.h has the steps). A *twin* has copied the whole
+// partition and followed its log, and now the old group and the twin each log a state with half of
+// the slots. Each drops the rows of the other half later (Recounted).
 //
 // No write is lost, and no key has two homes. The home seals itself once no transaction is left,
-// and the directory decides the split only when every twin and branch has the home's last write.
+// and asks the directory to decide the split only when every twin and branch has its last write.
 // Only a new epoch lifts a seal, and the decision names the old one, so a split that the home has
 // given up cannot take effect later. A group can only give up slots, and only in a new epoch
 // (GroupState::check_next). Both halves stamp above all that the whole has promised, and both have

@@ -15,8 +15,8 @@ namespace distkv::partition {
 
 class ScanWalk;
 
-// Decides whether this replica may answer a read at its level. GETs, other reads, scans and pages of
-// the journal all ask here.
+// Decides whether this replica may answer a read at its level. GETs, other reads, scans and pages
+// of the journal all ask here.
 class Admission : OnReplicas {
 public:
     // How a replica makes sure that it meets a need.

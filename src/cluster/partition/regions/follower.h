@@ -1,6 +1,6 @@
 // The leader of a branch that follows its home. It commits what the home sends. After a failover it
-// keeps the writes that the new home lacks until they are listed as orphans (state/loss.h), and takes
-// back those above a cut (follower.cc).
+// keeps the writes that the new home lacks until they are listed as orphans (state/loss.h), and
+// takes back those above a cut (follower.cc).
 #pragma once
 
 #include "partition/regions/following.h"

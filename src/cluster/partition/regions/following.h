@@ -6,8 +6,9 @@
 
 namespace distkv::partition {
 
-// A standby's receipt permits its home to answer for this long after the replication batch was sent. It equals
-// the silence that starts a failover, so it has run out by then if the home is dead.
+// A standby's receipt permits its home to answer for this long after the replication batch was
+// sent. It equals the silence that starts a failover, so it has run out by then if the home is
+// dead.
 inline constexpr Duration kStandbyPermission = std::chrono::seconds(2);
 
 // What a home tells a branch along with entries of its log. It holds once the branch has them.

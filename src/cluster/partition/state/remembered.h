@@ -14,8 +14,8 @@
 // in the same entry as the changes, so a replica remembers a write exactly if it has applied it.
 // Remembered is part of the record: snapshots, copies, the branches of other regions and both
 // halves of a split all have it. A write that a cut takes back is forgotten with its changes. In an
-// active keyspace the id does not travel with the write, so only the branch that has run it
-// recognises a retry.
+// active keyspace a merge does not note the id, so only the branch that has run a write recognises
+// its retry.
 //
 // Memory is bounded without giving that up. A coordinator numbers its requests by its clock (the
 // word of a stamp), so the numbers ascend, and each request says below which number it needs no

@@ -12,7 +12,8 @@ using model::Request;
 
 namespace {
 
-// A request joins a bundle only up to this size, so that messages and replication batches keep their bounds.
+// A request joins a bundle only up to this size, so that messages and replication batches keep
+// their bounds.
 constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 
 // A session may move a group's stamps this far ahead of the clock. A write that needs more waits.

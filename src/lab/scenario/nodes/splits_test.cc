@@ -287,8 +287,8 @@ TEST(Splits, AreGivenUpWhileARegionIsAwayAndEndAfterItsReturn) {
     EXPECT_FALSE(trusts_a_twin_in_its_own_region());
 }
 
-// A replication batch that was begun before a split may have entries from after it. The branch would then
-// vouch for keys of the upper half that it no longer hears of.
+// A replication batch that was begun before a split may have entries from after it. The branch
+// would then vouch for keys of the upper half that it no longer hears of.
 TEST(Splits, ReachNoBranchThatHasAllItsSlotsStill) {
     Globe globe(1);
     const auto story = [&](Grower& here) -> Task<void> {

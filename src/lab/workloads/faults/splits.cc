@@ -19,8 +19,9 @@ constexpr std::uint64_t kGrownPartitionsMax = 8;
 class Splits final : public Workload {
 public:
     // An outbox of a few hundred bytes outlasts the healing, and drops a part of each burst of
-    // replication batches. A split is then given up again and again, and the pause before its next try doubles
-    // until it reaches beyond the run. So such outboxes end when the last split has been asked for.
+    // replication batches. A split is then given up again and again, and the pause before its next
+    // try doubles until it reaches beyond the run. So such outboxes end when the last split has
+    // been asked for.
     explicit Splits(Testbed& bed) : Workload(bed) {
         bed.after(raises_until(), [&bed] {
             bed.planet.stage().weather.outbox_bytes_max = sim::Weather::calm().outbox_bytes_max;
