@@ -2,7 +2,8 @@
 //
 // A request keeps its id over all attempts, so it takes effect once. It is retried, on any node,
 // until its budget is spent. If its outcome is still unknown then, the answer is kUnknown. All
-// functions here only split their work, and wait for its parts. retrying_call.h shows the way of each.
+// functions here only split their work, and wait for its parts. retrying_call.h shows the way of
+// each.
 #pragma once
 
 #include "coordinator/backoff.h"

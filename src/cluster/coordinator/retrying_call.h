@@ -5,7 +5,7 @@
 //                                  ▲        │       │
 //                                  │        │       └─► failed: pause ─┐
 //                                  └────────│──────────────────────────┘
-//                                           └─► to this reactor, by a reactor channel, or to another node
+//                                           └─► to this reactor, another reactor, or another node
 //
 // An attempt on this node has no task and no timer of its own. Otherwise a pipeline of sixteen
 // writes would keep a hundred coroutine frames until the disk has synced. A read from memory even

@@ -1,8 +1,8 @@
 // Checks a client's session before each attempt, and adds each answer to it.
 //
-// A failover may lose writes that a session has made or seen (model/session_token.h). The session must
-// hear of that before it gets another answer. So each attempt is checked against the losses in this
-// node's copy of the directory, and names the epoch of that copy. A replica with the data of a
+// A failover may lose writes that a session has made or seen (model/session_token.h). The session
+// must hear of that before it gets another answer. So each attempt is checked against the losses in
+// this node's copy of the directory, and names the epoch of that copy. A replica with the data of a
 // later home refuses the attempt, so a copy that lags cannot hide a loss.
 #pragma once
 

@@ -5,10 +5,10 @@
 
 namespace distkv::directory {
 
-// Returns one, three or five of the serving nodes, as many as possible, in ascending order. They are
-// spread evenly over regions and racks, with as few changes as that allows. A node that is not up
-// does not begin to vote. A voter that is not up stays if no other node can take its place: fewer
-// voters would not help.
+// Returns one, three or five of the serving nodes, as many as possible, in ascending order. They
+// are spread evenly over regions and racks, with as few changes as that allows. A node that is not
+// up does not begin to vote. A voter that is not up stays if no other node can take its place:
+// fewer voters would not help.
 //
 // With three or more regions, none gets a majority, so any one may fail. That has priority: if it
 // needs to, this picks three voters instead of five, or keeps a voter that is down or draining.

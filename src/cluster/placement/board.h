@@ -1,6 +1,6 @@
-// The planner's working copy: the serving nodes and, for each partition, the nodes that hold it now,
-// held it at the start, or must lose it. Everything is numbered in the order of ids, so that the
-// result does not depend on the order of the input.
+// The planner's working copy: the serving nodes and, for each partition, the nodes that hold it
+// now, held it at the start, or must lose it. Everything is numbered in the order of ids, so that
+// the result does not depend on the order of the input.
 #pragma once
 
 #include "base/prelude.h"

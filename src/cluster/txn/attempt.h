@@ -20,12 +20,11 @@
 
 namespace distkv::txn {
 
-// A request, for as long as the driver has it. It outlives the call that brought it, so that a long
-// request ends even if its coordinator asks again. The retry then joins it.
-
 // A request with this many keys is large: one fetch of them would take milliseconds.
 inline constexpr std::size_t kLargeFromKeys = 1000;
 
+// A request, for as long as the driver has it. It outlives the call that brought it, so that a long
+// request ends even if its coordinator asks again. The retry then joins it.
 struct Member {
     Member(World& world, GroupId group, model::Request asked)
         : decider(group),

@@ -102,7 +102,8 @@ Driver::Driver(Parts parts) : parts_(parts) {
 }
 
 // A call of drive() points to its member, so it must end first. Most calls belong to tasks that end
-// before the driver does. But a request of another reactor belongs to the channels, which outlive it.
+// before the driver does. But a request of another reactor belongs to the channels, which outlive
+// it.
 Driver::~Driver() {
     parts_.partitions.replicas.set_driver({});
     parts_.coordinator.channels().cancel_guests();

@@ -1,8 +1,8 @@
 // Runs requests as transactions over several partitions, by two-phase commit (decision 36). The
 // partition of a request's first key is its *decider*, and that partition's leader drives it.
 //
-// Requests with the same first key wait in one *line*. The oldest of them form a *transaction batch*, and
-// share one attempt (attempt.h). So a hot key is locked once for many requests.
+// Requests with the same first key wait in one *line*. The oldest of them form a *transaction
+// batch*, and share one attempt (attempt.h). So a hot key is locked once for many requests.
 #pragma once
 
 #include "txn/attempt.h"

@@ -44,7 +44,7 @@
 //     effects.h       the inputs and the effects; message.h and entry.h have what they carry
 //     core.h          the core, whose functions are in one file for each verb:
 //       elect.cc        elections and transfers
-//       replicate.cc    a leader sends entries, and commits them; progress.h is its view of a member
+//       replicate.cc    a leader sends entries, and commits them; progress.h tracks each member
 //       follow.cc       a follower takes entries
 //       persist.cc      what is durable, and which messages wait for that
 //       apply.cc        hands committed entries to the owner

@@ -28,8 +28,9 @@ struct HttpContext : model::Context {
 OrProblem<HttpContext> http_context(service::Service& service, const HttpTurn& turn,
                                     ByteView keyspace, std::initializer_list<ByteView> command);
 
-// Returns the answer if the session must hear of a loss, and counts it as told (model/session_token.h).
-// A query for versions carries no session, so its caller asks again afterwards.
+// Returns the answer if the session must hear of a loss, and counts it as told
+// (model/session_token.h). A query for versions carries no session, so its caller asks again
+// afterwards.
 std::optional<HttpReply> http_loss(service::Service& service, HttpContext& context);
 
 // Returns the answer to a request that the cluster has failed.

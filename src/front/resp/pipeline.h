@@ -5,8 +5,8 @@
 //
 // What a client sees: its writes and messages take effect in the order in which they were sent.
 // Reads, and a run of one write command, keep their order only within a {hash tag}. The coordinator
-// sees to that (coordinator/execute_each.cc). Replies always keep their order. So does everything at the
-// levels prefix and causal, where a write to another slot begins a new pipeline.
+// sees to that (coordinator/execute_each.cc). Replies always keep their order. So does everything
+// at the levels prefix and causal, where a write to another slot begins a new pipeline.
 //
 // A pipeline may take several *rounds* (model::Done::is_left). Reads that need not wait for its
 // writes go first, each stage has a round, and a partition ends a request when it has done enough.

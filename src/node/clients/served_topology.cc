@@ -1,4 +1,4 @@
-// Answers questions about keyspaces, partitions and regions from the reactor's copy of the directory.
+// Answers questions about keyspaces, partitions and regions from this reactor's directory.
 
 #include "directory/branch.h"
 #include "directory/contents.h"

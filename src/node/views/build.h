@@ -1,4 +1,4 @@
-// Makes the keyspace of a view, or of its successor (directory/contents.h). Its runner then fills it.
+// Makes the keyspace of a view, or of its successor (directory/contents.h). Its runner fills it.
 #pragma once
 
 #include "node/assembly.h"

@@ -1,4 +1,4 @@
-// Nodes gossip their news (address_gossip.h): at once when an address has changed, otherwise periodically. So
+// Nodes gossip their news: at once when an address has changed, otherwise periodically. So
 // nodes that have moved find each other again even without a quorum of the directory, as long as
 // each reaches a node that another one reaches too. Operators also learn which nodes each node
 // hears, which tells a dead node from a cut link. In a large cluster they gossip with their panels.

@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "control/reconcile/cluster_view.h"
+#include "control/reconcile/spans.h"
 #include "directory/contents.h"
 #include "directory/global.h"
 #include "directory/splits.h"

@@ -18,8 +18,8 @@ Task<std::size_t> hand_over(World& world, multiraft::Host& host, Successor how_f
 
 struct Voter {
     raft::ReplicaId id;
-    bool stays =
-        false;         // The directory wants it, and its node is serving and reports no Condition.
+    // The directory wants it, and its node is serving and reports no Condition.
+    bool stays = false;
     bool can = false;  // It is up, it has caught up, and its clock is right.
     Duration away{};
 };

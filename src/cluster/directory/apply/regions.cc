@@ -13,8 +13,9 @@ namespace distkv::directory {
 
 namespace {
 
-// Sessions that have seen more of that region are told (model/session_token.h). A region whose branches
-// still wait to become active has no writes of its own, but release 1.0 notes a drop for it too.
+// Sessions that have seen more of that region are told (model/session_token.h). A region whose
+// branches still wait to become active has no writes of its own, but release 1.0 notes a drop for
+// it too.
 void note_drop(const State& state, KeyspaceId id, Keyspace& keyspace, Drop drop) {
     const Cluster& cluster = state.cluster();
     const auto has_peers = [&state](GroupId home) { return state.find(home)->rules().has_peers; };

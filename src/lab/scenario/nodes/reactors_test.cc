@@ -67,8 +67,8 @@ TEST(Reactors, ALateReactorGainsNoPermission) {
     planet.play();
 }
 
-// One of these writes waits in a reactor channel while other nodes take over. Its retry and a later write must
-// stay what they are when the reactor goes on.
+// One of these writes waits in a reactor channel while other nodes take over. Its retry and a later
+// write must stay what they are when the reactor goes on.
 TEST(Reactors, AWriteThatWaitsInAChannelCountsOnceAndKeepsItsOrder) {
     ThreeNodes planet(1, 200s);
     planet.set_reactors({8, 2, 2});
