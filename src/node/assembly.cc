@@ -7,6 +7,9 @@
 #include "audit/routes.h"
 #include "clock/ceiling_file.h"
 #include "control/reconcile/hand_over.h"
+#include "gateway/commands_route.h"
+#include "gateway/coordination_calls.h"
+#include "gateway/http_transactions.h"
 #include "http/routes/planet.h"
 #include "node/access/audit_file.h"
 #include "node/access/users_copy.h"
@@ -14,9 +17,6 @@
 #include "node/assembly/per_reactor.h"
 #include "node/assembly/readiness.h"
 #include "node/assembly/together.h"
-#include "node/clients/commands_route.h"
-#include "node/clients/coordination_routes.h"
-#include "node/clients/http_transactions.h"
 #include "node/clients/redirect_clients.h"
 #include "node/clients/served_regions.h"
 #include "node/explain/requests.h"
@@ -184,9 +184,9 @@ private:
     std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
                                         admin::RegionWatch& watch, const AssemblyOptions& options) {
         auto all = http::planet_routes(running.service, regions);
-        all.push_back(commands_route(running.service));
+        all.push_back(gateway::commands_route(running.service));
         std::ranges::move(transactions_.routes(), std::back_inserter(all));
-        std::ranges::move(coordination_routes(running.service), std::back_inserter(all));
+        std::ranges::move(gateway::coordination_routes(running.service), std::back_inserter(all));
         const admin::Parts parts{running.world,
                                  running.clock,
                                  running.directory,
@@ -224,7 +224,7 @@ private:
     ServedRegions regions_;
     admin::HealthChecks checks_;
     bool has_served_ = false;
-    HttpTransactions transactions_;
+    gateway::HttpTransactions transactions_;
     resp::RespServer resp_;
     resp::RespServer cluster_;
     http::HttpServer http_;

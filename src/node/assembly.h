@@ -15,6 +15,7 @@
 #include "control/reconcile/growth.h"
 #include "control/reconcile/reconciler.h"
 #include "coordinator/coordinator.h"
+#include "gateway/client_networks.h"
 #include "http/server.h"
 #include "multiraft/host.h"
 #include "node/access/audit_file.h"
@@ -22,7 +23,6 @@
 #include "node/joining/admission.h"
 #include "node/joining/meeting.h"
 #include "node/room.h"
-#include "node/settings/client_networks.h"
 #include "node/settings/ports.h"
 #include "partition/partitions.h"
 #include "replication/replicator.h"
@@ -53,7 +53,7 @@ struct AssemblyOptions {
     service::Server::Options http;
     service::Server::Options cluster;
     std::vector<http::HttpRoute> more_routes;  // Beside those of every node.
-    ClientNetworks client_networks;
+    gateway::ClientNetworks client_networks;
     TraceOptions trace = {.per_second = 0};
     service::ClientLimits client_limits;
     std::optional<std::vector<std::string>> own_hosts;  // See service::Service.

@@ -1,11 +1,11 @@
 // `distkv idempotency|lock|reservation|id|saga|stream|index ...`: each verb sends a call of
-// node/clients/coordination_calls.h, and takes its arguments from there.
+// gateway/coordination_calls.h, and takes its arguments from there.
 #include <ostream>
 
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 #include "commands/words.h"
-#include "node/clients/coordination_calls.h"
+#include "gateway/coordination_calls.h"
 #include "time/hlc.h"
 #include "wire/base64.h"
 #include "wire/http/http_target.h"
@@ -14,7 +14,8 @@
 
 namespace distkv::cli {
 
-using node::CoordinationCall;
+using gateway::CoordinationCall;
+using gateway::is_integer_argument;
 using wire::Json;
 
 namespace {
@@ -40,7 +41,7 @@ struct CallOptions {
 };
 
 const CoordinationCall& call_named(std::string_view name) {
-    const auto calls = node::coordination_calls();
+    const auto calls = gateway::coordination_calls();
     const auto found = std::ranges::find(calls, name, &CoordinationCall::name);
     CHECK(found != calls.end(), name);
     return *found;
@@ -93,10 +94,6 @@ Result<Json> events_json(const std::vector<std::string>& words) {
                                          {"data", word_json(words[i + 2])}});
     }
     return Json(std::move(events));
-}
-
-bool is_integer_argument(std::string_view name) {
-    return *node::coordination_schema(name).find("type")->text() == "integer";
 }
 
 Result<Json> argument_json(std::string_view name, const std::string& text) {
@@ -334,7 +331,7 @@ void add_call_verb(AdminVerbs& verbs, CallOptions& options, const CallVerb& verb
                                                                       : commands::upper_case(name);
             const bool is_option = each.is_optional || !each.otherwise.empty();
             added.option({(is_option ? "--" : "") + name, type}, options.given[each.name],
-                         node::coordination_schema(each.name).find("description")->text()->c_str());
+                         gateway::call_argument(each.name).help.data());
             if (!is_option && (name != "id" || verb.without_id.empty())) {
                 added.required();
             }

@@ -8,7 +8,7 @@
 #include "cli/arguments.h"
 #include "cli/text/format.h"
 #include "directory/global.h"
-#include "http/names.h"
+#include "http/fields.h"
 #include "time/instant.h"
 
 namespace distkv::cli::advise {

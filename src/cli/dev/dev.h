@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/output.h"
-#include "node/settings/client_networks.h"
+#include "gateway/client_networks.h"
 #include "play/scenarios.h"
 
 namespace distkv::cli {
@@ -14,7 +14,7 @@ struct Dev {
     std::string listen = "127.0.0.1";  // The address that clients connect to.
     std::uint64_t resp = 7001;         // The first node's port; the others follow.
     std::uint64_t http = 8009;
-    node::ClientNetworks networks;
+    gateway::ClientNetworks networks;
     std::string data;        // Empty: a temporary directory.
     std::string ready_file;  // Empty: none.
     bool verbose = false;

@@ -160,15 +160,15 @@ Result<void> DevProxy::join() {
 }
 
 Task<void> DevProxy::run(World& world) {
-    std::vector<node::ProxiedNode> nodes;
+    std::vector<gateway::ProxiedNode> nodes;
     for (const node::Settings& node : plan_.nodes) {
         nodes.push_back({.region = node.region,
                          .at = coordinates_of(plan_, node.region),
                          .endpoint = node.advertise_http});
     }
-    node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .shutdown_grace = 1s}, nodes,
-                            plan_.nodes.front().client_networks,
-                            [this] { return is_ready_.load(); });
+    gateway::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .shutdown_grace = 1s}, nodes,
+                               plan_.nodes.front().client_networks,
+                               [this] { return is_ready_.load(); });
     outcome_ = co_await route_until_stopped(world, proxy);
     if (!outcome_) {
         together_.stop();

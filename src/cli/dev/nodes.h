@@ -10,7 +10,7 @@
 #include "cli/dev/faults.h"
 #include "cli/dev/plan.h"
 #include "cli/server/node.h"
-#include "node/clients/region_proxy.h"
+#include "gateway/region_proxy.h"
 #include "os/node.h"
 #include "os/worker.h"
 

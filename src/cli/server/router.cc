@@ -14,7 +14,7 @@ namespace distkv::cli {
 namespace {
 
 // As for other verbs, a node without a scheme speaks TLS if an authority is named.
-Result<node::ProxiedNode> parse_routed_node(const std::string& text, const Router& options) {
+Result<gateway::ProxiedNode> parse_routed_node(const std::string& text, const Router& options) {
     if (text.contains('@') && text.find(':') < text.rfind('@')) {
         return fail(Errc::kInvalid,
                     "the URL of a node takes no user or password; each client sends its own");
@@ -39,10 +39,10 @@ Result<node::ProxiedNode> parse_routed_node(const std::string& text, const Route
                                         " in the clear; use https://, or --insecure if the "
                                         "network is trusted");
     }
-    return node::ProxiedNode{.region = geo::spelled(region.substr(0, at)),
-                             .at = *place,
-                             .endpoint = url->address,
-                             .tls_host = has_tls ? host : ""};
+    return gateway::ProxiedNode{.region = geo::spelled(region.substr(0, at)),
+                                .at = *place,
+                                .endpoint = url->address,
+                                .tls_host = has_tls ? host : ""};
 }
 
 // Returns the address in numbers, so that the one that was judged is the one that is opened.
@@ -80,7 +80,7 @@ Task<void> reload_router_certificates(World& world, os::Node& process, world::Si
 
 }  // namespace
 
-Task<Result<void>> route_until_stopped(World& world, node::RegionProxy& proxy) {
+Task<Result<void>> route_until_stopped(World& world, gateway::RegionProxy& proxy) {
     CO_TRY(co_await proxy.start());
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
@@ -94,7 +94,7 @@ Result<Exit> run_router(const Router& options, const Output& output) {
     if (!endpoint) {
         return complain(output, Exit::kBadUsage, "--listen: " + endpoint.error().detail);
     }
-    std::vector<node::ProxiedNode> nodes;
+    std::vector<gateway::ProxiedNode> nodes;
     for (const std::string& text : options.nodes) {
         nodes.push_back(TRY(parse_routed_node(text, options)));
     }
@@ -112,7 +112,7 @@ Result<Exit> run_router(const Router& options, const Output& output) {
          }}));
     Result<void> outcome;
     process->start([&](World& world) -> Task<void> {
-        node::RegionProxy proxy(
+        gateway::RegionProxy proxy(
             world,
             {.endpoint = *endpoint, .connections_max = options.connections, .silence_max = 2min},
             nodes, options.networks);

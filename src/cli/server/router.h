@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/output.h"
-#include "node/clients/region_proxy.h"
+#include "gateway/region_proxy.h"
 
 namespace distkv::cli {
 
@@ -14,12 +14,12 @@ struct Router {
     std::string listen_key;
     bool insecure = false;
     std::uint64_t connections = 1000;
-    node::ClientNetworks networks;
+    gateway::ClientNetworks networks;
 };
 // Runs until it is asked to stop.
 Result<Exit> run_router(const Router& options, const Output& output);
 
 // Fails if the port cannot be opened.
-Task<Result<void>> route_until_stopped(World& world, node::RegionProxy& proxy);
+Task<Result<void>> route_until_stopped(World& world, gateway::RegionProxy& proxy);
 
 }  // namespace distkv::cli

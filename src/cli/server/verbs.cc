@@ -21,12 +21,12 @@ constexpr std::uint64_t kCertDaysMax = 36'500;
 constexpr std::uint64_t kDevPortMax = 55'000;  // Ports for peers stand 10,000 above.
 
 // "NETWORK REGION,NETWORK REGION".
-Result<node::ClientNetworks> parse_networks(const std::string& text) {
+Result<gateway::ClientNetworks> parse_networks(const std::string& text) {
     std::vector<std::string> each;
     for (const auto part : std::views::split(text, ',')) {
         each.emplace_back(part.begin(), part.end());
     }
-    auto networks = node::parse_client_networks(each);
+    auto networks = gateway::parse_client_networks(each);
     return networks ? std::move(networks)
                     : fail(Errc::kInvalid,
                            in_quotes(text) + " is not valid; use " + networks.error().detail);

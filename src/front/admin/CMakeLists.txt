@@ -4,7 +4,7 @@ distkv_module(admin TEST_DEPS node sim memory_engine
   OPTIMISED routes/health_checks.cc status/availability.cc status/region_report.cc
     status/region_watch.cc status/safety.cc status/writes_behind.cc
   PUBLIC calls.h copies_client.h http_call.h
-    api/audit.h api/cluster.h api/failover.h api/fields.h api/keyspaces.h
+    api/audit.h api/cluster.h api/failover.h api/keyspaces.h
     api/conflicts.h api/escrow.h api/hot.h api/nodes.h api/operation.h api/orphans.h api/transactions.h
     api/backups.h api/pending.h api/regions.h api/requests.h api/residency.h api/views.h
     api/secrets.h secrets/trust.h keyspaces/history_text.h keyspaces/prefix_search.h

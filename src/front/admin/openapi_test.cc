@@ -30,23 +30,19 @@ std::string lacking_in(const Json& operation) {
 }
 
 TEST(OpenApi, ARouteWithoutSchemasIsFound) {
-    const auto lacking = [](http::HttpRoute route) {
-        route.method = "PUT";
-        route.path = "/new";
-        route.answer = [](const http::HttpTurn&) -> Task<http::HttpReply> {
-            co_return http::HttpReply();
-        };
-        const Json told = wire::parse_json(http::HttpRoutes({route}).openapi()).value();
-        return lacking_in(*told.find("paths")->find("/new")->find("put"));
+    const auto lacking = [](ByteView name, std::vector<http::Gives> gives, ByteView path = "/new") {
+        const http::HttpRoute route(
+            {.name = name, .method = "PUT", .path = path}, {}, std::move(gives),
+            [](const http::HttpTurn&) -> Task<http::HttpReply> { co_return http::HttpReply(); });
+        const Json told = http::HttpRoutes({route}).openapi();
+        return lacking_in(*told.find("paths")->find(path)->find("put"));
     };
-    EXPECT_EQ(lacking({.name = "put", .answers = {{204}}}), "");
-    EXPECT_EQ(lacking({.answers = {{204}}}), "a name");
-    EXPECT_EQ(lacking({.name = "put"}), "an answer");
-    EXPECT_EQ(lacking({.name = "put", .answers = {{200}}}), "a body");
-    EXPECT_EQ(lacking({.name = "put", .answers = {{200, {"New"}}}}), "a schema");
-    EXPECT_EQ(lacking({.name = "put", .answers = {{204, {}, {"X-New"}}}}), "a schema");
-    EXPECT_EQ(lacking({.name = "put", .query = {"new"}, .answers = {{204}}}), "a schema");
-    EXPECT_EQ(lacking({.body_bytes_max = 1, .name = "put", .answers = {{204}}}), "a schema");
+    EXPECT_EQ(lacking("put", {{204}}), "");
+    EXPECT_EQ(lacking("", {{204}}), "a name");
+    EXPECT_EQ(lacking("put", {}), "an answer");
+    EXPECT_EQ(lacking("put", {{200}}), "a body");
+    EXPECT_EQ(lacking("put", {{204, {}, "X-New"}}), "a schema");
+    EXPECT_EQ(lacking("put", {{204}}, "/{new}"), "a schema");
 }
 
 Task<void> expect_only_its_parameters(World& world, std::string method, std::string path,

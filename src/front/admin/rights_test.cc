@@ -2,7 +2,7 @@
 
 #include "access/users.h"
 #include "admin/http_call.h"
-#include "node/clients/coordination_calls.h"
+#include "gateway/coordination_calls.h"
 #include "node/running_node_test.h"
 #include "wire/base64.h"
 #include "wire/json.h"
@@ -98,7 +98,7 @@ TEST(Rights, EveryRouteGivesEachCallerExactlyWhatItMay) {
         co_await set_user(world, "reader on >pw ~* +get");
         Names allowed = co_await not_refused(world, basic("reader:pw"), 403);
         // These run commands too, so their rights count only in a keyspace that exists.
-        for (const node::CoordinationCall& call : node::coordination_calls()) {
+        for (const gateway::CoordinationCall& call : gateway::coordination_calls()) {
             allowed.erase(std::string(call.method) + " " + std::string(call.path));
         }
         std::erase_if(allowed, [](const std::string& name) { return name.contains("/v1/txn/"); });
@@ -122,7 +122,7 @@ TEST(Rights, ACallOfCoordinationNeedsTheRightToItsCommandAndItsName) {
     beside_a_locked_node([](World& world) -> Task<void> {
         co_await set_user(world, "reader on >pw ~* +get");
         co_await set_user(world, "other on >pw ~other +@all");
-        for (const node::CoordinationCall& call : node::coordination_calls()) {
+        for (const gateway::CoordinationCall& call : gateway::coordination_calls()) {
             std::string line = std::string(call.method) + " " + std::string(call.path);
             for (std::size_t at = 0; (at = line.find('{')) != std::string::npos;) {
                 line.replace(at, line.find('}') + 1 - at, "default");

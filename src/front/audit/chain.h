@@ -6,7 +6,7 @@
 // alone. A segment has no changes, or those of one minute, until old ones are joined.
 #pragma once
 
-#include "admin/api/fields.h"
+#include "admin/api/operation.h"
 #include "model/journal.h"
 #include "wire/crypto.h"
 

@@ -13,4 +13,4 @@ file(COPY_FILE ${page_header}.new ${page_header} ONLY_IF_DIFFERENT)
 include_directories(${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 distkv_module(http TEST_DEPS memory_cluster sim os node
-  PUBLIC caller.h context.h guards.h names.h problem.h route.h server.h routes/planet.h)
+  PUBLIC caller.h context.h fields.h guards.h problem.h route.h schemas.h server.h routes/planet.h)

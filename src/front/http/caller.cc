@@ -205,26 +205,38 @@ void HttpCaller::note_act(const wire::HttpRequest& request) {
                            std::string(body.substr(0, service::AuditLog::kObjectBytesMax))});
 }
 
+namespace schema {
+
+struct Token {
+    std::string token;
+    std::string user;
+    std::string keyspace;
+    std::int64_t expires_in_s = service::Logins::kTokenLasts / 1s;
+    Fields fields() {
+        return {{"token", token, "For Authorization: Bearer."},
+                {"user", user},
+                maybe({"keyspace", keyspace, "The user's own keyspace, or else default."}),
+                {"expires_in_s", expires_in_s}};
+    }
+};
+
+}  // namespace schema
+
 HttpRoute login_route(service::Service& service) {
     const auto answer = [&service](const HttpTurn& turn) -> Task<HttpReply> {
         if (turn.caller->has_token()) {
             co_return ask_for_credentials(turn.request, "a token does not renew itself; use Basic");
         }
         const service::Login& login = turn.caller->login();
-        const wire::Json::Object json{
-            {"token", service.logins().token_for(login)},
-            {"user", login.user().name},
-            {"keyspace", service::database_name(0, login.user())},
-            {"expires_in_s", std::int64_t{service::Logins::kTokenLasts / std::chrono::seconds(1)}}};
-        co_return http_json(wire::Json(json).line() + '\n');
+        const schema::Token token{service.logins().token_for(login), login.user().name,
+                                  service::database_name(0, login.user())};
+        co_return http_json(to_json(token));
     };
-    return {.method = "POST",
-            .path = "/v1/login",
-            .what = "Gives a bearer token that holds at every node for an hour.",
-            .answer = answer,
-            .permission = Permission::kUser,
-            .name = "logIn",
-            .answers = {{200, {"Token"}}}};
+    return {{"logIn", "POST", "/v1/login", Permission::kUser,
+             "Gives a bearer token that holds at every node for an hour."},
+            {},
+            {{200, {schema_of<schema::Token>}}},
+            answer};
 }
 
 HttpRoute logout_route(service::Service& service) {
@@ -244,13 +256,11 @@ HttpRoute logout_route(service::Service& service) {
             {AuditEntry::kLogin, turn.caller->login().user().name, Bytes(turn.peer), "logout", {}});
         co_return HttpReply{.status = 204};
     };
-    return {.method = "POST",
-            .path = "/v1/logout",
-            .what = "Ends the bearer token that it is sent with, at every node.",
-            .answer = answer,
-            .permission = Permission::kUser,
-            .name = "logOut",
-            .answers = {{204}}};
+    return {{"logOut", "POST", "/v1/logout", Permission::kUser,
+             "Ends the bearer token that it is sent with, at every node."},
+            {},
+            {{204}},
+            answer};
 }
 
 Task<bool> HttpCaller::hangs_up() {

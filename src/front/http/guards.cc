@@ -20,17 +20,13 @@ Problem problem_of(Verdict refusal) {
 
 }  // namespace
 
-std::vector<ByteView> guard_headers(std::vector<ByteView> more) {
-    more.insert(more.begin(), {kIdempotencyHeader, kFenceHeader});
-    return context_headers(std::move(more));
-}
-
 // A GET needs no idempotency key, so it may have one.
 std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head,
                                              const HttpRoute& route) {
     for (const ByteView name : {kFenceHeader, kIdempotencyHeader}) {
         if ((name == kFenceHeader || route.method != "GET") &&
-            wire::find_field(head.fields, name) && std::ranges::count(route.headers, name) == 0) {
+            wire::find_field(head.fields, name) &&
+            !route.has_parameter(Field::Kind::kHeader, name)) {
             return http_problem(Problem::kMalformed,
                                 fmt::format("{} {} does not support {}; leave it out, or use "
                                             "POST /v1/commands/{{keyspace}}",

@@ -1,5 +1,5 @@
-// The headers that guard a write (commands/coordination/guard.h). A route that honours them lists
-// them among its headers. All other routes refuse them.
+// The headers that guard a write (commands/coordination/guard.h). A route that honours them takes
+// kGuardHeaders (schemas.h). All other routes refuse them.
 //
 //     Idempotency-Key: key           as IDEMPOTENT; the key may stand in quotes
 //     X-DistKV-Fence: lock token     as FENCE; it may be repeated
@@ -11,9 +11,6 @@
 #include "http/context.h"
 
 namespace distkv::http {
-
-// For HttpRoute::headers: those of a context and of a guard, followed by `more`.
-std::vector<ByteView> guard_headers(std::vector<ByteView> more = {});
 
 // Returns the refusal if the request has a guard that the route would ignore.
 std::optional<HttpReply> check_guard_headers(const wire::HttpRequest& head, const HttpRoute& route);

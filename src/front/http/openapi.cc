@@ -1,8 +1,10 @@
-#include "http/openapi.h"
+// Describes the table of routes in OpenAPI 3.1: https://spec.openapis.org/oas/v3.1.0
+#include <ranges>
 
 #include "base/version.h"
 #include "commands/words.h"
 #include "http/caller.h"
+#include "http/route_table.h"
 #include "http/schemas.h"
 #include "wire/http/http_target.h"
 #include "wire/json.h"
@@ -22,21 +24,21 @@ constexpr ByteView kSecurity = R"([{"basic": []}, {"bearer": []}, {}])";
 class OpenApiWriter {
 public:
     Json operation(const HttpRoute& route) {
-        own_ = route.schemas ? route.schemas() : Json();
         Json::Object told{{"operationId", route.name},
-                          {"summary", route.what},
+                          {"summary", route.help},
                           {"x-permission", name_of(route.permission)},
-                          {"parameters", parameters(route)}};
+                          {"parameters", parameters_of(route)}};
         if (route.permission == Permission::kAnyone || route.permission == Permission::kNode) {
             told.emplace_back("security", Json::Array());
         }
         if (route.body_bytes_max > 0) {
             told.emplace_back(
                 "requestBody",
-                Json::Object{{"required", true}, {"content", content({route.body}, route.json)}});
+                Json::Object{{"required", true},
+                             {"content", content({route.takes.body}, route.example)}});
         }
         Json::Object answers;
-        for (const HttpRoute::Success& each : route.answers) {
+        for (const Gives& each : route.gives) {
             Json::Object answer{{"description", wire::reason_of(each.status)},
                                 {"headers", headers(each.headers)}};
             if (!each.bodies.empty()) {
@@ -51,25 +53,19 @@ public:
 
     // Call this after all operations.
     Json components() {
-        own_ = Json();
-        static_cast<void>(referring(schema("ProblemType")));
         const Json problem = Json::Object{
             {"description", "An error, as RFC 9457 describes it."},
-            {"headers", headers({"Retry-After", "Allow", "WWW-Authenticate", "X-DistKV-Session",
-                                 "X-DistKV-Certificate"})},
-            {"content", Json::Object{{"application/problem+json",
-                                      Json::Object{{"schema", referring(schema("Problem"))}}}}}};
+            {"headers",
+             headers("Retry-After Allow WWW-Authenticate X-DistKV-Session X-DistKV-Certificate")},
+            {"content",
+             Json::Object{{"application/problem+json",
+                           Json::Object{{"schema", referring(schema_of<schema::Problem>())}}}}}};
         return Json::Object{{"schemas", Json::Object(titled_.begin(), titled_.end())},
                             {"responses", Json::Object{{"Problem", problem}}},
                             {"securitySchemes", *wire::parse_json(kSecuritySchemes)}};
     }
 
 private:
-    [[nodiscard]] Json schema(ByteView name) const {
-        const Json* const found = own_.find(name) != nullptr ? own_.find(name) : shared_.find(name);
-        return found == nullptr ? Json() : *found;
-    }
-
     // Moves each schema with a title to the components, so that clients get a type of that name.
     // A description is about the place where the type is used, and stays there.
     Json referring(const Json& json) {
@@ -100,19 +96,22 @@ private:
         return stays;
     }
 
-    // Returns what a parameter and a header have in common.
-    [[nodiscard]] Json::Object described(ByteView name) const {
-        Json::Object told{{"schema", schema(name)}};
-        if (const Json* const description = told.front().second.find("description")) {
-            told.emplace_back("description", Json(*description));
+    // Returns what a parameter and a header have in common. What is not described gets the schema
+    // null, and tests look for that.
+    static Json::Object described(const Field* field) {
+        Json::Object told{{"schema", field == nullptr ? Json() : field_schema(*field)}};
+        if (field != nullptr && !field->help.empty()) {
+            told.emplace_back("description", field->help);
         }
         return told;
     }
 
-    [[nodiscard]] Json parameters(const HttpRoute& route) const {
+    static Json parameters_of(const HttpRoute& route) {
         Json::Array all;
         const auto add = [&](ByteView name, ByteView in) {
-            Json::Object told = described(name);
+            const Fields& own = route.takes.parameters;
+            const auto found = std::ranges::find(own, name, &Field::name);
+            Json::Object told = described(found != own.end() ? &*found : shared_parameter(name));
             told.insert(told.begin(), {{"name", name}, {"in", in}, {"required", in == "path"}});
             all.emplace_back(std::move(told));
         };
@@ -122,60 +121,57 @@ private:
                 add(segment.substr(1, segment.size() - 2), "path");
             }
         }
-        std::ranges::for_each(route.query, [&](ByteView name) { add(name, "query"); });
-        std::ranges::for_each(route.headers, [&](ByteView name) { add(name, "header"); });
+        for (const Field& field : route.takes.parameters) {
+            if (field.kind == Field::Kind::kQuery || field.kind == Field::Kind::kHeader) {
+                add(field.name, field.kind == Field::Kind::kQuery ? "query" : "header");
+            }
+        }
         add("X-DistKV-Timeout", "header");
         return all;
     }
 
-    [[nodiscard]] Json headers(const std::vector<ByteView>& names) const {
+    static Json headers(ByteView names) {
         Json::Object all;
-        for (const ByteView name : names) {
-            all.emplace_back(name, described(name));
+        for (const auto name : std::views::split(names, ' ')) {
+            all.emplace_back(ByteView(name), described(shared_parameter(ByteView(name))));
         }
         return all;
     }
 
-    Json content(const std::vector<ByteView>& bodies, ByteView example) {
+    Json content(const std::vector<Schema>& bodies, ByteView example) {
         Json::Object all;
-        for (const ByteView name : bodies) {
-            const Json body = schema(name);
-            Json::Object media{{"schema", referring(body)}};
+        for (const Schema& describe : bodies) {
+            const Json body = describe();
+            Json::Object told{{"schema", referring(body)}};
             if (!example.empty()) {
-                media.emplace_back("example", *wire::parse_json(example));
+                told.emplace_back("example", *wire::parse_json(example));
             }
             const Json* const type = body.find("contentMediaType");
-            all.emplace_back(type == nullptr ? "application/json" : *type->text(),
-                             std::move(media));
+            all.emplace_back(type == nullptr ? "application/json" : *type->text(), std::move(told));
         }
         return all;
     }
 
-    const Json shared_ = shared_schemas();
-    Json own_;  // Of the route that is being described.
     std::map<std::string, Json> titled_;
 };
 
 }  // namespace
 
-Bytes openapi(const std::vector<const HttpRoute*>& routes) {
+Json HttpRoutes::openapi() const {
     OpenApiWriter writer;
     std::vector<std::pair<std::string, Json::Object>> paths;  // In the order of the table.
-    for (const HttpRoute* const route : routes) {
-        auto path = std::ranges::find(paths, route->path, &decltype(paths)::value_type::first);
+    for (const auto& [route, segments] : entries_) {
+        auto path = std::ranges::find(paths, route.path, &decltype(paths)::value_type::first);
         if (path == paths.end()) {
-            path = paths.insert(path, {route->path, {}});
+            path = paths.insert(path, {route.path, {}});
         }
-        path->second.emplace_back(commands::lower_case(route->method), writer.operation(*route));
+        path->second.emplace_back(commands::lower_case(route.method), writer.operation(route));
     }
-    return Json(Json::Object{
-                    {"openapi", "3.1.0"},
-                    {"info", Json::Object{{"title", "DistKV"}, {"version", base::kVersion}}},
-                    {"security", *wire::parse_json(kSecurity)},
-                    {"paths", Json::Object(paths.begin(), paths.end())},
-                    {"components", writer.components()}})
-               .line() +
-           '\n';
+    return Json::Object{{"openapi", "3.1.0"},
+                        {"info", Json::Object{{"title", "DistKV"}, {"version", base::kVersion}}},
+                        {"security", *wire::parse_json(kSecurity)},
+                        {"paths", Json::Object(paths.begin(), paths.end())},
+                        {"components", writer.components()}};
 }
 
 }  // namespace distkv::http

@@ -9,12 +9,12 @@
 #include <gtest/gtest.h>
 
 #include "base/files_test.h"
+#include "gateway/commands_route.h"
 #include "http/problem.h"
 #include "http/routes/planet.h"
 #include "http/server.h"
 #include "memory_cluster/memory_cluster.h"
 #include "memory_cluster/memory_regions.h"
-#include "node/clients/commands_route.h"
 #include "os/child.h"
 #include "os/node.h"
 #include "world/off_reactor.h"
@@ -149,7 +149,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
         }
         cluster.age_us = 0;
         std::vector<HttpRoute> routes = planet_routes(service, regions);
-        routes.push_back(node::commands_route(service));
+        routes.push_back(gateway::commands_route(service));
         HttpServer server(service, {.endpoint = "127.0.0.1:0"}, {}, std::move(routes));
         EXPECT_TRUE((co_await server.start()).has_value());
         Examples examples(world, server.port());

@@ -1,27 +1,26 @@
-// An HTTP server answers from a table of routes. The code that builds the server may add to it.
+// How a route is declared. There is one way, for keys, for commands and for operators:
 //
-//     routes.push_back({.method = "GET",
-//                       .path = "/v1/cluster/nodes/{node}",
-//                       .what = "Tells about a node.",
-//                       .answer = [this](const HttpTurn& turn) { return tell(turn); },
-//                       .name = "getNode",
-//                       .answers = {{200, {"Node"}}}});
+//     HttpRoute({"putNote", "PUT", "/v1/notes/{note}", Permission::kUser, "Stores a note."},
+//               {parameters({"ttl X-Region"}), schema_of<schema::Octets>},  // What it takes.
+//               {{200, {schema_of<NoteInfo>}}},                             // What it gives.
+//               [this](const HttpTurn& turn) { return put_note(turn); })
 //
-//     Task<HttpReply> Node::tell(const HttpTurn& turn) {
-//         const Bytes& node = turn.target.segments[3];
-//         ...
-//         co_return http_json(...);  // or http_problem(Problem::kNoSuchPath, "...")
-//     }
+// Everything else is derived from that. route_table.h finds the route by its method and path, and
+// refuses any parameter that it does not take. caller.h checks its permission. openapi.cc writes its
+// entry in /openapi.json, and the tests check real answers against that entry.
 //
-// A route for GET answers HEAD, too. An error is a problem: problem.h.
+// Most routes do not spell out what they take and give. admin/api/operation.h derives both from the
+// structs of a request and its answer, and gateway/coordination_calls.h from the words of a command.
+//
+// A route for GET answers HEAD, too. An error is a problem (problem.h), and is never declared.
 #pragma once
 
+#include "http/fields.h"
 #include "model/explanation.h"
 #include "service/counters.h"
 #include "time/budget.h"
 #include "wire/http/http_message.h"
 #include "wire/http/http_target.h"
-#include "wire/json.h"
 #include "world/task.h"
 
 namespace distkv::http {
@@ -62,39 +61,62 @@ struct HttpReply {
     std::function<Task<std::optional<Bytes>>()> more = nullptr;
 };
 
-struct HttpRoute {
-    Bytes method;
-    Bytes path;  // "{name}" is a segment of any text.
-    Bytes what;  // A one-line description.
-    std::function<Task<HttpReply>(const HttpTurn& turn)> answer;
+using HttpAnswer = std::function<Task<HttpReply>(const HttpTurn& turn)>;
+// Checks the head of a request before its body is read, so `turn` has no body. Returns the refusal,
+// or nullopt to go on.
+using HttpRefuse = std::function<std::optional<HttpReply>(const HttpTurn& turn)>;
+
+struct Endpoint {
+    ByteView name;  // Of its function in a generated client: "getKey".
+    ByteView method;
+    ByteView path;  // "{name}" is a segment of any text.
     Permission permission = Permission::kClusterAdmin;
+    ByteView help;                                       // One sentence.
+    ByteView example = {};                               // Of the body, if that is JSON.
+    std::size_t body_bytes_max = std::size_t{16} << 10;  // If the route takes a body at all.
+};
 
-    // Checks the head of a request before its body is read, so `turn` has no body. Returns the
-    // refusal, or nullopt to go on.
-    std::function<std::optional<HttpReply>(const HttpTurn& turn)> refuse = nullptr;
-    std::size_t body_bytes_max = 0;  // A longer body is refused.
-    service::Measured measured = service::Measured::kNot;
+// Returns the JSON Schema of a body. The body is JSON unless that has a `contentMediaType`.
+using Schema = std::function<wire::Json()>;
 
-    // What it takes and gives. Each parameter, header and body is the name of a JSON Schema, in
-    // `schemas` or else in schemas.cc. The views are of literals.
-    struct Success {
-        int status = 200;
-        std::vector<ByteView> bodies = {};  // One for each media type.
-        std::vector<ByteView> headers = {};
-    };
-    Bytes name = {};                // Of its function in a generated client: "getKey".
-    std::vector<Bytes> query = {};  // Any other parameter is refused.
-    std::vector<ByteView> headers = {};
-    ByteView body = {};
-    std::vector<Success> answers = {};
-    std::function<wire::Json()> schemas = nullptr;  // Returns an object of schemas by name.
-    Bytes json = {};                                // An example body, if the route takes JSON.
+struct Takes {
+    // Those of the query and the headers. A segment of the path that is not among them is described
+    // by the shared parameter of its name (schemas.h).
+    Fields parameters = {};
+    Schema body = nullptr;
+};
 
-    // Returns `what`, followed by how the body looks.
+struct Gives {
+    int status = 200;
+    std::vector<Schema> bodies = {};  // One for each media type.
+    ByteView headers = {};            // Shared parameters, separated by blanks.
+};
+
+struct HttpRoute {
+    HttpRoute(const Endpoint& endpoint, Takes its_takes, std::vector<Gives> its_gives,
+              HttpAnswer its_answer, service::Measured its_measured = service::Measured::kNot,
+              HttpRefuse its_refuse = nullptr);
+
+    // The texts are copies, because some routes are made from a template, such as one per setting.
+    Bytes name;
+    Bytes method;
+    Bytes path;
+    Permission permission;
+    Bytes help;
+    Bytes example;
+    std::size_t body_bytes_max;  // A longer body is refused.
+    Takes takes;
+    std::vector<Gives> gives;
+    HttpAnswer answer;
+    service::Measured measured;
+    HttpRefuse refuse;
+
+    [[nodiscard]] bool has_parameter(Field::Kind kind, ByteView wanted) const;
+    // Returns the help, followed by how the body looks.
     [[nodiscard]] Bytes line() const;
 };
 
-HttpReply http_json(Bytes json);
+HttpReply http_json(const wire::Json& json);  // As one line.
 HttpReply http_text(Bytes text);
 
 }  // namespace distkv::http

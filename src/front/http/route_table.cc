@@ -1,16 +1,38 @@
 #include "http/route_table.h"
 
 #include "base/suggestion.h"
-#include "http/names.h"
-#include "http/openapi.h"
+#include "http/fields.h"
 #include "http/problem.h"
-#include "http/routes/console.h"
+#include "http/routes/routes.h"
+#include "http/schemas.h"
 #include "wire/http.h"
 #include "wire/json.h"
 
 namespace distkv::http {
 
 using wire::HttpTarget;
+
+namespace schema {
+
+struct Route {
+    Bytes method;
+    Bytes path;
+    Bytes what;
+    Fields fields() { return {{"method", method}, {"path", path}, {"what", what}}; }
+};
+
+struct RouteList {
+    std::vector<Route> routes;
+    Fields fields() { return {{"routes", routes}}; }
+};
+
+struct AnyObject {
+    static wire::Json schema() {
+        return wire::Json::Object{{"type", "object"}, {"additionalProperties", true}};
+    }
+};
+
+}  // namespace schema
 
 namespace {
 
@@ -81,8 +103,14 @@ Bytes path_of(const HttpTarget& target) {
 // With a misspelt ?ttl= a value would stay for ever, and a misspelt ?keyspace= would mean all.
 Result<void> check_query(const HttpRoute& route, const HttpTarget& target) {
     for (const HttpTarget::Parameter& each : target.query) {
-        if (std::ranges::count(route.query, each.name) == 0) {
-            return std::unexpected(unknown_name("parameter", each.name, route.query));
+        if (!route.has_parameter(Field::Kind::kQuery, each.name)) {
+            std::vector<std::string> known;
+            for (const Field& field : route.takes.parameters) {
+                if (field.kind == Field::Kind::kQuery) {
+                    known.emplace_back(field.name);
+                }
+            }
+            return std::unexpected(unknown_name("parameter", each.name, known));
         }
         if (std::ranges::count(target.query, each.name, &HttpTarget::Parameter::name) > 1) {
             return std::unexpected(repeated_name("parameter", each.name));
@@ -93,12 +121,33 @@ Result<void> check_query(const HttpRoute& route, const HttpTarget& target) {
 
 }  // namespace
 
-Bytes HttpRoute::line() const {
-    return json.empty() ? what : what.substr(0, what.size() - 1) + ": " + json + ".";
+HttpRoute::HttpRoute(const Endpoint& endpoint, Takes its_takes, std::vector<Gives> its_gives,
+                     HttpAnswer its_answer, service::Measured its_measured, HttpRefuse its_refuse)
+    : name(endpoint.name),
+      method(endpoint.method),
+      path(endpoint.path),
+      permission(endpoint.permission),
+      help(endpoint.help),
+      example(endpoint.example),
+      body_bytes_max(its_takes.body && method != "GET" ? endpoint.body_bytes_max : 0),
+      takes(std::move(its_takes)),
+      gives(std::move(its_gives)),
+      answer(std::move(its_answer)),
+      measured(its_measured),
+      refuse(std::move(its_refuse)) {}
+
+bool HttpRoute::has_parameter(Field::Kind kind, ByteView wanted) const {
+    return std::ranges::any_of(takes.parameters, [&](const Field& field) {
+        return field.kind == kind && field.name == wanted;
+    });
 }
 
-HttpReply http_json(Bytes json) {
-    return {.fields = {{"Content-Type", "application/json"}}, .body = std::move(json)};
+Bytes HttpRoute::line() const {
+    return example.empty() ? help : help.substr(0, help.size() - 1) + ": " + example + ".";
+}
+
+HttpReply http_json(const wire::Json& json) {
+    return {.fields = {{"Content-Type", "application/json"}}, .body = json.line() + '\n'};
 }
 
 HttpReply http_text(Bytes text) {
@@ -106,31 +155,23 @@ HttpReply http_text(Bytes text) {
 }
 
 HttpRoutes::HttpRoutes(std::vector<HttpRoute> routes) {
-    const auto list = [this](HttpReply (*as)(Bytes), Bytes (HttpRoutes::*what)() const) {
+    using enum Permission;
+    const auto list = [this](auto as, auto what) {
         return
             [this, as, what](const HttpTurn&) -> Task<HttpReply> { co_return as((this->*what)()); };
     };
-    routes.insert(routes.begin(), {{.method = "GET",
-                                    .path = "/",
-                                    .what = "Lists all routes; browsers get the console.",
-                                    .answer = for_browsers(list(http_text, &HttpRoutes::text)),
-                                    .permission = Permission::kAnyone,
-                                    .name = "listRoutesAsText",
-                                    .answers = {{200, {"Text", "Html"}}}},
-                                   {.method = "GET",
-                                    .path = "/v1",
-                                    .what = "Lists all routes as JSON.",
-                                    .answer = list(http_json, &HttpRoutes::json),
-                                    .permission = Permission::kAnyone,
-                                    .name = "listRoutes",
-                                    .answers = {{200, {"RouteList"}}}},
-                                   {.method = "GET",
-                                    .path = "/openapi.json",
-                                    .what = "Describes all routes in OpenAPI 3.1.",
-                                    .answer = list(http_json, &HttpRoutes::openapi),
-                                    .permission = Permission::kAnyone,
-                                    .name = "getOpenApi",
-                                    .answers = {{200, {"OpenApi"}}}}});
+    routes.insert(
+        routes.begin(),
+        {HttpRoute({"listRoutesAsText", "GET", "/", kAnyone,
+                    "Lists all routes; browsers get the console."},
+                   {}, {{200, {media("text/plain"), media("text/html")}}},
+                   for_browsers(list(http_text, &HttpRoutes::text))),
+         HttpRoute({"listRoutes", "GET", "/v1", kAnyone, "Lists all routes as JSON."}, {},
+                   {{200, {schema_of<schema::RouteList>}}}, list(http_json, &HttpRoutes::json)),
+         HttpRoute({"getOpenApi", "GET", "/openapi.json", kAnyone,
+                    "Describes all routes in OpenAPI 3.1."},
+                   {}, {{200, {schema_of<schema::AnyObject>}}},
+                   list(http_json, &HttpRoutes::openapi))});
     for (HttpRoute& route : routes) {
         CHECK(wire::is_token(route.method) && route.answer, route.path);
         std::vector<Bytes> segments = segments_of(route.path);
@@ -198,26 +239,12 @@ Bytes HttpRoutes::text() const {
     return text;
 }
 
-Bytes HttpRoutes::openapi() const {
-    std::vector<const HttpRoute*> routes;
-    for (const Entry& entry : entries_) {
-        routes.push_back(&entry.route);
-    }
-    return http::openapi(routes);
-}
-
-Bytes HttpRoutes::json() const {
-    Bytes json = "{\"routes\":[";
+wire::Json HttpRoutes::json() const {
+    schema::RouteList list;
     for (const auto& [route, segments] : entries_) {
-        json += json.ends_with('[') ? "{\"method\":" : ",{\"method\":";
-        wire::append_json_string(json, route.method);
-        json += ",\"path\":";
-        wire::append_json_string(json, route.path);
-        json += ",\"what\":";
-        wire::append_json_string(json, route.line());
-        json += '}';
+        list.routes.push_back({route.method, route.path, route.line()});
     }
-    return json + "]}\n";
+    return to_json(list);
 }
 
 }  // namespace distkv::http

@@ -21,8 +21,8 @@ public:
         ByteView method, const wire::HttpTarget& target) const;
 
     [[nodiscard]] Bytes text() const;
-    [[nodiscard]] Bytes json() const;
-    [[nodiscard]] Bytes openapi() const;
+    [[nodiscard]] wire::Json json() const;
+    [[nodiscard]] wire::Json openapi() const;
 
 private:
     struct Entry {

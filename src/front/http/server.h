@@ -8,11 +8,22 @@
 #pragma once
 
 #include "http/route_table.h"
-#include "http/routes/node.h"
+#include "metrics/metrics_text.h"
 #include "service/server.h"
+#include "time/instant.h"
 #include "wire/http/http_writer.h"
 
 namespace distkv::http {
+
+// What the server cannot know about its node. Any member may be null.
+struct NodeHooks {
+    // Says what is missing before clients can be served; empty if nothing.
+    std::function<std::string()> waits_for = nullptr;
+    // Says what operators should look at although the node serves; empty if nothing.
+    std::function<std::string()> warning = nullptr;
+    // Adds families to those of the server.
+    std::function<Task<void>(metrics::MetricsText& text)> add_metrics = nullptr;
+};
 
 class HttpServer {
 public:
@@ -39,5 +50,8 @@ void append_http_reply(Bytes& out, const HttpReply& reply, const wire::HttpManne
 
 // The answer to a connection for which there is no room.
 Bytes too_many_clients(World& world);
+
+// "Sun, 06 Nov 1994 08:49:37 GMT": a moment as HTTP writes it (RFC 9110 5.6.7).
+Bytes http_date(WallTime wall);
 
 }  // namespace distkv::http

@@ -4,9 +4,11 @@
 
 #include "http/conversation_test.h"
 #include "http/problem.h"
+#include "http/schemas.h"
 #include "sim/one_node.h"
 
 namespace distkv::http {
+
 namespace {
 
 TEST(HttpServer, ListsWhatCanBeAsked) {
@@ -71,21 +73,20 @@ TEST(HttpServer, AnswersWhatOthersAdd) {
     const auto program = [](World& world) -> Task<void> {
         memory_cluster::MemoryCluster cluster(world);
         service::Service service(world, cluster);
-        HttpServer server(service, {.endpoint = "node-1:8009"},
-                          {.add_metrics = [](metrics::MetricsText& text) -> Task<void> {
-                              text.family("distkv_nodes", metrics::Kind::kGauge,
-                                          "Nodes of the cluster.");
-                              text.sample({}, 3);
-                              co_return;
-                          }},
-                          {{.method = "POST",
-                            .path = "/v1/cluster/{name}",
-                            .what = "Greets.",
-                            .answer = [](const HttpTurn& turn) -> Task<HttpReply> {
-                                co_return http_text(turn.target.segments[2] + " hears " +
-                                                    Bytes(turn.request.body));
-                            },
-                            .body_bytes_max = 5}});
+        HttpServer server(
+            service, {.endpoint = "node-1:8009"},
+            {.add_metrics = [](metrics::MetricsText& text) -> Task<void> {
+                text.family("distkv_nodes", metrics::Kind::kGauge, "Nodes of the cluster.");
+                text.sample({}, 3);
+                co_return;
+            }},
+            {HttpRoute({"greet", "POST", "/v1/cluster/{name}", Permission::kClusterAdmin, "Greets.",
+                        "", 5},
+                       {.body = media("text/plain")}, {{200}},
+                       [](const HttpTurn& turn) -> Task<HttpReply> {
+                           co_return http_text(turn.target.segments[2] + " hears " +
+                                               Bytes(turn.request.body));
+                       })});
         EXPECT_TRUE((co_await server.start()).has_value());
         auto stream = co_await world.streams().connect("node-1:8009");
         HttpClient client(*std::move(stream));
@@ -173,10 +174,11 @@ TEST(HttpServer, DoesNotWaitForEverWhenItStops) {
 
 TEST(HttpRoutes, NameTheNearestPaths) {
     const auto nothing = [](const HttpTurn&) -> Task<HttpReply> { co_return HttpReply(); };
+    const auto get_of = [&](ByteView path) {
+        return HttpRoute({.method = "GET", .path = path}, {}, {}, nothing);
+    };
     const HttpRoutes routes(
-        {{.method = "GET", .path = "/health", .what = "", .answer = nothing},
-         {.method = "GET", .path = "/metrics", .what = "", .answer = nothing},
-         {.method = "GET", .path = "/v1/kv/{keyspace}/{key}", .what = "", .answer = nothing}});
+        {get_of("/health"), get_of("/metrics"), get_of("/v1/kv/{keyspace}/{key}")});
     const std::vector<std::pair<std::string, std::string>> table = {
         {"/healthz", "/health"},
         {"/metric", "/metrics"},
@@ -203,5 +205,21 @@ TEST(HttpProblems, EveryErrorOfADecoderIsOfAKind) {
     }
 }
 
+TEST(HttpDate, IsWrittenAsTheStandardHasIt) {
+    using std::chrono::seconds;
+    const std::vector<std::pair<std::int64_t, std::string>> table = {
+        {784'111'777, "Sun, 06 Nov 1994 08:49:37 GMT"},
+        {0, "Thu, 01 Jan 1970 00:00:00 GMT"},
+        {-1, "Wed, 31 Dec 1969 23:59:59 GMT"},
+        {1'709'210'096, "Thu, 29 Feb 2024 12:34:56 GMT"},
+        {4'102'444'799, "Thu, 31 Dec 2099 23:59:59 GMT"},
+    };
+    for (const auto& [since_1970, text] : table) {
+        EXPECT_EQ(http_date(WallTime(seconds(since_1970))), text);
+        EXPECT_EQ(http_date(WallTime(seconds(since_1970)) + Duration(999'999'999)), text);
+    }
+}
+
 }  // namespace
+
 }  // namespace distkv::http

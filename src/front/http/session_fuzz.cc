@@ -4,7 +4,6 @@
 
 #include <numeric>
 
-#include "http/routes/node.h"
 #include "http/routes/routes.h"
 #include "memory_cluster/any_cluster_test.h"
 #include "wire/http/http_message.h"

@@ -3,7 +3,7 @@
 // through faults. No fault separates the clients from a living node.
 #pragma once
 
-#include "admin/api/fields.h"
+#include "admin/api/operation.h"
 #include "admin/http_call.h"
 #include "time/instant.h"
 #include "world/world.h"

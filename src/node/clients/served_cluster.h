@@ -8,11 +8,11 @@
 // to that child (children.h).
 #pragma once
 
+#include "gateway/client_networks.h"
 #include "node/clients/children.h"
 #include "node/clients/databases.h"
 #include "node/clients/scratch.h"
 #include "node/explain/recorder.h"
-#include "node/settings/client_networks.h"
 #include "service/cluster.h"
 #include "txn/snapshot.h"
 
@@ -37,7 +37,7 @@ public:
     explicit ServedTopology(const ServedParts& parts) : parts_(parts) {}
 
     // Applies to clients that connect from now on.
-    void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
+    void set_networks(gateway::ClientNetworks networks) { networks_ = std::move(networks); }
 
     Result<service::Keyspace> find_keyspace(ByteView name) override;
     Result<service::Keyspace> find_numbered(std::uint64_t database) override;
@@ -63,7 +63,7 @@ private:
     [[nodiscard]] std::optional<service::Member> member(NodeId node);
 
     const ServedParts& parts_;
-    ClientNetworks networks_;
+    gateway::ClientNetworks networks_;
 };
 
 class ServedKeys final : public service::Keys {

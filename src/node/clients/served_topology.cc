@@ -264,7 +264,7 @@ Result<service::Region> ServedTopology::find_region(ByteView name) {
 }
 
 service::Region ServedTopology::region_of_client(ByteView address) {
-    const std::string_view name = node::region_of_client(networks_, address);
+    const std::string_view name = gateway::region_of_client(networks_, address);
     return name.empty() ? service::Region() : find_region(name).value_or(service::Region());
 }
 

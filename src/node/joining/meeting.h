@@ -4,7 +4,7 @@
 // may have no majority just then.
 #pragma once
 
-#include "admin/api/fields.h"
+#include "admin/api/operation.h"
 #include "control/directory_client.h"
 #include "http/route.h"
 

@@ -129,7 +129,7 @@ public:
                            "the body is not a recovery; use `distkv cluster recover`");
         }
         CO_TRY(co_await take(*std::move(recovery)));
-        co_return http::http_json("{}\n");
+        co_return http::http_json(wire::Json::Object());
     }
 
 private:
@@ -176,13 +176,12 @@ std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<voi
         "Takes new metadata from `distkv cluster recover`, and restarts the node.",
         "",
         kRecoveryBytesMax};
-    http::HttpRoute show =
-        admin::raw_route(kShow, [&running](admin::Call&) { return show_survivor_state(running); });
-    show.answers = {{200, {"Bytes"}}};
-    http::HttpRoute take = admin::raw_route(kTake, RecoveryTaker(running, std::move(start_again)));
-    take.body = "Bytes";
-    take.answers = {{200, {"Empty"}}};
-    return {std::move(show), std::move(take)};
+    const http::Schema bytes = http::schema_of<http::schema::Octets>;
+    return {http::HttpRoute(kShow, {}, {{200, {bytes}}}, admin::answer_by([&running](admin::Call&) {
+                                return show_survivor_state(running);
+                            })),
+            http::HttpRoute(kTake, {.body = bytes}, {{200, {http::schema_of<http::schema::Empty>}}},
+                            admin::answer_by(RecoveryTaker(running, std::move(start_again))))};
 }
 
 }  // namespace distkv::node

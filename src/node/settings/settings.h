@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "directory/contents.h"
-#include "node/settings/client_networks.h"
+#include "gateway/client_networks.h"
 #include "node/settings/ports.h"
 
 namespace distkv::node {
@@ -76,7 +76,7 @@ struct Settings {
     std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.
     std::uint64_t reply_bytes = std::uint64_t{128} << 20;  // These two: service::ClientLimits.
     std::uint64_t in_flight_bytes = 0;
-    ClientNetworks client_networks;
+    gateway::ClientNetworks client_networks;
     std::uint64_t trace_per_second = 200;  // These three: node/explain/recorder.h.
     std::uint64_t trace_slow_ms = 500;
     std::string trace_otlp;

@@ -274,7 +274,8 @@ TEST(Settings, TheEnvironmentOverridesTheFile) {
     EXPECT_EQ(settings->rack, "9");
     EXPECT_EQ(settings->listen_resp, "10.0.0.1:6379");
     EXPECT_EQ(settings->join, (std::vector<std::string>{"a:1", "b:2"}));
-    EXPECT_EQ(settings->client_networks, *parse_client_networks({"::/0 b", "10.0.0.0/8 a"}));
+    EXPECT_EQ(settings->client_networks,
+              *gateway::parse_client_networks({"::/0 b", "10.0.0.0/8 a"}));
     EXPECT_EQ(settings->cache_bytes, 1U << 30);
     EXPECT_EQ(settings->keys_bytes, 1U << 20);
     EXPECT_EQ(error_of("", {{"DISTKV_NODE_DATA", "/data"}, {"DISTKV_CLUSTER_JOIN", ""}}),

@@ -240,7 +240,7 @@ std::string Networks::take(const Value& value, Settings& into) const {
     if (list == nullptr) {
         return R"(a list like ["10.1.0.0/16 us-east", "2001:db8::/32 eu-west"])";
     }
-    auto networks = parse_client_networks(*list);
+    auto networks = gateway::parse_client_networks(*list);
     if (!networks) {
         return networks.error().detail;
     }
@@ -319,7 +319,7 @@ std::vector<std::string> shown_settings(const Settings& settings) {
         [](bool flag) { return std::string(flag ? "true" : "false"); },
         [](std::uint64_t number) { return std::to_string(number); },
         [](base::LogLevel level) { return base::quoted(kLogLevels.at(std::to_underlying(level))); },
-        [](const ClientNetworks& all) { return fmt::format("({} networks)", all.size()); },
+        [](const gateway::ClientNetworks& all) { return fmt::format("({} networks)", all.size()); },
         [](const std::vector<std::string>& all) {
             std::string list;
             for (const std::string& each : all) {

@@ -28,7 +28,7 @@ struct Texts {
     std::string take(const Value& value, Settings& into) const;
 };
 struct Networks {
-    ClientNetworks Settings::* at;
+    gateway::ClientNetworks Settings::* at;
     std::string take(const Value& value, Settings& into) const;
 };
 struct Flag {

@@ -52,20 +52,12 @@ Result<void> read_parameter(const Field& field, const std::string& text) {
 
 }  // namespace
 
-HttpRoute raw_route(const Endpoint& endpoint, Respond respond) {
-    const auto answer = [respond = std::move(respond)](const HttpTurn& turn) -> Task<HttpReply> {
+http::HttpAnswer answer_by(Respond respond) {
+    return [respond = std::move(respond)](const HttpTurn& turn) -> Task<HttpReply> {
         Call call{turn};
         Result<HttpReply> reply = co_await respond(call);
         co_return reply ? *std::move(reply) : call.refusal(reply.error());
     };
-    return {.method = std::string(endpoint.method),
-            .path = std::string(endpoint.path),
-            .what = std::string(endpoint.help),
-            .answer = answer,
-            .permission = endpoint.permission,
-            .body_bytes_max = endpoint.method == "GET" ? 0 : endpoint.body_bytes_max,
-            .name = std::string(endpoint.name),
-            .json = std::string(endpoint.example)};
 }
 
 Result<void> Call::authorize(const Fields& request, std::optional<access::KeyUse> all_keys) {
@@ -83,24 +75,17 @@ HttpReply Call::refusal(const Error& error) const {
 
 HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
                      Json (*answer_schema)(), Respond respond) {
-    HttpRoute route = raw_route(endpoint, std::move(respond));
     const RequestParts parts(endpoint, request());
-    route.body_bytes_max = parts.body.empty() ? 0 : route.body_bytes_max;
-    for (const Field& field : parts.parameters) {
-        if (field.kind == Field::Kind::kQuery) {
-            route.query.emplace_back(field.name);
-        }
+    http::Takes takes{parts.parameters};
+    for (Field& field : takes.parameters) {
+        field.value = nullptr;  // The route outlives the request that it has pointed into.
     }
-    route.body = parts.body.empty() ? "" : "Request";
-    route.answers = {{200, {"Answer"}}};
-    route.schemas = [endpoint, request = std::move(request), answer_schema] {
-        const RequestParts now(endpoint, request());
-        Json::Object all = *object_schema(now.parameters).find("properties")->members();
-        all.emplace_back("Request", object_schema(now.body));
-        all.emplace_back("Answer", answer_schema());
-        return Json(std::move(all));
-    };
-    return route;
+    if (!parts.body.empty()) {
+        takes.body = [endpoint, request = std::move(request)] {
+            return http::object_schema(RequestParts(endpoint, request()).body);
+        };
+    }
+    return {endpoint, std::move(takes), {{200, {answer_schema}}}, answer_by(std::move(respond))};
 }
 
 Result<void> read_request(const Endpoint& endpoint, const HttpTurn& turn, const Fields& request) {
@@ -150,8 +135,8 @@ HttpQuestion write_request(const Endpoint& endpoint, const Fields& request, std:
             .is_json = !parts.body.empty()};
 }
 
-Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said, const Shape& shape,
-                         void* answer) {
+Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said,
+                         const http::Shape& shape, void* answer) {
     if (said.status != 200) {
         return fail(said.status / 100 == 4 ? Errc::kInvalid : Errc::kRetry, said.problem());
     }

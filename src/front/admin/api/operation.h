@@ -3,30 +3,36 @@
 //     inline constexpr Operation<RegionScope, Changed> kPauseRegion{
 //         {"pauseRegion", "POST", "/v1/regions/{region}/pause", Permission::kClusterAdmin, "..."}};
 //
-// route() makes the HTTP route and its OpenAPI entry of it. question_for() and answer_in() make the
-// client's call. A field of the request travels in the path if that has its {name}, in the query if
-// it is in_query(), and otherwise in the JSON body.
+// The row is the http::Endpoint that every route has (http/route.h), and the two structs say what
+// the route takes and gives. route() makes the server's side of it, and question_for() and
+// answer_in() make the client's call. A field of the request travels in the path if that has its
+// {name}, in the query if it is in_query(), and otherwise in the JSON body.
 #pragma once
 
 #include "access/rights.h"
-#include "admin/api/fields.h"
 #include "admin/http_call.h"
 #include "http/problem.h"
-#include "http/route.h"
+#include "http/schemas.h"
 
 namespace distkv::admin {
 
+// Nearly every file of admin, and many of its clients, describe JSON.
+using http::Choices;
+using http::Endpoint;
+using http::Field;
+using http::Fields;
+using http::from_json;
+using http::in_query;
+using http::inlined;
+using http::is_null;
+using http::maybe;
 using http::Permission;
-
-struct Endpoint {
-    std::string_view name;  // See HttpRoute::name.
-    std::string_view method;
-    std::string_view path;
-    Permission permission;
-    std::string_view help;
-    std::string_view example = {};  // Of the body, if there is one.
-    std::size_t body_bytes_max = std::size_t{16} << 10;
-};
+using http::plain_text;
+using http::read_json;
+using http::read_object;
+using http::schema_of;
+using http::to_json;
+using http::unknown_name;
 
 template <class Request, class Answer>
 struct Operation : Endpoint {};
@@ -58,10 +64,9 @@ struct Call {
     [[nodiscard]] http::HttpReply refusal(const Error& error) const;
 };
 
-// Every admin route is made here. Only those with binary bodies call it directly, and they name the
-// schemas of their bodies themselves.
+// Turns an error into a problem. Only routes with binary bodies call this directly.
 using Respond = std::function<Task<Result<http::HttpReply>>(Call&)>;
-http::HttpRoute raw_route(const Endpoint& endpoint, Respond respond);
+http::HttpAnswer answer_by(Respond respond);
 
 // For route(). Unknown and repeated members are refused: a misspelt "keyspace" would mean all.
 Result<void> read_request(const Endpoint& endpoint, const http::HttpTurn& turn,
@@ -81,7 +86,7 @@ http::HttpRoute route(const Operation<Request, Answer>& operation, auto context,
             CO_TRY(call.authorize(request.fields()));
         }
         const Answer answer = CO_TRY(co_await handle(context, request, call));
-        co_return http::http_json(to_json(answer).line() + "\n");
+        co_return http::http_json(to_json(answer));
     };
     return json_route(
         operation, [blank]() mutable { return blank.fields(); }, schema_of<Answer>, respond);
@@ -99,13 +104,13 @@ HttpQuestion question_for(const Operation<Request, Answer>& operation,
 }
 
 // Returns kInvalid if the node refuses the request or the answer has another shape, else kRetry.
-Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said, const Shape& shape,
-                         void* answer);
+Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said,
+                         const http::Shape& shape, void* answer);
 
 template <class Request, class Answer>
 Result<Answer> answer_in(const Operation<Request, Answer>& operation, const HttpCallResult& said) {
     Answer answer{};
-    TRY(read_answer(operation, said, shape_of<Answer>(), &answer));
+    TRY(read_answer(operation, said, http::shape_of<Answer>(), &answer));
     return answer;
 }
 

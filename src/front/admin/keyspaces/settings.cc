@@ -324,7 +324,7 @@ constexpr Setting kKeyspaceSettings[] = {
 
 // Keeps a value as JSON once it has proved to be a T, or a string if `kOrText`.
 template <class T, bool kOrText = false>
-constexpr Shape kCheckedJson{
+constexpr http::Shape kCheckedJson{
     .write =
         [](const void* value) {
             return static_cast<const std::optional<Json>*>(value)->value_or(Json());
@@ -337,7 +337,8 @@ constexpr Shape kCheckedJson{
         },
     .schema =
         [] {
-            return kOrText ? either_schema(schema_of<T>(), type_schema("string")) : schema_of<T>();
+            return kOrText ? http::either_schema(schema_of<T>(), http::type_schema("string"))
+                           : schema_of<T>();
         },
     .is_absent =
         [](const void* value) {
@@ -345,12 +346,12 @@ constexpr Shape kCheckedJson{
         }};
 
 // In the order of Setting::Type.
-constexpr const Shape* kSettingShapes[] = {&kCheckedJson<std::string>,
-                                           &kCheckedJson<std::uint64_t>,
-                                           &kCheckedJson<bool, true>,
-                                           &kCheckedJson<std::uint64_t, true>,
-                                           &kCheckedJson<std::vector<std::string>>,
-                                           &kCheckedJson<std::uint64_t, true>};
+constexpr const http::Shape* kSettingShapes[] = {&kCheckedJson<std::string>,
+                                                 &kCheckedJson<std::uint64_t>,
+                                                 &kCheckedJson<bool, true>,
+                                                 &kCheckedJson<std::uint64_t, true>,
+                                                 &kCheckedJson<std::vector<std::string>>,
+                                                 &kCheckedJson<std::uint64_t, true>};
 
 }  // namespace
 

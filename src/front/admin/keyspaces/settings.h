@@ -2,7 +2,7 @@
 // routes, the program's NAME=VALUE words and help, and docs/reference/keyspace-settings.md.
 #pragma once
 
-#include "admin/api/fields.h"
+#include "admin/api/operation.h"
 #include "directory/state.h"
 
 namespace distkv::admin {

@@ -182,11 +182,11 @@ std::optional<std::uint64_t> backup_age_s(const Parts& parts, KeyspaceId keyspac
 }
 
 Routes backup_routes(const Parts& parts) {
-    http::HttpRoute read =
-        raw_route(kReadSharedSettings, [parts](Call& call) { return read_shared(parts, call); });
-    read.answers = {{200, {"Bytes"}}};
+    const http::Schema bytes = schema_of<http::schema::Octets>;
+    http::HttpRoute read(kReadSharedSettings, {}, {{200, {bytes}}},
+                         answer_by([parts](Call& call) { return read_shared(parts, call); }));
     http::HttpRoute add = route(kAddSharedSettings, parts, add_shared);
-    add.body = "Bytes";
+    add.takes.body = bytes;
     add.body_bytes_max = 3 * model::kSharedBytesMax;
     return {route(kGetKeyspaceSettings, parts, get_setting_words),
             change_route(kNoteBackup, parts, note_backup), std::move(read), std::move(add)};

@@ -395,10 +395,10 @@ Routes keyspace_routes(const Parts& parts) {
                 one.name += static_cast<char>(word.front() - 'a' + 'A');
                 one.name.append(word.begin() + 1, word.end());
             }
-            one.what = setting.help;
-            one.json = wire::Json(wire::Json::Object{
-                                      {name, *setting.json_of(std::string(setting.example))}})
-                           .line();
+            one.help = setting.help;
+            one.example = wire::Json(wire::Json::Object{
+                                         {name, *setting.json_of(std::string(setting.example))}})
+                              .line();
         }
     }
     return all;

@@ -1,6 +1,8 @@
-#include "http/routes/console.h"
-
+// Serves the page that browsers get at "/": it shows the planet, and lets users try it. Its files
+// are in console/ and are compiled into the program. They load nothing from elsewhere, and browsers
+// are told to enforce that.
 #include "http/problem.h"
+#include "http/routes/routes.h"
 #include "wire/http.h"
 
 namespace distkv::http {
@@ -48,15 +50,15 @@ HttpAnswer for_browsers(HttpAnswer for_programs) {
 }
 
 HttpRoute page_files_route() {
-    return {.method = "GET",
-            .path = "/page/{file}",
-            .what = "Returns a file of the console.",
-            .answer = [](const HttpTurn& turn) -> Task<HttpReply> {
-                co_return page_file(turn.target.segments[1]);
-            },
-            .permission = Permission::kAnyone,
-            .name = "getConsoleFile",
-            .answers = {{200, {"Html", "Css", "JavaScript", "Text"}}}};
+    return {
+        {"getConsoleFile", "GET", "/page/{file}", Permission::kAnyone,
+         "Returns a file of the console."},
+        {},
+        {{200,
+          {media("text/html"), media("text/css"), media("text/javascript"), media("text/plain")}}},
+        [](const HttpTurn& turn) -> Task<HttpReply> {
+            co_return page_file(turn.target.segments[1]);
+        }};
 }
 
 }  // namespace distkv::http

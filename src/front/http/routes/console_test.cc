@@ -1,10 +1,9 @@
-#include "http/routes/console.h"
-
 #include <regex>
 
 #include <gtest/gtest.h>
 
 #include "http/conversation_test.h"
+#include "http/routes/routes.h"
 
 namespace distkv::http {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "base/fields.h"
 #include "http/caller.h"
+#include "http/context.h"
 #include "http/problem.h"
-#include "http/query.h"
 #include "http/routes/routes.h"
 #include "service/feed.h"
 
@@ -11,6 +11,16 @@ namespace distkv::http {
 
 using access::KeyUse;
 using service::Service;
+
+namespace schema {
+
+struct FillCursor {
+    std::uint64_t run = 0;
+    std::uint64_t position = 0;
+    Fields fields() { return {{"run", run}, {"position", position}}; }
+};
+
+}  // namespace schema
 
 namespace {
 
@@ -40,7 +50,7 @@ Task<Result<HttpReply>> tell_named(Service& service, const HttpTurn& turn, model
 Task<Result<HttpReply>> take_note(Service& service, const HttpTurn& turn, model::Context context) {
     CO_TRY(co_await service::put_note(service.cluster(), std::move(context),
                                       Bytes(turn.target.segments.at(4)), Bytes(turn.request.body)));
-    co_return http_json("{}\n");
+    co_return http_json(wire::Json::Object());
 }
 
 Task<Result<HttpReply>> take_fill(Service& service, const HttpTurn& turn, model::Context context) {
@@ -54,23 +64,20 @@ Task<Result<HttpReply>> take_fill(Service& service, const HttpTurn& turn, model:
         co_return fail(Errc::kUnknown, filled.error().detail);  // A part may be done.
     }
     CO_TRY(filled);
-    co_return http_json("{}\n");
+    co_return http_json(wire::Json::Object());
 }
 
 Task<Result<HttpReply>> tell_fill_cursor(Service& service, const HttpTurn& /*turn*/,
                                          model::Context context) {
-    Result<commands::FillCursor> cursor = co_await service::fill_cursor(service.cluster(), context);
-    CO_TRY(cursor);
-    const wire::Json json =
-        wire::Json::Object{{"run", cursor->run}, {"position", cursor->position}};
-    co_return http_json(json.line() + '\n');
+    const auto cursor = CO_TRY(co_await service::fill_cursor(service.cluster(), context));
+    co_return http_json(to_json(schema::FillCursor{cursor.run, cursor.position}));
 }
 
 Task<Result<HttpReply>> empty_for_fill(Service& service, const HttpTurn& turn,
                                        model::Context context) {
     turn.caller->note_act(turn.request);
     static_cast<void>(CO_TRY(co_await service.cluster().scans().flush(std::move(context))));
-    co_return http_json("{}\n");
+    co_return http_json(wire::Json::Object());
 }
 
 using CopyAnswer = Task<Result<HttpReply>> (*)(Service&, const HttpTurn&, model::Context);
@@ -94,14 +101,14 @@ Task<HttpReply> answer_for_copy(Service& service, const HttpTurn& turn, CopyAnsw
     co_return reply ? *std::move(reply) : http_problem(reply.error(), writes);
 }
 
-// A copy has every key, so only who manages the keyspace and may use all keys gets through.
-HttpRoute copy_route(Service& service, CopyAnswer answer, HttpRoute route) {
+// A copy has every key, so the caller must manage the keyspace and be allowed to use all its keys.
+HttpRoute copy_route(Service& service, CopyAnswer how, const Endpoint& endpoint, Takes takes,
+                     Schema gives) {
     const KeyUse use =
-        route.method == "GET" || answer == tell_named ? KeyUse::kRead : KeyUse::kReadWrite;
-    route.answer = [&service, answer](const HttpTurn& turn) {
-        return answer_for_copy(service, turn, answer);
-    };
-    route.permission = Permission::kUser;
+        endpoint.method == "GET" || how == tell_named ? KeyUse::kRead : KeyUse::kReadWrite;
+    HttpRoute route(
+        endpoint, std::move(takes), {{200, {std::move(gives)}}},
+        [&service, how](const HttpTurn& turn) { return answer_for_copy(service, turn, how); });
     route.refuse = [use](const HttpTurn& turn) -> std::optional<HttpReply> {
         const Result<void> allowed = turn.caller->check_keyspace(turn.target.segments.at(2), use);
         return allowed ? std::nullopt
@@ -113,50 +120,35 @@ HttpRoute copy_route(Service& service, CopyAnswer answer, HttpRoute route) {
 }  // namespace
 
 std::vector<HttpRoute> copies_routes(Service& service) {
+    using enum Permission;
+    const Schema bytes = schema_of<schema::Octets>;
+    const Schema empty = schema_of<schema::Empty>;
     return {copy_route(service, tell_copy,
-                       {.method = "GET",
-                        .path = "/v1/copies/{keyspace}",
-                        .what = "Returns a page of all keys and their changes, for a backup or an "
-                                "export.",
-                        .name = "readCopy",
-                        .query = {"from", "wait_ms"},
-                        .answers = {{200, {"Bytes"}}}}),
+                       {"readCopy", "GET", "/v1/copies/{keyspace}", kUser,
+                        "Returns a page of all keys and their changes, for a backup or an export."},
+                       {parameters({"from wait_ms"})}, bytes),
             copy_route(service, tell_named,
-                       {.method = "POST",
-                        .path = "/v1/copies/{keyspace}/keys",
-                        .what = "Returns the named keys, for an export or a comparison.",
-                        .body_bytes_max = service::kCopyBytesMax,
-                        .name = "readNamedKeys",
-                        .body = "Bytes",
-                        .answers = {{200, {"Bytes"}}}}),
+                       {"readNamedKeys", "POST", "/v1/copies/{keyspace}/keys", kUser,
+                        "Returns the named keys, for an export or a comparison.", "",
+                        service::kCopyBytesMax},
+                       {.body = bytes}, bytes),
             copy_route(service, take_note,
-                       {.method = "PUT",
-                        .path = "/v1/copies/{keyspace}/notes/{note}",
-                        .what = "Stores a note of an import, which clients do not see.",
-                        .body_bytes_max = std::size_t{16} << 10,
-                        .name = "putFillNote",
-                        .body = "Bytes",
-                        .answers = {{200, {"Empty"}}}}),
+                       {"putFillNote", "PUT", "/v1/copies/{keyspace}/notes/{note}", kUser,
+                        "Stores a note of an import, which clients do not see."},
+                       {.body = bytes}, empty),
             copy_route(service, take_fill,
-                       {.method = "POST",
-                        .path = "/v1/copies/{keyspace}",
-                        .what = "Applies a batch of a restore or an import, exactly once.",
-                        .body_bytes_max = service::kCopyBytesMax,
-                        .name = "fillKeyspace",
-                        .body = "Bytes",
-                        .answers = {{200, {"Empty"}}}}),
+                       {"fillKeyspace", "POST", "/v1/copies/{keyspace}", kUser,
+                        "Applies a batch of a restore or an import, exactly once.", "",
+                        service::kCopyBytesMax},
+                       {.body = bytes}, empty),
             copy_route(service, empty_for_fill,
-                       {.method = "DELETE",
-                        .path = "/v1/copies/{keyspace}",
-                        .what = "Removes all keys from a keyspace with access=closed.",
-                        .name = "emptyKeyspace",
-                        .answers = {{200, {"Empty"}}}}),
+                       {"emptyKeyspace", "DELETE", "/v1/copies/{keyspace}", kUser,
+                        "Removes all keys from a keyspace with access=closed."},
+                       {}, empty),
             copy_route(service, tell_fill_cursor,
-                       {.method = "GET",
-                        .path = "/v1/copies/{keyspace}/cursor",
-                        .what = "Tells how far a restore or an import has come.",
-                        .name = "getFillCursor",
-                        .answers = {{200, {"FillCursor"}}}})};
+                       {"getFillCursor", "GET", "/v1/copies/{keyspace}/cursor", kUser,
+                        "Tells how far a restore or an import has come."},
+                       {}, schema_of<schema::FillCursor>)};
 }
 
 }  // namespace distkv::http

@@ -5,7 +5,6 @@
 #include "http/caller.h"
 #include "http/context.h"
 #include "http/problem.h"
-#include "http/routes/past.h"
 #include "http/routes/routes.h"
 #include "service/feed.h"
 #include "wire/base64.h"
@@ -15,6 +14,51 @@ namespace distkv::http {
 
 using service::Feed;
 using wire::Json;
+
+namespace schema {
+
+struct ChangedElement {
+    static Fields fields() {
+        return {may_have("name"),
+                may_have("name_base64"),
+                may_have<bool>("removed"),
+                may_have<int>("expires_ms"),
+                may_have<std::vector<std::string>>("values"),
+                may_have<std::vector<std::string>>("values_base64")};
+    }
+};
+
+struct Change {
+    static Fields fields() {
+        return {
+            has("time"),
+            has("event", "As in keyspace notifications: set expire."),
+            may_have("key"),
+            may_have("key_base64", kInBase64),
+            may_have<std::vector<int>>(
+                "slots", "Instead of key: the first and the last slot that FLUSHDB has emptied."),
+            may_have("type"),
+            may_have<bool>("whole", "The key holds nothing else."),
+            may_have("value"),
+            may_have("value_base64", kInBase64),
+            may_have<std::vector<ChangedElement>>("elements"),
+            may_have<int>("expires_ms"),
+            may_have("client"),
+            has("cursor", "Goes on after this change.")};
+    }
+};
+
+struct FeedPage {
+    static Fields fields() {
+        return {
+            has<std::vector<Change>>("changes"),
+            may_have("mark",
+                     "No change at or below it will follow. Absent until a snapshot is complete."),
+            has("cursor", "The from of the next page.")};
+    }
+};
+
+}  // namespace schema
 
 namespace {
 
@@ -107,7 +151,7 @@ HttpReply feed_page(const Feed& feed, const std::vector<Feed::Item>& items) {
         page.emplace_back("mark", to_string(*mark));
     }
     page.emplace_back("cursor", feed.cursor().text());
-    return http_json(Json(std::move(page)).line() + '\n');
+    return http_json(std::move(page));
 }
 
 // After a loss, the feed has gone back to where its client must go on.
@@ -179,18 +223,12 @@ Task<OrProblem<HttpReply>> tell_feed(service::Service& service, const HttpTurn& 
 }  // namespace
 
 HttpRoute feeds_route(service::Service& service) {
-    return {
-        .method = "GET",
-        .path = "/v1/feeds/{keyspace}",
-        .what =
-            "Lists the changes of a keyspace after ?from=, for change data capture. With Accept: "
-            "text/event-stream it follows them.",
-        .answer = [&service](const HttpTurn& turn) { return or_problem(tell_feed(service, turn)); },
-        .permission = Permission::kUser,
-        .name = "readFeed",
-        .query = {"from", "match", "limit", "wait_ms"},
-        .headers = {"X-Region", "X-DistKV-Session", "Last-Event-ID"},
-        .answers = {{200, {"FeedPage", "Events"}}}};
+    return {{"readFeed", "GET", "/v1/feeds/{keyspace}", Permission::kUser,
+             "Lists the changes of a keyspace after ?from=, for change data capture. With Accept: "
+             "text/event-stream it follows them."},
+            {parameters({"from match limit wait_ms X-Region X-DistKV-Session Last-Event-ID"})},
+            {{200, {schema_of<schema::FeedPage>, media(kEventStream)}}},
+            [&service](const HttpTurn& turn) { return or_problem(tell_feed(service, turn)); }};
 }
 
 }  // namespace distkv::http

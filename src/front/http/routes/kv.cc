@@ -1,13 +1,15 @@
-
+// Keys as resources: reads, writes and deletes with their preconditions, history, and the list.
 #include "commands/plan.h"
+#include "consistency/need.h"
+#include "http/caller.h"
 #include "http/context.h"
 #include "http/guards.h"
 #include "http/problem.h"
-#include "http/query.h"
-#include "http/routes/condition.h"
-#include "http/routes/past.h"
-#include "http/routes/read.h"
 #include "http/routes/routes.h"
+#include "model/op.h"
+#include "wire/base64.h"
+#include "wire/http.h"
+#include "wire/json.h"
 
 namespace distkv::http {
 
@@ -15,8 +17,106 @@ using model::KeyInfo;
 using model::Op;
 using model::Reply;
 using service::Service;
+using wire::Json;
+
+namespace schema {
+
+struct KeyVersion {
+    static Fields fields() {
+        return {has("time"),
+                may_have<bool>("gone", "The key was deleted."),
+                may_have("type"),
+                may_have("value"),
+                may_have("value_base64", kInBase64),
+                may_have<int>("expires_ms")};
+    }
+};
+
+struct KeyHistory {
+    static Fields fields() {
+        return {may_have("key"), may_have("key_base64", kInBase64),
+                may_have("kept_from", "Earlier versions may be gone."),
+                has<std::vector<KeyVersion>>("versions", "The newest comes first."),
+                may_have("next", "The as_of for earlier versions.")};
+    }
+};
+
+}  // namespace schema
 
 namespace {
+
+// The precondition of a request (RFC 9110 13). The key's version must be one of those in If-Match,
+// and none of those in If-None-Match; "*" matches any version. The tag of a version is its text:
+// "2026-11-20T10:15:00.123456Z+42@2.1".
+struct HttpCondition {
+    std::optional<wire::EntityTags> match;  // Both are views of the request's fields.
+    std::optional<wire::EntityTags> none_match;
+
+    [[nodiscard]] bool is_empty() const { return !match && !none_match; }
+
+    enum class Verdict : std::uint8_t { kHolds, kNoMatch, kMatches };
+    // The version 0@0.0 means that the key does not exist.
+    [[nodiscard]] Verdict judge(const model::Version& now) const;
+};
+
+HttpCondition::Verdict HttpCondition::judge(const model::Version& now) const {
+    const Bytes text = to_string(now);
+    const wire::EntityTag tag{.opaque = text};
+    const bool exists = now != model::Version();
+    if (match && !(exists && match->match_strongly(tag))) {
+        return Verdict::kNoMatch;
+    }
+    if (none_match && exists && none_match->match_weakly(tag)) {
+        return Verdict::kMatches;
+    }
+    return Verdict::kHolds;
+}
+
+Result<HttpCondition> http_condition(wire::HttpFields fields) {
+    HttpCondition condition;
+    condition.match = TRY(wire::find_entity_tags(fields, "If-Match"));
+    condition.none_match = TRY(wire::find_entity_tags(fields, "If-None-Match"));
+    return condition;
+}
+
+// ---- The versions of a key, for ?history=true
+
+Json json_of_past(const model::PastVersion& version) {
+    Json::Object json{{"time", to_string(version.at)}};
+    if (version.info.type == 0) {
+        json.emplace_back("gone", true);
+        return Json(std::move(json));
+    }
+    json.emplace_back("type", std::string(commands::type_name(version.info.type)));
+    if (version.value) {
+        add_bytes(json, "value", *version.value);
+    }
+    if (version.info.expires_ms) {
+        json.emplace_back("expires_ms", *version.info.expires_ms);
+    }
+    return Json(std::move(json));
+}
+
+HttpReply say_past(ByteView key, const model::PastPage& page) {
+    Json::Object json;
+    add_bytes(json, "key", key);
+    if (page.kept_from != Hlc{}) {
+        json.emplace_back("kept_from", to_string(page.kept_from));
+    }
+    Json::Array versions;
+    for (const model::PastVersion& version : page.versions) {
+        versions.push_back(json_of_past(version));
+    }
+    json.emplace_back("versions", std::move(versions));
+    if (page.goes_on && !page.versions.empty()) {
+        const Hlc oldest = page.versions.back().at;
+        const Hlc behind{(oldest.micros() << Hlc::kCounterBits) - 1};
+        json.emplace_back("next", to_string(behind));
+    }
+    return http_json(std::move(json));
+}
+
+// ---- Requests
 
 constexpr ByteView kPath = "/v1/kv/{keyspace}/{key}";
 
@@ -287,6 +387,12 @@ Task<HttpReply> carry_out(Service& service, const HttpTurn& turn, Answer how) {
 
 }  // namespace
 
+void add_bytes(Json::Object& into, std::string name, ByteView bytes) {
+    const bool text = wire::is_text(bytes);
+    into.emplace_back(text ? std::move(name) : name + "_base64",
+                      text ? std::string(bytes) : wire::to_base64(bytes));
+}
+
 std::vector<HttpRoute> kv_routes(Service& service) {
     const auto by = [&service](Answer how) {
         return [&service, how](const HttpTurn& turn) { return carry_out(service, turn, how); };
@@ -295,45 +401,149 @@ std::vector<HttpRoute> kv_routes(Service& service) {
         const auto asked = asked_of(service, turn);
         return asked ? std::nullopt : std::optional<HttpReply>(asked.error());
     };
-    const std::vector<ByteView> certified = {
-        "ETag",          "X-DistKV-Version", "X-DistKV-Expires",
-        "X-DistKV-Time", "X-DistKV-Session", "X-DistKV-Certificate"};
-    return {
-        {.method = "GET",
-         .path = Bytes(kPath),
-         .what = "Returns the value of a key, with its version as ETag; ?level= sets the "
-                 "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions.",
-         .answer = by(get),
-         .permission = Permission::kUser,
-         .measured = service::Measured::kRead,
-         .name = "getKey",
-         .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
-                   "certificate", "explain", "as_of", "history", "limit"},
-         .headers = context_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
-         .answers = {{200, {"Bytes", "KeyHistory"}, certified}, {304, {}, certified}}},
-        {.method = "PUT",
-         .path = Bytes(kPath),
-         .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
-         .answer = by(put),
-         .permission = Permission::kUser,
-         .refuse = refuse,
-         .body_bytes_max = base::limits::kValueBytesMax,
-         .measured = service::Measured::kWrite,
-         .name = "putKey",
-         .query = {"ttl", "ttl_ms", "write_level", "level", "certificate", "explain"},
-         .headers = guard_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
-         .body = "Bytes",
-         .answers = {{201, {}, certified}, {204, {}, certified}}},
-        {.method = "DELETE",
-         .path = Bytes(kPath),
-         .what = "Deletes a key.",
-         .answer = by(remove),
-         .permission = Permission::kUser,
-         .measured = service::Measured::kWrite,
-         .name = "deleteKey",
-         .query = {"write_level", "level", "certificate", "explain"},
-         .headers = guard_headers({"X-DistKV-Certificate", "If-Match", "If-None-Match"}),
-         .answers = {{204, {}, {"X-DistKV-Time", "X-DistKV-Session", "X-DistKV-Certificate"}}}}};
+    using enum service::Measured;
+    constexpr ByteView kAsks = "X-DistKV-Certificate If-Match If-None-Match";
+    constexpr ByteView kTells =
+        "ETag X-DistKV-Version X-DistKV-Expires X-DistKV-Time X-DistKV-Session "
+        "X-DistKV-Certificate";
+    return {HttpRoute({"getKey", "GET", kPath, Permission::kUser,
+                       "Returns the value of a key, with its version as ETag; ?level= sets the "
+                       "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions."},
+                      {parameters({kReadLevels, "certificate explain as_of history limit",
+                                   kContextHeaders, kAsks})},
+                      {{200, {schema_of<schema::Octets>, schema_of<schema::KeyHistory>}, kTells},
+                       {304, {}, kTells}},
+                      by(get), kRead),
+            HttpRoute({"putKey", "PUT", kPath, Permission::kUser,
+                       "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.", "",
+                       base::limits::kValueBytesMax},
+                      {parameters({"ttl ttl_ms write_level level certificate explain",
+                                   kContextHeaders, kGuardHeaders, kAsks}),
+                       schema_of<schema::Octets>},
+                      {{201, {}, kTells}, {204, {}, kTells}}, by(put), kWrite, refuse),
+            HttpRoute({"deleteKey", "DELETE", kPath, Permission::kUser, "Deletes a key."},
+                      {parameters({"write_level level certificate explain", kContextHeaders,
+                                   kGuardHeaders, kAsks})},
+                      {{204, {}, "X-DistKV-Time X-DistKV-Session X-DistKV-Certificate"}},
+                      by(remove), kWrite)};
+}
+
+Task<Result<model::Reply>> http_read(service::Service& service, model::Context context,
+                                     std::vector<model::Op> ops) {
+    service::Cluster& cluster = service.cluster();
+    if (consistency::need_of(context).needs_home()) {
+        co_return co_await cluster.keys().run(std::move(context), std::move(ops), {});
+    }
+    model::Reply reply;  // All operations are on one key, and so answered together.
+    auto results = co_await cluster.keys().run_each(std::move(context), ops);
+    for (auto& each : results) {
+        model::Done done = CO_TRY(std::move(each));
+        reply.answers.push_back(std::move(done.reply));
+        reply.at = done.at;
+        reply.age_us = done.age_us;
+    }
+    co_return reply;
+}
+
+HttpReply no_single_string(const model::KeyInfo& info, const model::OpReply& got) {
+    const auto* const error = std::get_if<Error>(&got.answer);
+    if (error != nullptr && error->detail.starts_with("SIBLINGS ")) {
+        return http_problem(Problem::kSiblings, error->detail);
+    }
+    return http_problem(Problem::kWrongType,
+                        "the key holds a value of type " + Bytes(commands::type_name(info.type)));
+}
+
+// ---- The list of keys
+
+namespace schema {
+
+struct ListedKey {
+    static Fields fields() {
+        return {may_have("key"), may_have("key_base64", kInBase64), has("type"),
+                may_have("home", "The region that takes its writes, if any.")};
+    }
+};
+
+struct KeyPage {
+    static Fields fields() {
+        return {has<std::vector<ListedKey>>("keys"),
+                may_have<std::vector<std::string>>(
+                    "left_out", "The prefixes that are pinned to other regions than this node's."),
+                has<std::optional<std::string>>("next", "Null on the last page.")};
+    }
+};
+
+}  // namespace schema
+
+namespace {
+
+constexpr std::size_t kNameSegment = 2;  // /v1/keyspaces/{name}/keys
+constexpr std::size_t kKeysUsual = 100;
+constexpr std::size_t kKeysMax = 1000;
+
+Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consistency& said) {
+    said = TRY(http_consistency(target));
+    const auto after = TRY(http_number(target, "after", {}));
+    const auto limit = TRY(http_number(target, "limit", {.min = 1, .max = kKeysMax}));
+    return service::ScanFrom{
+        .cursor = after.value_or(0), .keys_max = limit.value_or(kKeysUsual), .may_leave_out = true};
+}
+
+Task<OrProblem<HttpReply>> list_keys(service::Service& service, const HttpTurn& turn) {
+    service::Consistency said;
+    service::ScanFrom from = CO_TRY(page_in(turn.target, said));
+    HttpContext context =
+        CO_TRY(http_context(service, turn, turn.target.segments.at(kNameSegment), {"scan"}));
+    CO_TRY(http_read_level(turn, said, context));
+    const model::Context asked = context;  // A page need not be as recent as the one before.
+    const std::size_t wanted = from.keys_max;
+    Json::Array keys;
+    Json::Array left_out;
+    // A page from the cluster may be empty without being the last, or have only hidden keys.
+    const MonoTime due = turn.budget.deadline() - turn.budget.left(service.world().mono_now()) / 2;
+    do {
+        from.keys_max = wanted - keys.size();
+        const auto page = co_await service.cluster().scans().scan(asked, from);
+        if (!page) {
+            co_return http_failure(service, context, page.error(), false);
+        }
+        note_seen(context, page->at);
+        for (const service::ScannedKey& each : page->keys) {
+            if (!turn.caller->may_see("scan", context.keyspace_name, each.key)) {
+                continue;
+            }
+            Json::Object key;
+            add_bytes(key, "key", each.key);
+            key.emplace_back("type", commands::type_name(each.type));
+            if (std::string home = service.cluster().topology().home_of(asked.keyspace, each.key);
+                !home.empty()) {
+                key.emplace_back("home", std::move(home));
+            }
+            keys.emplace_back(std::move(key));
+        }
+        left_out.insert(left_out.end(), page->left_out.begin(), page->left_out.end());
+        from.cursor = page->next;
+    } while (from.cursor != 0 && keys.size() < wanted && service.world().mono_now() < due);
+    Json::Object answer{{"keys", std::move(keys)},
+                        {"next", from.cursor == 0 ? Json() : Json(std::to_string(from.cursor))}};
+    if (!left_out.empty()) {
+        answer.emplace_back("left_out", std::move(left_out));
+    }
+    HttpReply reply = http_json(std::move(answer));
+    add_session(reply, service, context);
+    co_return reply;
+}
+
+}  // namespace
+
+HttpRoute keys_route(service::Service& service) {
+    return {{"listKeys", "GET", "/v1/keyspaces/{name}/keys", Permission::kUser,
+             "Lists the keys of a keyspace in pages of about 100, or ?limit=; ?after= takes the "
+             "previous page's `next`."},
+            {parameters({"after limit", kReadLevels, kContextHeaders})},
+            {{200, {schema_of<schema::KeyPage>}, "X-DistKV-Session"}},
+            [&service](const HttpTurn& turn) { return or_problem(list_keys(service, turn)); }};
 }
 
 }  // namespace distkv::http

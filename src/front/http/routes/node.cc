@@ -1,24 +1,40 @@
-#include "http/routes/node.h"
-
 #include "http/problem.h"
+#include "http/routes/routes.h"
 #include "wire/json.h"
 
 namespace distkv::http {
 
+namespace schema {
+
+struct Health {
+    std::string status = "ready";
+    NodeId node;
+    std::string version;
+    std::uint64_t members = 0;
+    std::int64_t up_seconds = 0;
+    std::optional<std::string> warning;
+    Fields fields() {
+        return {one_of({"status", status}, "ready"),
+                {"node", node},
+                {"version", version},
+                {"members", members},
+                {"up_seconds", up_seconds},
+                maybe({"warning", warning, "What an operator should look at."})};
+    }
+};
+
+}  // namespace schema
+
 namespace {
 
-Bytes ready(service::Service& service, const std::string& warning) {
+wire::Json ready(service::Service& service, const std::string& warning) {
     const service::NodeFacts facts = service.cluster().facts();
-    const auto up = std::chrono::duration_cast<std::chrono::seconds>(service.up_for());
-    wire::Json::Object json{{"status", "ready"},
-                            {"node", facts.id.value},
-                            {"version", facts.version},
-                            {"members", facts.members},
-                            {"up_seconds", up.count()}};
-    if (!warning.empty()) {
-        json.emplace_back("warning", warning);
-    }
-    return wire::Json(std::move(json)).line() + '\n';
+    return to_json(
+        schema::Health{.node = facts.id,
+                       .version = facts.version,
+                       .members = facts.members,
+                       .up_seconds = service.up_for() / 1s,
+                       .warning = warning.empty() ? std::nullopt : std::optional(warning)});
 }
 
 HttpReply explain(const HttpTurn& turn) {
@@ -61,27 +77,17 @@ std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node) {
         co_return HttpReply{.fields = {{"Content-Type", Bytes(metrics::kMetricsContentType)}},
                             .body = std::move(text).take()};
     };
-    return {{.method = "GET",
-             .path = "/health",
-             .what = "Reports whether this node is ready, or what it waits for (503).",
-             .answer = health,
-             .permission = Permission::kAnyone,
-             .name = "getHealth",
-             .answers = {{200, {"Health"}}}},
-            {.method = "GET",
-             .path = "/metrics",
-             .what = "Returns this node's metrics for Prometheus.",
-             .answer = metrics_page,
-             .permission = Permission::kMonitor,
-             .name = "getMetrics",
-             .answers = {{200, {"Text"}}}},
-            {.method = "GET",
-             .path = Bytes(kProblemPath) + "{kind}",
-             .what = "Explains a kind of error.",
-             .answer = [](const HttpTurn& turn) -> Task<HttpReply> { co_return explain(turn); },
-             .permission = Permission::kAnyone,
-             .name = "explainProblem",
-             .answers = {{200, {"Text"}}}}};
+    using enum Permission;
+    return {HttpRoute({"getHealth", "GET", "/health", kAnyone,
+                       "Reports whether this node is ready, or what it waits for (503)."},
+                      {}, {{200, {schema_of<schema::Health>}}}, health),
+            HttpRoute({"getMetrics", "GET", "/metrics", kMonitor,
+                       "Returns this node's metrics for Prometheus."},
+                      {}, {{200, {media("text/plain")}}}, metrics_page),
+            HttpRoute({"explainProblem", "GET", Bytes(kProblemPath) + "{kind}", kAnyone,
+                       "Explains a kind of error."},
+                      {}, {{200, {media("text/plain")}}},
+                      [](const HttpTurn& turn) -> Task<HttpReply> { co_return explain(turn); })};
 }
 
 }  // namespace distkv::http

@@ -7,8 +7,7 @@
 #include "http/context.h"
 #include "http/guards.h"
 #include "http/problem.h"
-#include "http/routes/past.h"
-#include "http/routes/read.h"
+#include "http/routes/routes.h"
 #include "service/database.h"
 #include "wire/json.h"
 
@@ -16,6 +15,53 @@ namespace distkv::http {
 
 using model::Reply;
 using wire::Json;
+
+namespace schema {
+
+struct WriteRequest {
+    static Fields fields() { return {has("key"), has("value")}; }
+};
+
+struct WriteAnswer {
+    static Fields fields() {
+        return {has<std::optional<std::string>>("primary_region", "The home of the key."),
+                has<std::vector<std::string>>(
+                    "replicated_to", "The other regions that are certain to have the write."),
+                has<std::vector<std::string>>("replicating_to"),
+                has("version"),
+                has<std::optional<std::string>>("region", "The region that answered."),
+                has<double>("latency_ms"),
+                may_have<Certificate>("certificate")};
+    }
+};
+
+struct ReadAnswer {
+    static Fields fields() {
+        return {may_have("value"),
+                may_have("value_base64", kInBase64),
+                has("version"),
+                has<std::optional<std::string>>("region", "The region that answered."),
+                has<std::optional<std::string>>("source", "cache or db."),
+                has<std::optional<double>>("age_ms", "A bound on the staleness, if known."),
+                has<double>("latency_ms"),
+                may_have<Certificate>("certificate")};
+    }
+};
+
+struct RegionStats {
+    static Fields fields() {
+        return {has("region"), has<std::optional<int>>("total_records"), has<bool>("healthy")};
+    }
+};
+
+struct Stats {
+    static Fields fields() {
+        return {has<std::vector<RegionStats>>("regions"), has<int>("healthy_regions"),
+                has<bool>("replication_enabled")};
+    }
+};
+
+}  // namespace schema
 
 namespace {
 
@@ -73,10 +119,6 @@ Result<Write> parse_write(ByteView body) {
 
 // ---- What answers say
 
-HttpReply said(Json::Object members) {
-    return http_json(Json(std::move(members)).line() + '\n');
-}
-
 // The cache is the memory of the client's own region. A read that has left it has missed the cache.
 Json source_of(const model::Explanation& how, bool is_far) {
     Json source;
@@ -111,7 +153,7 @@ HttpReply say_value_with(const Reply& found, Json::Object facts) {
     add_bytes(members, "value", value->value_or(Bytes()));
     members.emplace_back("version", to_string(found.answers[1].version));
     members.insert(members.end(), facts.begin(), facts.end());
-    return said(std::move(members));
+    return http_json(std::move(members));
 }
 
 // ---- Handlers
@@ -151,7 +193,7 @@ public:
         if (is_certified) {
             facts.emplace_back("certificate", json_of(certificate, service_, context));
         }
-        HttpReply reply = said(std::move(facts));
+        HttpReply reply = http_json(std::move(facts));
         add_session(reply, service_, context);
         co_return reply;
     }
@@ -201,9 +243,9 @@ public:
                              {"total_records", region.records ? Json(*region.records) : Json()},
                              {"healthy", region.healthy}});
         }
-        co_return said({{"regions", std::move(regions)},
-                        {"healthy_regions", healthy},
-                        {"replication_enabled", facts.replicates}});
+        co_return http_json(Json::Object{{"regions", std::move(regions)},
+                                         {"healthy_regions", healthy},
+                                         {"replication_enabled", facts.replicates}});
     }
 
 private:
@@ -217,38 +259,24 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
     const auto by = [planet = Planet(service, regions)](auto how) {
         return [planet, how](const HttpTurn& turn) { return or_problem((planet.*how)(turn)); };
     };
-    return {{.method = "POST",
-             .path = "/write",
-             .what = "Writes a key, and reports which regions have it.",
-             .answer = by(&Planet::write),
-             .permission = Permission::kUser,
-             .body_bytes_max = kWriteBytesMax,
-             .measured = service::Measured::kWrite,
-             .name = "write",
-             .query = {"write_level", "level", "certificate", "explain", "keyspace"},
-             .headers = guard_headers({"X-DistKV-Certificate"}),
-             .body = "WriteRequest",
-             .answers = {{200, {"WriteAnswer"}, {"X-DistKV-Session"}}},
-             .json = R"({"key":"user:123","value":"data"})"},
-            {.method = "GET",
-             .path = "/read/{key}",
-             .what = "Returns a value and a bound on its staleness; ?level= overrides the "
-                     "keyspace's consistency level.",
-             .answer = by(&Planet::read),
-             .permission = Permission::kUser,
-             .measured = service::Measured::kRead,
-             .name = "read",
-             .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
-                       "certificate", "explain", "keyspace"},
-             .headers = context_headers({"X-DistKV-Certificate"}),
-             .answers = {{200, {"ReadAnswer"}, {"X-DistKV-Session"}}}},
-            {.method = "GET",
-             .path = "/stats",
-             .what = "Lists the regions with their health and key counts.",
-             .answer = by(&Planet::stats),
-             .permission = Permission::kMonitor,
-             .name = "getStats",
-             .answers = {{200, {"Stats"}}}}};
+    return {HttpRoute({"write", "POST", "/write", Permission::kUser,
+                       "Writes a key, and reports which regions have it.",
+                       R"({"key":"user:123","value":"data"})", kWriteBytesMax},
+                      {parameters({"write_level level certificate explain keyspace",
+                                   kContextHeaders, kGuardHeaders, "X-DistKV-Certificate"}),
+                       schema_of<schema::WriteRequest>},
+                      {{200, {schema_of<schema::WriteAnswer>}, "X-DistKV-Session"}},
+                      by(&Planet::write), service::Measured::kWrite),
+            HttpRoute({"read", "GET", "/read/{key}", Permission::kUser,
+                       "Returns a value and a bound on its staleness; ?level= overrides the "
+                       "keyspace's consistency level."},
+                      {parameters({kReadLevels, "certificate explain keyspace", kContextHeaders,
+                                   "X-DistKV-Certificate"})},
+                      {{200, {schema_of<schema::ReadAnswer>}, "X-DistKV-Session"}},
+                      by(&Planet::read), service::Measured::kRead),
+            HttpRoute({"getStats", "GET", "/stats", Permission::kMonitor,
+                       "Lists the regions with their health and key counts."},
+                      {}, {{200, {schema_of<schema::Stats>}}}, by(&Planet::stats))};
 }
 
 }  // namespace distkv::http

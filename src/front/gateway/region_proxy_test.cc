@@ -1,5 +1,5 @@
 // Tests a proxy in front of fake servers, which answer with their name and the request.
-#include "node/clients/region_proxy.h"
+#include "gateway/region_proxy.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include "wire/http/http_writer.h"
 #include "world/scope.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 namespace {
 
 constexpr const char* kProxy = "node-1:8009";
@@ -210,4 +210,4 @@ TEST(RegionProxy, UnfinishedBodiesShareABudget) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::gateway

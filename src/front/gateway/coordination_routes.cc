@@ -1,16 +1,15 @@
-#include "node/clients/coordination_routes.h"
 
 #include <iterator>
 
 #include "base/digits.h"
 #include "commands/words.h"
+#include "gateway/commands_route.h"
+#include "gateway/coordination_calls.h"
+#include "http/fields.h"
 #include "http/guards.h"
-#include "http/names.h"
-#include "node/clients/commands_route.h"
-#include "node/clients/coordination_calls.h"
 #include "wire/http.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 using http::HttpReply;
 using http::HttpTurn;
@@ -85,8 +84,7 @@ Result<void> add_value(const std::string& name, const Json& value, std::vector<B
         return add_events(value, words);
     }
     Result<Bytes> word = word_in(value, name);
-    if (coordination_schema(name).line().starts_with(R"({"type":"integer")") &&
-        !base::to_number<std::int64_t>(word.value_or(""))) {
+    if (is_integer_argument(name) && !base::to_number<std::int64_t>(word.value_or(""))) {
         return fail(Errc::kInvalid, name + " must be an integer");
     }
     words.push_back(TRY(std::move(word)));
@@ -151,10 +149,10 @@ HttpReply answer_of(const CoordinationCall& call, const RespValue& reply) {
         return command_problem(reply.text);
     }
     if (reply.kind == kNull ||
-        (call.answer.empty() && reply.kind == kInteger && reply.integer == 0)) {
+        (call.answer == nullptr && reply.kind == kInteger && reply.integer == 0)) {
         return http::http_problem(call.refusal.kind, call.refusal.detail);
     }
-    if (call.answer.empty()) {
+    if (call.answer == nullptr) {
         return {.status = 204};
     }
     Json json = reply_json(call.lists() ? reply.items.at(1) : reply);
@@ -163,10 +161,10 @@ HttpReply answer_of(const CoordinationCall& call, const RespValue& reply) {
         json = Json::Object{{"items", std::move(json)},
                             {"next", cursor == "0" ? Json() : Json(cursor)}};
     } else if (reply.kind != kMap) {
-        const Json& members = *coordination_schema(call.answer).find("properties");
-        json = Json::Object{{members.members()->front().first, std::move(json)}};
+        const Json object = call.answer();
+        json = Json::Object{{object.find("properties")->members()->front().first, std::move(json)}};
     }
-    return http::http_json(json.line() + '\n');
+    return http::http_json(json);
 }
 
 Task<http::OrProblem<HttpReply>> run_call(resp::RespService& service, const CoordinationCall& call,
@@ -180,74 +178,44 @@ Task<http::OrProblem<HttpReply>> run_call(resp::RespService& service, const Coor
     co_return co_await run_batch(service, turn, context, std::move(run));
 }
 
-// Returns the schemas of its parameters, and those of its "Request" and "Answer".
-Json schemas_of(const CoordinationCall& call) {
-    const auto object = [](const std::string& title, Json::Array required, Json::Object members) {
-        return Json(Json::Object{{"title", title},
-                                 {"type", "object"},
-                                 {"required", std::move(required)},
-                                 {"properties", std::move(members)}});
-    };
-    Json::Object all;
-    Json::Object members;
-    Json::Array required;
+http::Takes takes_of(const CoordinationCall& call) {
+    using enum CallArgument::Location;
+    using Kind = http::Field::Kind;
+    http::Takes takes;
+    http::Fields members;
     for (const CallArgument& each : call.arguments()) {
-        const bool in_body = each.location == CallArgument::Location::kBody;
         if (!each.name.empty()) {
-            (in_body ? members : all).emplace_back(each.name, coordination_schema(each.name));
-        }
-        if (in_body && !each.is_optional) {
-            required.emplace_back(each.name);
+            http::Fields& into = each.location == kBody ? members : takes.parameters;
+            into.emplace_back(call_argument(each.name)).kind =
+                each.location == kIfMatch ? Kind::kHeader
+                : each.location == kQuery ? Kind::kQuery
+                : each.is_optional        ? Kind::kOptional
+                                          : Kind::kRequired;
         }
     }
-    const std::string title =
-        commands::upper_case(call.name.substr(0, 1)) + Bytes(call.name.substr(1)) + "Request";
-    all.emplace_back("Request", object(title, std::move(required), std::move(members)));
-    if (call.lists()) {
-        const Json items =
-            Json::Object{{"type", "array"}, {"items", coordination_schema(call.answer)}};
-        all.emplace_back("Answer",
-                         object(Bytes(call.answer) + "Page", {"items", "next"},
-                                {{"items", items}, {"next", coordination_schema("next")}}));
-    } else if (!call.answer.empty()) {
-        all.emplace_back("Answer", coordination_schema(call.answer));
+    takes.parameters.append_range(
+        http::parameters({call.method == "GET" ? http::kReadLevels : "write_level",
+                          http::kContextHeaders, call.takes_guards() ? http::kGuardHeaders : ""}));
+    if (!members.empty()) {
+        takes.body = [&call, members] {
+            const std::string title = commands::upper_case(call.name.substr(0, 1)) +
+                                      Bytes(call.name.substr(1)) + "Request";
+            return http::titled(title, http::object_schema(members));
+        };
     }
-    return all;
+    return takes;
 }
 
 http::HttpRoute route_of(resp::RespService& service, const CoordinationCall& call) {
-    const bool reads = call.method == "GET";
-    std::vector<Bytes> query = names_at(call, CallArgument::Location::kQuery);
-    if (reads) {
-        query.insert(query.end(),
-                     {"level", "max_staleness", "max_versions", "on_lag", "on_partition"});
-    } else {
-        query.emplace_back("write_level");
+    http::Endpoint endpoint = call;
+    endpoint.body_bytes_max = CommandBatch::kBodyBytesMax;
+    http::Gives gives{204, {}, "X-DistKV-Session"};
+    if (call.answer != nullptr) {
+        gives = {200, {call.answer}, gives.headers};
     }
-    std::vector<ByteView> headers =
-        call.takes_guards() ? http::guard_headers() : http::context_headers();
-    if (!names_at(call, CallArgument::Location::kIfMatch).empty()) {
-        headers.emplace_back("If-Match");
-    }
-    http::HttpRoute::Success success{204, {}, {"X-DistKV-Session"}};
-    if (!call.answer.empty()) {
-        success = {200, {"Answer"}, success.headers};
-    }
-    return {
-        .method = Bytes(call.method),
-        .path = Bytes(call.path),
-        .what = Bytes(call.what),
-        .answer = [&service, &call](
-                      const HttpTurn& turn) { return or_problem(run_call(service, call, turn)); },
-        .permission = http::Permission::kUser,
-        .body_bytes_max = call.example.empty() ? 0 : CommandBatch::kBodyBytesMax,
-        .name = Bytes(call.name),
-        .query = std::move(query),
-        .headers = std::move(headers),
-        .body = "Request",
-        .answers = {std::move(success)},
-        .schemas = [&call] { return schemas_of(call); },
-        .json = Bytes(call.example)};
+    return {endpoint, takes_of(call), {std::move(gives)}, [&service, &call](const HttpTurn& turn) {
+                return or_problem(run_call(service, call, turn));
+            }};
 }
 
 }  // namespace
@@ -260,4 +228,4 @@ std::vector<http::HttpRoute> coordination_routes(resp::RespService& service) {
     return routes;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

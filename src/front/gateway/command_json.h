@@ -2,9 +2,10 @@
 #pragma once
 
 #include "http/route.h"
+#include "http/schemas.h"
 #include "wire/resp/resp_reply.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 // The body of a request: {"command": [...]}, or {"commands": [[...], ...], "atomic": true}.
 struct CommandBatch {
@@ -37,7 +38,29 @@ http::HttpReply command_problem(ByteView error);
 http::HttpReply batch_answer(const CommandBatch& batch,
                              const std::vector<wire::RespValue>& replies);
 
-// For HttpRoute::schemas: "CommandRequest" and "CommandAnswer".
-wire::Json command_schemas();
+namespace schema {
 
-}  // namespace distkv::node
+using http::between;
+using http::Fields;
+using http::schema::has;
+using http::schema::may_have;
+
+struct Name {  // Any bytes: a string, or {"$base64": ...} if they are not UTF-8.
+    static wire::Json schema();
+};
+struct Command {
+    static wire::Json schema();
+};
+struct Reply {
+    static wire::Json schema();
+};
+struct CommandRequest {
+    static Fields fields();
+};
+struct CommandAnswer {
+    static Fields fields();
+};
+
+}  // namespace schema
+
+}  // namespace distkv::gateway

@@ -1,8 +1,11 @@
-#include "admin/api/fields.h"
+#include "http/fields.h"
 
 #include <charconv>
+#include <ranges>
 
-namespace distkv::admin {
+#include "base/suggestion.h"
+
+namespace distkv::http {
 
 using wire::Json;
 
@@ -43,6 +46,17 @@ Field inlined(Field field) {
     return field;
 }
 
+Field one_of(Field field, std::string_view choices) {
+    field.choices = choices;
+    return field;
+}
+
+Field between(Field field, std::uint64_t min, std::uint64_t max) {
+    field.min = min;
+    field.max = max;
+    return field;
+}
+
 Json write_object(const Fields& fields) {
     Json::Object members;
     for (const Field& field : fields) {
@@ -80,32 +94,49 @@ Result<void> read_object(const Json& json, const Fields& fields) {
     return {};
 }
 
+Json field_schema(const Field& field) {
+    const Json plain = field.shape->schema();
+    Json::Object all =
+        *(field.kind == Field::Kind::kRequired ? plain : without_null(plain)).members();
+    if (!field.choices.empty()) {
+        Json::Array choices;
+        for (const auto word : std::views::split(field.choices, ' ')) {
+            choices.emplace_back(std::string_view(word));
+        }
+        all.emplace_back("enum", std::move(choices));
+    }
+    const bool is_list = plain.find("items") != nullptr;
+    if (field.min != 0 || field.max != 0) {
+        all.emplace_back(is_list ? "minItems" : "minimum", field.min);
+    }
+    if (field.max != 0) {
+        all.emplace_back(is_list ? "maxItems" : "maximum", field.max);
+    }
+    if (!field.help.empty()) {
+        all.emplace_back("description", field.help);
+    }
+    if (!field.example.empty()) {
+        const auto parsed = wire::parse_json(field.example);
+        all.emplace_back("examples", Json::Array{parsed ? *parsed : Json(field.example)});
+    }
+    return all;
+}
+
 Json object_schema(const Fields& fields) {
     Json::Object properties;
     Json::Array required;
     for (const Field& field : fields) {
-        const bool is_required = field.kind == Field::Kind::kRequired;
-        const Json schema =
-            is_required ? field.shape->schema() : without_null(field.shape->schema());
-        if (field.kind == Field::Kind::kInlined) {
-            std::ranges::copy(*schema.find("properties")->members(),
-                              std::back_inserter(properties));
-            if (!field.shape->is_absent(field.value)) {
-                std::ranges::copy(*schema.find("required")->items(), std::back_inserter(required));
+        if (field.kind != Field::Kind::kInlined) {
+            properties.emplace_back(field.name, field_schema(field));
+            if (field.kind == Field::Kind::kRequired) {
+                required.emplace_back(field.name);
             }
             continue;
         }
-        Json::Object property = *schema.members();
-        if (!field.help.empty()) {
-            property.emplace_back("description", field.help);
-        }
-        if (!field.example.empty()) {
-            const auto parsed = wire::parse_json(field.example);
-            property.emplace_back("examples", Json::Array{parsed ? *parsed : Json(field.example)});
-        }
-        properties.emplace_back(field.name, std::move(property));
-        if (is_required) {
-            required.emplace_back(field.name);
+        const Json inner = without_null(field.shape->schema());
+        properties.append_range(*inner.find("properties")->members());
+        if (!field.shape->is_absent(field.value)) {
+            required.append_range(*inner.find("required")->items());
         }
     }
     return Json::Object{{"type", "object"},
@@ -117,8 +148,7 @@ Result<std::size_t> read_choice(const Json& json, Choices choices) {
     const auto found = std::ranges::find(choices, plain_text(json));
     if (found == choices.end()) {
         return fail(Errc::kInvalid, "must be {}, not '{}'",
-                    http::alternatives({choices.begin(), choices.end()}),
-                    plain_text(json).substr(0, 64));
+                    alternatives({choices.begin(), choices.end()}), plain_text(json).substr(0, 64));
     }
     return static_cast<std::size_t>(found - choices.begin());
 }
@@ -163,9 +193,13 @@ Json type_schema(std::string_view type) {
 // Both compilers end the signature with "T = distkv::admin::NodeInfo]".
 Json struct_schema(const Fields& fields, std::string_view signature) {
     const std::string_view type = signature.substr(0, signature.rfind(']'));
-    Json::Object schema = *object_schema(fields).members();
-    schema.emplace(schema.begin(), "title", type.substr(type.find_last_of(": ") + 1));
-    return schema;
+    return titled(type.substr(type.find_last_of(": ") + 1), object_schema(fields));
+}
+
+Json titled(std::string_view title, const Json& schema) {
+    Json::Object all = *schema.members();
+    all.emplace(all.begin(), "title", title);
+    return all;
 }
 
 Json list_schema(Json item) {
@@ -191,4 +225,40 @@ std::string plain_text(const Json& json) {
     return list;
 }
 
-}  // namespace distkv::admin
+std::string alternatives(const std::vector<std::string>& names) {
+    std::string all;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        all.append(i == 0 ? "" : i + 1 < names.size() ? ", " : " or ").append(names[i]);
+    }
+    return all;
+}
+
+Error unknown_name(std::string_view kind, std::string_view name,
+                   const std::vector<std::string>& known) {
+    const std::string near = base::suggestion(name, known);
+    const std::string advice = !near.empty()   ? near
+                               : known.empty() ? "there are none"
+                                               : "use " + alternatives(known);
+    return {Errc::kInvalid, fmt::format("unknown {} '{}'; {}", kind, name.substr(0, 64), advice)};
+}
+
+Error repeated_name(std::string_view kind, std::string_view name) {
+    return {Errc::kInvalid, fmt::format("{} '{}' is given twice; give it once", kind, name)};
+}
+
+Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known) {
+    if (body.members() == nullptr) {
+        return fail(Errc::kInvalid, "the body must be a JSON object");
+    }
+    for (const auto& [name, value] : *body.members()) {
+        if (std::ranges::count(known, name) == 0) {
+            return std::unexpected(unknown_name("member", name, known));
+        }
+        if (body.find(name) != &value) {
+            return std::unexpected(repeated_name("member", name));
+        }
+    }
+    return {};
+}
+
+}  // namespace distkv::http

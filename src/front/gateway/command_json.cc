@@ -1,43 +1,19 @@
-#include "node/clients/command_json.h"
+#include "gateway/command_json.h"
 
 #include <cmath>
 
-#include "http/names.h"
+#include "http/fields.h"
 #include "http/problem.h"
 #include "wire/base64.h"
 #include "wire/json.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 using http::Problem;
 using wire::Json;
 using wire::RespValue;
 
 namespace {
-
-constexpr ByteView kCommandSchemas = R"json({
-"CommandRequest": {"title": "CommandRequest", "type": "object", "properties": {
-  "command": {"title": "Command", "type": "array", "minItems": 1,
-    "description": "The name of a command, then its arguments.",
-    "items": {"title": "Word", "anyOf": [{"type": "string"}, {"type": "number"},
-      {"title": "Binary", "type": "object", "required": ["$base64"],
-       "properties": {"$base64": {"type": "string"}}}]}},
-  "commands": {"type": "array", "minItems": 1, "maxItems": 1000,
-    "description": "Instead of command: several, which run in order.",
-    "items": {"$ref": "#/components/schemas/Command"}},
-  "atomic": {"type": "boolean", "description": "The commands run between MULTI and EXEC."}}},
-
-"CommandAnswer": {"title": "CommandAnswer", "type": "object", "properties": {
-  "result": {"title": "Reply", "description": "For command.", "anyOf": [
-    {"type": "null"}, {"type": "boolean"}, {"type": "number"}, {"type": "string"},
-    {"$ref": "#/components/schemas/Binary"},
-    {"type": "array", "items": {"$ref": "#/components/schemas/Reply"}},
-    {"type": "object", "additionalProperties": {"$ref": "#/components/schemas/Reply"}}]},
-  "results": {"type": "array", "description": "For commands: a result or an error for each.",
-    "items": {"title": "CommandOutcome", "type": "object", "properties": {
-      "result": {"$ref": "#/components/schemas/Reply"},
-      "error": {"$ref": "#/components/schemas/Problem"}}}}}}
-})json";
 
 // An object whose only member has one of these names is no map.
 constexpr const char* kBinaryTag = "$base64";
@@ -234,18 +210,71 @@ http::HttpReply batch_answer(const CommandBatch& batch, const std::vector<RespVa
         return command_problem(failed->text);
     }
     if (batch.is_single) {
-        return http::http_json(object_of("result", reply_json(replies.front())).line() + '\n');
+        return http::http_json(object_of("result", reply_json(replies.front())));
     }
     Json::Array results;
     for (const RespValue& each : batch.is_atomic ? replies.back().items : replies) {
         results.push_back(is_error(each) ? object_of("error", problem_json(each.text))
                                          : object_of("result", reply_json(each)));
     }
-    return http::http_json(object_of("results", std::move(results)).line() + '\n');
+    return http::http_json(object_of("results", std::move(results)));
 }
 
-Json command_schemas() {
-    return *wire::parse_json(kCommandSchemas);
+namespace schema {
+
+using http::schema_of;
+using http::titled;
+
+struct Binary {
+    static Fields fields() { return {has(kBinaryTag)}; }
+};
+
+Json Name::schema() {
+    return titled("Name", http::either_schema(schema_of<std::string>(), schema_of<Binary>()));
 }
 
-}  // namespace distkv::node
+Json Command::schema() {
+    const Json::Array kinds{schema_of<std::string>(), schema_of<double>(), schema_of<Binary>()};
+    return Json::Object{{"title", "Command"},
+                        {"type", "array"},
+                        {"minItems", std::uint64_t{1}},
+                        {"description", "The name of a command, then its arguments."},
+                        {"items", titled("Word", Json::Object{{"anyOf", kinds}})}};
+}
+
+Json Reply::schema() {
+    const Json itself = Json::Object{{"$ref", "#/components/schemas/Reply"}};
+    const Json map = Json::Object{{"type", "object"}, {"additionalProperties", itself}};
+    const Json::Array kinds{http::type_schema("null"),
+                            schema_of<bool>(),
+                            schema_of<double>(),
+                            schema_of<std::string>(),
+                            schema_of<Binary>(),
+                            http::list_schema(itself),
+                            map};
+    return titled("Reply", Json::Object{{"anyOf", kinds}});
+}
+
+Fields CommandRequest::fields() {
+    return {may_have<Command>("command"),
+            between(may_have<std::vector<Command>>(
+                        "commands", "Instead of command: several, which run in order."),
+                    1, CommandBatch::kCommandsMax),
+            may_have<bool>("atomic", "The commands run between MULTI and EXEC.")};
+}
+
+struct CommandOutcome {
+    static Fields fields() {
+        return {may_have<Reply>("result"), may_have<http::schema::Problem>("error")};
+    }
+};
+
+Fields CommandAnswer::fields() {
+    return {may_have<Reply>("result", "For command."),
+            may_have<std::vector<CommandOutcome>>("results",
+                                                  "For commands: a result or an error for each.")};
+}
+
+}  // namespace schema
+
+}  // namespace distkv::gateway

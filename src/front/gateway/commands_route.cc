@@ -1,4 +1,4 @@
-#include "node/clients/commands_route.h"
+#include "gateway/commands_route.h"
 
 #include "commands/words.h"
 #include "http/caller.h"
@@ -8,7 +8,7 @@
 #include "resp/session.h"
 #include "world/deadline.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 using http::HttpReply;
 using http::HttpTurn;
@@ -297,6 +297,19 @@ Task<http::OrProblem<HttpReply>> run_commands(resp::RespService& service, const 
     co_return co_await run_batch(service, turn, context, std::move(run));
 }
 
+http::HttpRoute batch_route(resp::RespService& service, bool is_atomic,
+                            const http::Endpoint& endpoint) {
+    return {
+        endpoint,
+        {http::parameters({http::kReadLevels, "write_level certificate explain",
+                           http::kContextHeaders, http::kGuardHeaders, "X-DistKV-Certificate"}),
+         http::schema_of<schema::CommandRequest>},
+        {{200, {http::schema_of<schema::CommandAnswer>}, "X-DistKV-Session X-DistKV-Certificate"}},
+        [&service, is_atomic](const HttpTurn& turn) {
+            return or_problem(run_commands(service, turn, is_atomic));
+        }};
+}
+
 }  // namespace
 
 Result<CommandBatch> commands_in(const HttpTurn& turn) {
@@ -355,35 +368,19 @@ Task<HttpReply> run_batch(resp::RespService& service, const HttpTurn& turn,
 }
 
 http::HttpRoute commands_route(resp::RespService& service) {
-    return {.method = "POST",
-            .path = "/v1/commands/{keyspace}",
-            .what = "Runs a Redis command, or several.",
-            .answer =
-                [&service](const HttpTurn& turn) {
-                    return or_problem(run_commands(service, turn, false));
-                },
-            .permission = http::Permission::kUser,
-            .body_bytes_max = CommandBatch::kBodyBytesMax,
-            .name = "runCommands",
-            .query = {"level", "max_staleness", "max_versions", "on_lag", "on_partition",
-                      "write_level", "certificate", "explain"},
-            .headers = http::guard_headers({"X-DistKV-Certificate"}),
-            .body = "CommandRequest",
-            .answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session", "X-DistKV-Certificate"}}},
-            .schemas = command_schemas,
-            .json = R"({"command":["HSET","user:1","name","Ada"]})"};
+    return batch_route(
+        service, false,
+        {"runCommands", "POST", "/v1/commands/{keyspace}", http::Permission::kUser,
+         "Runs a Redis command, or several.", R"({"command":["HSET","user:1","name","Ada"]})",
+         CommandBatch::kBodyBytesMax});
 }
 
 http::HttpRoute whole_transaction_route(resp::RespService& service) {
-    http::HttpRoute route = commands_route(service);
-    route.path = "/v1/txn/{keyspace}";
-    route.what = "Runs commands as one transaction.";
-    route.answer = [&service](const HttpTurn& turn) {
-        return or_problem(run_commands(service, turn, true));
-    };
-    route.name = "runTransaction";
-    route.json = R"({"commands":[["DECRBY","alice",5],["INCRBY","bob",5]]})";
-    return route;
+    return batch_route(
+        service, true,
+        {"runTransaction", "POST", "/v1/txn/{keyspace}", http::Permission::kUser,
+         "Runs commands as one transaction.",
+         R"({"commands":[["DECRBY","alice",5],["INCRBY","bob",5]]})", CommandBatch::kBodyBytesMax});
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -2,12 +2,12 @@
 // over a stream in memory, so its commands pass the same gate as those of any Redis client.
 #pragma once
 
+#include "gateway/command_json.h"
 #include "http/context.h"
 #include "http/route.h"
-#include "node/clients/command_json.h"
 #include "resp/server.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 // The service must outlive the route.
 http::HttpRoute commands_route(resp::RespService& service);
@@ -31,4 +31,4 @@ struct BatchRun {
 Task<http::HttpReply> run_batch(resp::RespService& service, const http::HttpTurn& turn,
                                 http::HttpContext& context, BatchRun run);
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -1,8 +1,8 @@
-#include "node/settings/client_networks.h"
+#include "gateway/client_networks.h"
 
 #include <gtest/gtest.h>
 
-namespace distkv::node {
+namespace distkv::gateway {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -74,4 +74,4 @@ TEST(ClientNetworks, AMistakeIsToldWhatWouldBeRight) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::gateway

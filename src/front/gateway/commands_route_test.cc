@@ -1,17 +1,17 @@
 // Tests POST /v1/commands over a cluster in memory, which can be told to fail and to lag.
-#include "node/clients/commands_route.h"
+#include "gateway/commands_route.h"
 
 #include <gtest/gtest.h>
 
 #include "admin/http_call.h"
+#include "gateway/region_proxy.h"
 #include "http/server.h"
 #include "memory_cluster/memory_cluster.h"
-#include "node/clients/region_proxy.h"
 #include "resp/session.h"
 #include "sim/one_node.h"
 #include "wire/http/http_writer.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 namespace {
 
 struct CommandStage {
@@ -288,4 +288,4 @@ TEST(CommandsRoute, AWriteDoesNotLiftTheLimitsOfOtherReplies) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::gateway

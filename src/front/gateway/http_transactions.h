@@ -6,10 +6,10 @@
 // ends with its commit, its rollback, its first error, or when it has been idle for too long.
 #pragma once
 
+#include "gateway/commands_route.h"
 #include "metrics/metrics_text.h"
-#include "node/clients/commands_route.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 class HttpTransactions {
 public:
@@ -47,7 +47,7 @@ private:
                               BatchRun batch);
 
     [[nodiscard]] Result<void> check_room(const service::Login& login) const;
-    [[nodiscard]] std::string place() const;
+    [[nodiscard]] std::string id_prefix() const;
     std::string new_id();
     http::OrProblem<Table::iterator> find(const http::HttpTurn& turn);
     Task<void> end_idle_ones();
@@ -59,4 +59,4 @@ private:
     world::Scope ending_;
 };
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -5,7 +5,7 @@
 
 #include "base/prelude.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 using IpAddress = std::array<unsigned char, 16>;  // IPv4 has the prefix ::ffff:
 
@@ -28,4 +28,4 @@ Result<ClientNetworks> parse_client_networks(const std::vector<std::string>& tex
 // `client` is an address and a port, as world::Stream::peer() has them.
 std::string_view region_of_client(const ClientNetworks& networks, std::string_view client);
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -9,13 +9,15 @@
 // A field is a bool, a number, an id, a string, an enum with choices_of(), a struct with fields(),
 // or a vector or optional of those. An empty optional is null. A missing or mistyped member is an
 // error that names it. Unknown members are ignored, so that a newer node can say more.
+//
+// Some JSON has no struct, such as a page of a feed, or a reply that comes as RESP. It is described
+// by the same kind of list, whose fields refer to no member: see has() at the end of this file.
 #pragma once
 
 #include "base/fields.h"
-#include "http/names.h"
 #include "wire/json.h"
 
-namespace distkv::admin {
+namespace distkv::http {
 
 // What can be done with a value of one type. Only this much is compiled for each type.
 struct Shape {
@@ -29,7 +31,7 @@ const Shape& shape_of();
 
 // Refers to a member of a struct, which must outlive it.
 struct Field {
-    enum class Kind : std::uint8_t { kRequired, kOptional, kQuery, kInlined };
+    enum class Kind : std::uint8_t { kRequired, kOptional, kQuery, kHeader, kInlined };
 
     template <class T>
     Field(std::string_view its_name, T& member, std::string_view its_help = {})
@@ -44,6 +46,10 @@ struct Field {
     const Shape* shape;
     Kind kind = Kind::kRequired;
     std::string_view example;
+    // These only appear in the schema. The code that reads the value must check them.
+    std::string_view choices;  // Separated by blanks.
+    std::uint64_t min = 0;     // Of a number, or of the length of a list.
+    std::uint64_t max = 0;     // 0: none.
 };
 using Fields = std::vector<Field>;
 
@@ -54,12 +60,16 @@ Field in_query(Field field, std::string_view example);
 // The members of a struct, without an object around them. If the struct is optional, it is there
 // when the member with the name of `field` is.
 Field inlined(Field field);
+Field one_of(Field field, std::string_view choices);
+Field between(Field field, std::uint64_t min, std::uint64_t max);
 
 wire::Json write_object(const Fields& fields);
 Result<void> read_object(const wire::Json& json, const Fields& fields);
+wire::Json field_schema(const Field& field);
 wire::Json object_schema(const Fields& fields);
 // The same with the name of the struct as its title. `signature` is that of schema_of<T>().
 wire::Json struct_schema(const Fields& fields, std::string_view signature);
+wire::Json titled(std::string_view title, const wire::Json& schema);
 
 using Choices = std::span<const std::string_view>;  // The names of an enum, in its order.
 Result<std::size_t> read_choice(const wire::Json& json, Choices choices);
@@ -77,8 +87,6 @@ bool is_null(const wire::Json& json);
 
 // A value for people: a string without quotes, a list as "a, b", and null as "".
 std::string plain_text(const wire::Json& json);
-
-using http::unknown_name;
 
 template <class T>
 concept Optional = requires(T value) { value.has_value(); };
@@ -145,7 +153,9 @@ Result<T> from_json(std::string_view text) {
 
 template <class T>
 wire::Json schema_of() {
-    if constexpr (Optional<T>) {
+    if constexpr (requires { T::schema(); }) {
+        return T::schema();
+    } else if constexpr (Optional<T>) {
         return either_schema(schema_of<typename T::value_type>(), type_schema("null"));
     } else if constexpr (Vector<T>) {
         return list_schema(schema_of<typename T::value_type>());
@@ -178,4 +188,37 @@ const Shape& shape_of() {
     return kShape;
 }
 
-}  // namespace distkv::admin
+// The types in this namespace are named as the OpenAPI document names them. Each has fields(), or
+// else a static function schema() that returns its JSON Schema.
+namespace schema {
+
+// Describes a member that no struct holds. Such a field cannot be read or written.
+template <class T = std::string>
+Field has(std::string_view name, std::string_view help = {}, std::string_view example = {}) {
+    static constexpr Shape kOnlySchema{.schema = schema_of<T>};
+    Field field(name, nullptr, kOnlySchema, help);
+    field.example = example;
+    return field;
+}
+
+template <class T = std::string>
+Field may_have(std::string_view name, std::string_view help = {}) {
+    return maybe(has<T>(name, help));
+}
+
+}  // namespace schema
+
+// ---- Errors about the names that a request uses: of parameters, members and settings
+
+// "a, b or c"
+std::string alternatives(const std::vector<std::string>& names);
+
+// "unknown setting 'histroy'; did you mean 'history'?"
+Error unknown_name(std::string_view kind, std::string_view name,
+                   const std::vector<std::string>& known);
+Error repeated_name(std::string_view kind, std::string_view name);
+
+// Refuses a body that is no object, or has an unknown or repeated member.
+Result<void> check_members(const wire::Json& body, const std::vector<std::string>& known);
+
+}  // namespace distkv::http

@@ -1,12 +1,12 @@
 // Tests /v1/txn on a simulated node. scenario/failover/lost_writes_test.cc has its failovers.
-#include "node/clients/http_transactions.h"
+#include "gateway/http_transactions.h"
 
 #include "node/clients/http_client_test.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 namespace {
 
-using test::HttpClient;
+using node::test::HttpClient;
 
 constexpr const char* kPlainCommands = "POST /v1/commands/default";
 constexpr const char* kGetA = R"({"command":["GET","a"]})";
@@ -26,7 +26,7 @@ Task<void> add_user(HttpClient& admin, std::string name, std::string rule) {
 }
 
 TEST(HttpTransactions, AWholeOneIsOneRequest) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string whole = "POST /v1/txn/default";
         co_await client.expect({
@@ -48,7 +48,7 @@ TEST(HttpTransactions, AWholeOneIsOneRequest) {
 }
 
 TEST(HttpTransactions, WritesShowOnlyAfterTheCommit) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string dropped = co_await begun(client);
         const std::string txn = co_await begun(client);
@@ -72,7 +72,7 @@ TEST(HttpTransactions, WritesShowOnlyAfterTheCommit) {
 }
 
 TEST(HttpTransactions, OnlySnapshotIsolationCommitsAfterItsReadHasChanged) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string conflict = R"(409 {"type":"/v1/problems/conflict")";
         for (const auto& [query, outcome] :
@@ -87,7 +87,7 @@ TEST(HttpTransactions, OnlySnapshotIsolationCommitsAfterItsReadHasChanged) {
 }
 
 TEST(HttpTransactions, AnErrorEndsIt) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::pair<std::string, std::string> errors[] = {
             {R"({"commands":[["GET","a"],["LPOP","a"]]})", "wrong-type"},
@@ -105,7 +105,7 @@ TEST(HttpTransactions, AnErrorEndsIt) {
 }
 
 TEST(HttpTransactions, BelongsToItsUserAndKeyspaceAndEndsWithItsRights) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient admin{world};
         HttpClient ann{world, "ann:pw"};
         co_await add_user(admin, "ann", R"("~a")");
@@ -126,7 +126,7 @@ TEST(HttpTransactions, BelongsToItsUserAndKeyspaceAndEndsWithItsRights) {
 }
 
 TEST(HttpTransactions, LapsesWhenItIsIdle) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string idle = co_await begun(client);
         const std::string used = co_await begun(client);
@@ -142,7 +142,7 @@ TEST(HttpTransactions, LapsesWhenItIsIdle) {
 }
 
 TEST(HttpTransactions, AreLimitedInNumberAndBytes) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient admin{world};
         HttpClient ann{world, "ann:pw"};
         co_await add_user(admin, "ann", R"("~*","maxinflight=1500000")");
@@ -164,4 +164,4 @@ TEST(HttpTransactions, AreLimitedInNumberAndBytes) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -1,14 +1,15 @@
-// Idempotency keys, locks, reservations, ids, sagas and event streams over HTTP. Each call is a row
-// that says which RESP command it stands for. coordination_routes.h serves the rows, and the
-// program's verbs send them.
+// Idempotency keys, locks, reservations, ids, sagas and event streams over HTTP. Each call is the
+// http::Endpoint that every route has, with the RESP command that it stands for. What the route
+// takes follows from the words of that command. A node serves the rows, and the program's verbs
+// send them.
 #pragma once
 
 #include "http/problem.h"
-#include "wire/json.h"
+#include "resp/server.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
-struct CoordinationCall {
+struct CoordinationCall : http::Endpoint {
     // A word of the command, or a keyword with its value.
     struct Argument {
         enum class Location : std::uint8_t { kPath, kQuery, kBody, kIfMatch };
@@ -20,17 +21,12 @@ struct CoordinationCall {
         Location location = Location::kPath;
     };
 
-    ByteView name;
-    ByteView method;
-    ByteView path;
     // "LIST {after=0} [MATCH {match}]". A value is in the path if that names it. The others are in
     // the query of a GET, or else in the JSON body. {If-Match} is the tag in that header.
     ByteView command;
-    // The schema of the reply, or of each item of a LIST. A reply that is no map becomes its first
-    // member. Without a schema, the answer is 204.
-    ByteView answer;
-    ByteView what;
-    ByteView example = {};  // Of the body.
+    // The schema of the answer. A reply that is no map becomes its first member.
+    // Without a schema, the answer is 204.
+    wire::Json (*answer)() = nullptr;
 
     // What it means if the reply is null; or 0, where that would be a 204.
     struct Refusal {
@@ -47,7 +43,11 @@ struct CoordinationCall {
 
 std::span<const CoordinationCall> coordination_calls();
 
-// Returns the JSON Schema of an argument or an answer.
-const wire::Json& coordination_schema(ByteView name);
+// Describes an argument. Its help, which is also that of the program's option, is a C string.
+const http::Field& call_argument(ByteView name);
+bool is_integer_argument(ByteView name);
 
-}  // namespace distkv::node
+// Each route runs its command as POST /v1/commands would. The service must outlive the routes.
+std::vector<http::HttpRoute> coordination_routes(resp::RespService& service);
+
+}  // namespace distkv::gateway

@@ -1,4 +1,4 @@
-#include "node/clients/region_proxy.h"
+#include "gateway/region_proxy.h"
 
 #include "admin/http_call.h"
 #include "http/problem.h"
@@ -10,7 +10,7 @@
 #include "world/deadline.h"
 #include "world/scope.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 using http::Problem;
 using wire::HttpRequest;
@@ -324,4 +324,4 @@ Task<void> RegionProxy::watch() {
     co_await watching.join();
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -2,17 +2,17 @@
 
 #include "node/clients/http_client_test.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 namespace {
 
-using test::HttpClient;
+using node::test::HttpClient;
 
 std::string refusal_as(int status, const std::string& kind) {
     return std::to_string(status) + R"( {"type":"/v1/problems/)" + kind + '"';
 }
 
 TEST(CoordinationRoutes, ALockIsTakenRenewedAndReleased) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string lock = " /v1/locks/default/a%2Fb";
         co_await client.expect({{"GET" + lock, "", refusal_as(404, "no-such-name")},
@@ -31,7 +31,7 @@ TEST(CoordinationRoutes, ALockIsTakenRenewedAndReleased) {
 }
 
 TEST(CoordinationRoutes, AWrongBodyIsNamedAndRunsNothing) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string lock = "POST /v1/locks/default/a";
         const std::string saga = "PUT /v1/sagas/default/a";
@@ -54,7 +54,7 @@ TEST(CoordinationRoutes, AWrongBodyIsNamedAndRunsNothing) {
 }
 
 TEST(CoordinationRoutes, EachErrorOfAReservationHasItsKind) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         HttpClient once{.world = world, .fields = {{"Idempotency-Key", "delivery"}}};
         const std::string stock = " /v1/reservations/default/seats";
@@ -84,7 +84,7 @@ TEST(CoordinationRoutes, EachErrorOfAReservationHasItsKind) {
 }
 
 TEST(CoordinationRoutes, ASagaGetsItsStepsAndCompensations) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         const std::string first = R"({"steps":[{"undo":["INCRBY","a",10],"command":["INCR","a"]})";
         co_await client.expect({
@@ -98,7 +98,7 @@ TEST(CoordinationRoutes, ASagaGetsItsStepsAndCompensations) {
 }
 
 TEST(CoordinationRoutes, IfMatchIsTheVersionOfAnEventStream) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         const std::string append = "POST /v1/streams/default/s";
         const auto event = [](const std::string& id) {
             return R"({"events":[{"id":")" + id + R"(","type":"t","data":5}]})";
@@ -123,7 +123,7 @@ TEST(CoordinationRoutes, IfMatchIsTheVersionOfAnEventStream) {
 }
 
 TEST(CoordinationRoutes, AListHasPages) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         HttpClient client{world};
         for (int i = 0; i < 30; ++i) {
             co_await client.expect(
@@ -145,4 +145,4 @@ TEST(CoordinationRoutes, AListHasPages) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::gateway

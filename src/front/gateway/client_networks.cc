@@ -1,4 +1,4 @@
-#include "node/settings/client_networks.h"
+#include "gateway/client_networks.h"
 
 #include <arpa/inet.h>
 
@@ -7,7 +7,7 @@
 #include "directory/region_names.h"
 #include "world/stream.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 namespace {
 
@@ -113,4 +113,4 @@ std::string_view region_of_client(const ClientNetworks& networks, std::string_vi
     return network == networks.end() ? std::string_view() : network->region;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

@@ -5,11 +5,11 @@
 // that the first has done nothing.
 #pragma once
 
+#include "gateway/client_networks.h"
 #include "geo/geography.h"
-#include "node/settings/client_networks.h"
 #include "service/server.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 struct ProxiedNode {
     std::string region;
@@ -50,4 +50,4 @@ private:
     service::Server server_;
 };
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway

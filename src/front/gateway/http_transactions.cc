@@ -1,4 +1,4 @@
-#include "node/clients/http_transactions.h"
+#include "gateway/http_transactions.h"
 
 #include <charconv>
 
@@ -6,25 +6,27 @@
 #include "http/caller.h"
 #include "http/problem.h"
 
-namespace distkv::node {
+namespace distkv::gateway {
 
 using http::HttpReply;
 using http::HttpTurn;
 using http::Problem;
 using wire::RespValue;
 
-namespace {
+namespace schema {
 
-constexpr ByteView kTransactionSchemas = R"json({
-"txn": {"type": "string", "description": "The id of an open transaction."},
-"isolation": {"type": "string", "enum": ["serializable", "snapshot"],
-  "description": "Default: serializable.", "examples": ["snapshot"]},
-"read_only": {"type": "boolean", "description": "It refuses writes.", "examples": [true]},
-"OpenTransaction": {"title": "OpenTransaction", "type": "object",
-  "required": ["id", "idle_timeout_ms"], "properties": {
-  "id": {"type": "string", "description": "It holds only at this node, and for this user."},
-  "idle_timeout_ms": {"type": "integer", "description": "So long may it wait for a request."}}}
-})json";
+struct OpenTransaction {
+    std::string id;
+    std::int64_t idle_timeout_ms = HttpTransactions::kIdleMax / 1ms;
+    Fields fields() {
+        return {{"id", id, "It holds only at this node, and for this user."},
+                {"idle_timeout_ms", idle_timeout_ms, "So long may it wait for a request."}};
+    }
+};
+
+}  // namespace schema
+
+namespace {
 
 Result<CommandBatch> begin_command(const wire::HttpTarget& target) {
     const ByteView isolation = target.find("isolation").value_or("serializable");
@@ -87,15 +89,15 @@ HttpTransactions::HttpTransactions(resp::RespService& service, AddressOf address
     : service_(service), address_of_(std::move(address_of)), ending_(service.world().scheduler()) {}
 
 // Returns how the ids of this reactor begin.
-std::string HttpTransactions::place() const {
+std::string HttpTransactions::id_prefix() const {
     World& world = service_.world();
     return fmt::format("{}-{}-", world.node().value, world.reactor().value);
 }
 
 // The world's random numbers can be predicted. Their digest under the cluster's key cannot.
 std::string HttpTransactions::new_id() {
-    const std::string drawn = fmt::format("txn {}{}", place(), service_.world().rng().next());
-    return place() +
+    const std::string drawn = fmt::format("txn {}{}", id_prefix(), service_.world().rng().next());
+    return id_prefix() +
            base::hex(service_.cluster().signer().digest(access::Purpose::kInternal, drawn));
 }
 
@@ -123,9 +125,7 @@ Task<http::OrProblem<HttpReply>> HttpTransactions::begin(const HttpTurn& turn) {
         id, Open{login.again(), login.rights_version(), context.keyspace_name, context.keyspace});
     CHECK(is_new);
     Use use(open_, at);
-    const wire::Json::Object json{
-        {"id", id}, {"idle_timeout_ms", std::int64_t{kIdleMax / std::chrono::milliseconds(1)}}};
-    HttpReply begun = http::http_json(wire::Json(json).line() + '\n');
+    HttpReply begun = http::http_json(http::to_json(schema::OpenTransaction{id}));
     begun.status = 201;
     BatchRun first{std::move(batch), unless_failed(std::move(begun))};
     co_return co_await run(turn, context, use, std::move(first));
@@ -137,7 +137,8 @@ http::OrProblem<HttpTransactions::Table::iterator> HttpTransactions::find(const 
     NodeId node;
     const bool names_node =
         ByteView(std::from_chars(id.begin(), id.end(), node.value).ptr, id.end()).starts_with('-');
-    const auto address = names_node && !id.starts_with(place()) ? address_of_(node) : std::nullopt;
+    const auto address =
+        names_node && !id.starts_with(id_prefix()) ? address_of_(node) : std::nullopt;
     if (address) {
         return std::unexpected(http::http_problem(
             Problem::kWrongNode,
@@ -218,49 +219,32 @@ void HttpTransactions::write_metrics(metrics::MetricsText& text) const {
 }
 
 std::vector<http::HttpRoute> HttpTransactions::routes() {
-    const auto schemas = [] { return *wire::parse_json(kTransactionSchemas); };
-    const auto resumes = [&](ByteView command, http::HttpRoute route) {
-        route.method = "POST";
-        route.path = "/v1/txn/{keyspace}/{txn}" + route.path;
-        route.answer = [this, command](const HttpTurn& turn) {
-            return or_problem(resume(turn, command));
-        };
-        route.permission = http::Permission::kUser;
-        route.headers = http::context_headers();
-        route.answers = {{204, {}, {"X-DistKV-Session"}}};
-        route.schemas = schemas;
-        return route;
+    using enum http::Permission;
+    using http::HttpRoute;
+    using http::kContextHeaders;
+    using http::parameters;
+    const auto resumes = [this](ByteView command) {
+        return [this, command](const HttpTurn& turn) { return or_problem(resume(turn, command)); };
     };
-    http::HttpRoute runs = resumes("", {.what = "Runs commands in an open transaction.",
-                                        .body_bytes_max = CommandBatch::kBodyBytesMax,
-                                        .name = "runInTransaction",
-                                        .body = "CommandRequest",
-                                        .json = R"({"command":["GET","alice"]})"});
-    runs.answers = {{200, {"CommandAnswer"}, {"X-DistKV-Session"}}};
-    runs.schemas = [schemas] {
-        wire::Json::Object all = *command_schemas().members();
-        all.emplace_back("txn", *schemas().find("txn"));
-        return wire::Json(std::move(all));
-    };
+    constexpr ByteView kSession = "X-DistKV-Session";
     return {whole_transaction_route(service_),
-            {.method = "POST",
-             .path = "/v1/txn/{keyspace}/begin",
-             .what = "Begins an interactive transaction; ?isolation=snapshot, ?read_only=true.",
-             .answer = [this](const HttpTurn& turn) { return or_problem(begin(turn)); },
-             .permission = http::Permission::kUser,
-             .name = "beginTransaction",
-             .query = {"isolation", "read_only"},
-             .headers = http::context_headers(),
-             .answers = {{201, {"OpenTransaction"}, {"X-DistKV-Session"}}},
-             .schemas = schemas},
-            std::move(runs),
-            resumes("COMMIT", {.path = "/commit",
-                               .what = "Commits a transaction, unless it is in conflict (409).",
-                               .name = "commitTransaction",
-                               .query = {"write_level"}}),
-            resumes("ROLLBACK", {.path = "/rollback",
-                                 .what = "Discards a transaction.",
-                                 .name = "rollBackTransaction"})};
+            HttpRoute({"beginTransaction", "POST", "/v1/txn/{keyspace}/begin", kUser,
+                       "Begins an interactive transaction; ?isolation=snapshot, ?read_only=true."},
+                      {parameters({"isolation read_only", kContextHeaders})},
+                      {{201, {http::schema_of<schema::OpenTransaction>}, kSession}},
+                      [this](const HttpTurn& turn) { return or_problem(begin(turn)); }),
+            HttpRoute({"runInTransaction", "POST", "/v1/txn/{keyspace}/{txn}", kUser,
+                       "Runs commands in an open transaction.", R"({"command":["GET","alice"]})",
+                       CommandBatch::kBodyBytesMax},
+                      {parameters({kContextHeaders}), http::schema_of<schema::CommandRequest>},
+                      {{200, {http::schema_of<schema::CommandAnswer>}, kSession}}, resumes("")),
+            HttpRoute({"commitTransaction", "POST", "/v1/txn/{keyspace}/{txn}/commit", kUser,
+                       "Commits a transaction, unless it is in conflict (409)."},
+                      {parameters({"write_level", kContextHeaders})}, {{204, {}, kSession}},
+                      resumes("COMMIT")),
+            HttpRoute({"rollBackTransaction", "POST", "/v1/txn/{keyspace}/{txn}/rollback", kUser,
+                       "Discards a transaction."},
+                      {parameters({kContextHeaders})}, {{204, {}, kSession}}, resumes("ROLLBACK"))};
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::gateway
