@@ -2,6 +2,7 @@
 
 #include <iterator>
 
+#include "admin/keyspaces/new_keyspace.h"
 #include "admin/routes/health_checks.h"
 #include "admin/routes/routes.h"
 #include "audit/routes.h"
@@ -13,23 +14,20 @@
 #include "http/routes/planet.h"
 #include "node/access/audit_file.h"
 #include "node/access/users_copy.h"
-#include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
 #include "node/assembly/readiness.h"
 #include "node/assembly/together.h"
 #include "node/clients/redirect_clients.h"
-#include "node/clients/served_regions.h"
+#include "node/clients/served_cluster.h"
 #include "node/explain/requests.h"
 #include "node/hang_watch.h"
 #include "node/joining/invitations.h"
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
-#include "node/orphan_parts.h"
 #include "node/places/places.h"
 #include "node/recovery/routes.h"
 #include "node/staleness.h"
-#include "node/views/routes.h"
-#include "node/vitals/events.h"
+#include "node/views/views.h"
 #include "node/vitals/vitals.h"
 #include "world/deadline.h"
 
@@ -78,8 +76,7 @@ public:
           requests_(running, options.distance_share),
           staleness_(running),
           vitals_(running, staleness_, options.tls),
-          regions_(running.world, running.coordinator, running.directory.copy(), running.probes,
-                   running.served.parts().databases),
+          regions_(running.served),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           transactions_(running.service,
                         [&running](NodeId node) { return http_address_of(running, node); }),
@@ -425,6 +422,25 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     }
     const directory::Incarnation owner = options.enrolment.incarnation;
     return run_together(world, owner, run_reactor(world, std::move(options), std::move(companion)));
+}
+
+orphans::Parts orphan_parts(Running& running) {
+    return {.world = running.world,
+            .calls = running.calls,
+            .host = running.host,
+            .store = running.store,
+            .partitions = running.partitions,
+            .clock = running.clock,
+            .directory = running.directory,
+            .probes = running.probes,
+            .coordinator = running.coordinator,
+            .plan = [&running](const directory::Keyspace& like) {
+                return admin::planned({.name = like.name,
+                                       .partitions = 1,
+                                       .replication = like.replication_factor,
+                                       .regions = like.regions},
+                                      running.clock, running.directory.state(), running.probes);
+            }};
 }
 
 }  // namespace distkv::node

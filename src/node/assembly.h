@@ -24,6 +24,7 @@
 #include "node/joining/meeting.h"
 #include "node/room.h"
 #include "node/settings/ports.h"
+#include "orphans/parts.h"
 #include "partition/partitions.h"
 #include "replication/replicator.h"
 #include "resp/server.h"
@@ -121,5 +122,8 @@ using Companion = std::function<Task<void>(Running&)>;
 // Runs the node until the world asks to stop, then leaves gracefully. Fails if the node cannot
 // start, the cluster refuses it, or the disk can no longer be trusted. The companion ends first.
 Task<Result<void>> run(World& world, AssemblyOptions options, Companion companion);
+
+// All orphans of a cluster are `co_await orphans::list_all(orphan_parts(running))`.
+orphans::Parts orphan_parts(Running& running);
 
 }  // namespace distkv::node

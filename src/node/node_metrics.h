@@ -1,4 +1,4 @@
-// Writes the node's metrics, other than those of its gateway, in the format of Prometheus.
+// Writes the node's metrics, other than those of service/counters.h, in the format of Prometheus.
 #pragma once
 
 #include "admin/status/region_watch.h"
@@ -13,7 +13,6 @@ Task<void> write_reactor_metrics(const Running& node, metrics::MetricsText& text
 Task<void> write_node_metrics(const Running& node, admin::RegionWatch& watch,
                               metrics::MetricsText& text);
 
-void write_client_errors(const Running& node, metrics::MetricsText& text);
 void write_signing(const Running& node, const audit::Notary& notary, metrics::MetricsText& text);
 void write_secrets(const Running& node, const admin::TlsFacts& tls, metrics::MetricsText& text);
 

@@ -3,7 +3,7 @@
 
 #include <ostream>
 
-#include "admin/api/audit.h"
+#include "admin/api/nodes.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/machine.h"
 #include "cli/text/format.h"

@@ -1,8 +1,7 @@
 // `distkv hot`: names the busiest partitions and keys, and says what would relieve them.
-#include "admin/api/hot.h"
-
 #include <ostream>
 
+#include "admin/api/requests.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 

@@ -1,7 +1,7 @@
 // `distkv region ...`: shows regions and their lag, and adds, compares, pauses and drops them.
 #include <ostream>
 
-#include "admin/api/escrow.h"
+#include "admin/api/conflicts.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/format.h"
 #include "cli/text/progress.h"

@@ -2,8 +2,8 @@
 // help and options, and prints the answers. Every such verb takes --at, --json and a login.
 #pragma once
 
+#include "admin/api/cluster.h"
 #include "admin/api/failover.h"
-#include "admin/api/pending.h"
 #include "admin/calls.h"
 #include "cli/admin/admin_client.h"
 #include "cli/options.h"

@@ -1,8 +1,8 @@
 // Finds anti-patterns in the settings of keyspaces, and in what their clients have just done.
 #pragma once
 
-#include "admin/api/hot.h"
 #include "admin/api/keyspaces.h"
+#include "admin/api/requests.h"
 
 namespace distkv::cli::advise {
 

@@ -5,7 +5,6 @@
 
 #include "admin/api/cluster.h"
 #include "admin/api/keyspaces.h"
-#include "admin/api/pending.h"
 #include "cli/admin/verbs.h"
 #include "cli/server/router.h"
 #include "directory/contents.h"

@@ -7,7 +7,7 @@
 #include "node/assembly/folders.h"
 #include "node/joining/joining.h"
 #include "node/joining/token.h"
-#include "node/recovery/file.h"
+#include "node/recovery/recovery.h"
 #include "node/settings/memory.h"
 #include "world/stream.h"
 

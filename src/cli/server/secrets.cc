@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "audit/signing_key.h"
+#include "audit/chain.h"
 #include "base/digits.h"
 #include "cli/arguments.h"
 #include "cli/server/founder.h"

@@ -3,11 +3,9 @@ distkv_module(admin TEST_DEPS node sim memory_engine
   UNOPTIMISED api keyspaces routes secrets status
   OPTIMISED routes/health_checks.cc status/availability.cc status/region_report.cc
     status/region_watch.cc status/safety.cc status/writes_behind.cc
-  PUBLIC calls.h copies_client.h http_call.h
-    api/audit.h api/cluster.h api/failover.h api/keyspaces.h
-    api/conflicts.h api/escrow.h api/hot.h api/nodes.h api/operation.h api/orphans.h api/transactions.h
-    api/backups.h api/pending.h api/regions.h api/requests.h api/residency.h api/views.h
-    api/secrets.h secrets/trust.h keyspaces/history_text.h keyspaces/prefix_search.h
-    keyspaces/less_protection.h keyspaces/new_keyspace.h routes/health_checks.h
-    routes/handlers.h routes/routes.h status/backups_due.h status/cluster_info.h
+  PUBLIC api/backups.h api/cluster.h api/conflicts.h api/failover.h api/keyspaces.h api/nodes.h
+    api/operation.h api/orphans.h api/regions.h api/requests.h api/residency.h api/secrets.h
+    api/transactions.h api/views.h calls.h http_call.h keyspaces/history_text.h
+    keyspaces/less_protection.h keyspaces/new_keyspace.h keyspaces/prefix_search.h
+    routes/health_checks.h routes/routes.h secrets/trust.h status/backups_due.h
     status/cluster_status.h status/held_keys.h status/region_watch.h status/safety.h tls_facts.h)

@@ -1,1 +1,2 @@
-distkv_module(audit PUBLIC anchor.h api.h chain.h notary.h routes.h signing_key.h verify.h)
+distkv_module(audit
+  PUBLIC api.h chain.h notary.h routes.h verify.h)

@@ -7,7 +7,7 @@
 // A crash loses no more than work: the chain goes on from the file.
 #pragma once
 
-#include "audit/signing_key.h"
+#include "audit/chain.h"
 #include "control/probes/probes.h"
 #include "partition/partitions.h"
 #include "service/cluster.h"

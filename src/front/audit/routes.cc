@@ -1,8 +1,7 @@
 #include "audit/routes.h"
 
-#include "admin/routes/handlers.h"
-#include "audit/anchor.h"
-#include "audit/trace.h"
+#include "admin/routes/routes.h"
+#include "audit/verify.h"
 #include "consistency/need.h"
 #include "http/caller.h"
 #include "model/hidden.h"

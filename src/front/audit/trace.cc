@@ -1,7 +1,6 @@
-#include "audit/trace.h"
-
 #include <ranges>
 
+#include "audit/routes.h"
 #include "base/log.h"
 #include "commands/active/cells.h"
 #include "commands/copies/pieces.h"

@@ -2,7 +2,7 @@
 
 #include "admin/api/cluster.h"
 #include "admin/api/views.h"
-#include "audit/anchor.h"
+#include "audit/verify.h"
 #include "backup/events.h"
 #include "backup/facts.h"
 #include "backup/settings.h"

@@ -4,7 +4,7 @@
 #include "http/problem.h"
 #include "http/server.h"
 #include "service/copies.h"
-#include "service/unchecked_bytes.h"
+#include "service/server.h"
 #include "wire/http/http_message.h"
 #include "wire/http/http_writer.h"
 #include "world/deadline.h"

@@ -3,7 +3,7 @@
 #include "commands/words.h"
 #include "http/problem.h"
 #include "service/database.h"
-#include "service/session.h"
+#include "service/server.h"
 #include "wire/base64.h"
 #include "wire/http.h"
 

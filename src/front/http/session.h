@@ -11,9 +11,8 @@
 
 #include "http/caller.h"
 #include "http/route_table.h"
+#include "service/server.h"
 #include "service/service.h"
-#include "service/session.h"
-#include "service/unchecked_bytes.h"
 #include "wire/http/http_message.h"
 
 namespace distkv::http {

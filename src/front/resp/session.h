@@ -14,7 +14,7 @@
 
 #include "resp/command.h"
 #include "resp/pipeline.h"
-#include "service/session.h"
+#include "service/server.h"
 #include "wire/resp/resp_request.h"
 #include "world/scope.h"
 #include "world/stream.h"

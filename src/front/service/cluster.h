@@ -27,11 +27,37 @@
 #include "model/scan.h"
 #include "model/session_token.h"
 #include "model/shared_settings.h"
-#include "service/snapshot.h"
 #include "time/budget.h"
 #include "world/task.h"
 
 namespace distkv::service {
+
+// An interactive transaction, from BEGIN to COMMIT. Its commands see the keys as of one moment, and
+// its own writes. It takes no locks, and others see nothing of it before the commit. So dropping it
+// is a rollback.
+
+// What must be unchanged at the commit.
+enum class Isolation : std::uint8_t {
+    kSnapshot,      // The keys that its writing commands have used.
+    kSerializable,  // All keys that it has used.
+};
+
+class Snapshot {
+public:
+    Snapshot() = default;
+    virtual ~Snapshot() = default;
+    Snapshot(const Snapshot&) = delete;
+    Snapshot& operator=(const Snapshot&) = delete;
+
+    // Runs the operations of one command. After an error, it must not be used any more.
+    virtual Task<Result<model::Reply>> run(std::vector<model::Op> ops, time::Budget budget) = 0;
+
+    // Returns the stamp of the commit. A conflict is kInvalid, with a text that begins CONFLICT.
+    virtual Task<Result<Hlc>> commit(model::Context context, Isolation isolation) = 0;
+
+    // Returns about how much memory it holds.
+    [[nodiscard]] virtual std::size_t bytes() const = 0;
+};
 
 // The keyspace of a client that has chosen none, unless its user has one of its own.
 inline constexpr ByteView kDefaultKeyspace = "default";
@@ -270,6 +296,45 @@ public:
     virtual Hlc now() = 0;
     // What failovers may have lost. Cheap to call; valid until the caller waits.
     virtual const model::Losses& losses() = 0;
+};
+
+// What HTTP asks about regions, besides what it asks of the cluster: which
+// exist, and which has what. What is not known is reported to clients as unknown.
+
+struct RegionFacts {
+    std::string name;      // "us-east"
+    bool healthy = false;  // At least one node there serves.
+    // The keys that it has a copy of, in all keyspaces; nullopt if not all could be counted.
+    std::optional<std::uint64_t> records = 0;
+};
+
+struct PlanetFacts {
+    std::vector<RegionFacts> regions;
+    bool replicates = false;  // What one region has, others get.
+};
+
+// Where a key's last write is, at the moment when it has been acknowledged.
+struct Spread {
+    std::string home;  // The region that decides on writes of the key; empty: not known.
+    std::vector<std::string> acknowledged;  // Others that have it for certain.
+    std::vector<std::string> on_the_way;    // Others that will have it, or do.
+};
+
+class Regions {
+public:
+    Regions() = default;
+    virtual ~Regions() = default;
+    Regions(const Regions&) = delete;
+    Regions& operator=(const Regions&) = delete;
+
+    // Returns the region of this node; empty if it is not known yet.
+    virtual std::string here() = 0;
+
+    // `replicated_to` is that of the write's model::Reply.
+    virtual Spread spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+                             model::RegionId writer) = 0;
+
+    virtual Task<PlanetFacts> facts(time::Budget budget) = 0;
 };
 
 }  // namespace distkv::service

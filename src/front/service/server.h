@@ -8,11 +8,102 @@
 #pragma once
 
 #include "service/service.h"
-#include "service/session.h"
+#include "world/reactors.h"
 #include "world/scope.h"
 #include "world/stream.h"
+#include "world/world.h"
 
 namespace distkv::service {
+
+// One client's connection while it is served, whatever it speaks.
+
+class Session {
+public:
+    Session() = default;
+    virtual ~Session() = default;
+    Session(const Session&) = delete;
+    Session& operator=(const Session&) = delete;
+
+    // Runs until the client leaves, or is disconnected.
+    virtual Task<void> run() = 0;
+
+    // Whether it waits for its client and owes it nothing, so that it may be cancelled.
+    [[nodiscard]] virtual bool is_idle() const = 0;
+    // Makes run() end once the pending requests are answered.
+    virtual void leave() = 0;
+
+    // Whether it is blocked until the client sends more, or reads what it was sent; and how many
+    // such waits have ended.
+    [[nodiscard]] bool waits_for_client() const { return waits_; }
+    [[nodiscard]] std::uint64_t turns() const { return turns_; }
+
+    // Set by the server. It ends run() wherever that waits.
+    std::function<void()> cancel = [] {};
+    // Set by the server. Lowers its `silence_max` for this session; zero takes that back.
+    std::function<void(Duration)> limit_silence = [](Duration) {};
+
+protected:
+    void begin_waiting() { waits_ = true; }
+    void end_waiting() {
+        waits_ = false;
+        ++turns_;
+    }
+
+private:
+    bool waits_ = false;
+    std::uint64_t turns_ = 0;
+};
+
+// Closes a connection so that the last reply arrives. If the client still sends and nothing reads,
+// the system answers with a reset, which drops data in flight. So this signals the end of the
+// stream, then for a while reads and discards what the client sends until it closes.
+Task<void> send_away(World& world, world::Stream& stream);
+
+// For a request that waits: returns true when the client has gone. What it sends meanwhile is added
+// to `early`. Returns false if that is too much.
+Task<bool> hangs_up(world::Stream& stream, Bytes& early);
+
+// Bounds the memory of requests whose user is not known yet. They have a budget of their own,
+// because strangers must not use up what `limits.in_flight` grants to users.
+
+// One connection's share of that budget.
+class UncheckedBytes {
+public:
+    struct Budget {
+        const char* name = "";
+        std::size_t free_bytes = 0;  // A request up to this size does not count.
+        std::size_t bytes_max = 0;   // Of all connections together.
+    };
+
+    // `all` counts the shares of all connections.
+    UncheckedBytes(world::Tally all, Budget budget) : budget_(budget), all_(std::move(all)) {}
+    UncheckedBytes(const UncheckedBytes&) = delete;
+    UncheckedBytes& operator=(const UncheckedBytes&) = delete;
+    ~UncheckedBytes() { release(); }
+
+    // Sets the share. kRetry: there is no room, and the share is given back.
+    Result<void> hold(std::size_t bytes) {
+        release();
+        held_ = bytes > budget_.free_bytes ? bytes : 0;
+        if (held_ == 0 || all_.add(held_) <= budget_.bytes_max) {
+            return {};
+        }
+        release();
+        return fail(Errc::kRetry, std::string("overloaded: ") + budget_.name +
+                                      " would take more than " + std::to_string(budget_.bytes_max) +
+                                      " bytes");
+    }
+    void release() {
+        if (held_ > 0) {
+            all_.subtract(std::exchange(held_, 0));
+        }
+    }
+
+private:
+    Budget budget_;
+    world::Tally all_;
+    std::size_t held_ = 0;
+};
 
 class Server {
 public:

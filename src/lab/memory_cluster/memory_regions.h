@@ -1,7 +1,7 @@
 // Three fake regions, whose state the tests set.
 #pragma once
 
-#include "service/regions.h"
+#include "service/cluster.h"
 
 namespace distkv::memory_cluster {
 

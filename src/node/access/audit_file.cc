@@ -1,7 +1,7 @@
 #include "node/access/audit_file.h"
 
 #include "access/users.h"
-#include "admin/api/audit.h"
+#include "admin/api/nodes.h"
 #include "base/digits.h"
 #include "world/scope.h"
 #include "world/signal.h"

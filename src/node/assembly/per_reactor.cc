@@ -2,10 +2,10 @@
 
 #include "control/directory_copy.h"
 #include "directory/branch.h"
-#include "node/clients/renames.h"
+#include "node/assembly.h"
+#include "node/clients/redirect_clients.h"
 #include "node/clients/saga_resumer.h"
-#include "node/orphan_parts.h"
-#include "node/views/runner.h"
+#include "node/views/views.h"
 #include "orphans/worker.h"
 #include "partition/state/entry.h"
 
@@ -213,6 +213,32 @@ void ReactorServices::start(world::Scope& actors, Running& running) {
     actors.spawn("growth", growth.run());
     actors.spawn("count", running.partitions.upkeep.count());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());
+}
+
+ControlPlane::ControlPlane(Knowledge& knowledge, ReactorStorage& reactor)
+    : probes(reactor.world, *reactor.host, *reactor.partitions, reactor.clock, reactor.calls,
+             knowledge.addresses),
+      directory(reactor.world, *reactor.host, reactor.calls, reactor.clock, knowledge.copy,
+                knowledge.addresses,
+                [this](NodeId from, const control::Probe& probe) { probes.take(from, probe); }),
+      parts{reactor.world,       *reactor.host, reactor.calls, reactor.clock,
+            *reactor.partitions, directory,     probes},
+      planner(reactor.world, *reactor.host, directory, probes),
+      failovers(parts) {
+    knowledge.probes = &probes;
+    reactor.partitions->writes.set_sender_check(
+        [this](NodeId from) { return probes.light().admit_write(from); });
+}
+
+void ControlPlane::start(world::Scope& actors, bool is_first) {
+    if (!is_first) {
+        actors.spawn("probes", probes.run(directory));
+        return;
+    }
+    actors.spawn("planner", planner.run());
+    actors.spawn("probes", probes.run(directory));
+    actors.spawn("permission", directory.keep_current());
+    actors.spawn("failovers", failovers.run());
 }
 
 }  // namespace distkv::node

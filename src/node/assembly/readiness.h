@@ -1,7 +1,9 @@
 // What a node says of itself in /health, and at its start.
 #pragma once
 
+#include "directory/contents.h"
 #include "node/assembly.h"
+#include "world/world.h"
 
 namespace distkv::node {
 
@@ -14,5 +16,9 @@ std::string why_closed(const Running& running);
 
 // Returns a warning for the operator about TLS, the clock or the network; empty if all is well.
 std::string warning(const Running& running, const admin::TlsFacts& tls);
+
+// Logs when a node begins to serve, and until then what it waits for.
+// Returns when nothing is missing any more. `waits_for` says what is missing; empty if nothing.
+Task<void> announce(World& world, std::function<std::string()> waits_for, directory::Endpoints at);
 
 }  // namespace distkv::node

@@ -1,4 +1,5 @@
-// Sends clients to other nodes before this one goes. See resp/events/departure.h.
+// Makes clients connect again: to other nodes before this one goes (resp/events/departure.h), and
+// after a keyspace has been renamed.
 #pragma once
 
 #include "node/assembly.h"
@@ -12,5 +13,9 @@ Task<void> redirect_clients_when_drained(Running& running);
 // Returns when the clients have moved, or after two seconds. A stopped node comes back and its
 // clients would not, so they are only sent to nodes of the same region.
 Task<void> redirect_clients_before_stop(Running& running);
+
+// Closes the connections that have used a keyspace when that is renamed, since their rights are
+// judged by the name that they have selected. Runs until it is cancelled.
+Task<void> follow_renames(Running& running);
 
 }  // namespace distkv::node

@@ -8,6 +8,8 @@
 // to that child (children.h).
 #pragma once
 
+#include "control/probes/probes.h"
+#include "coordinator/coordinator.h"
 #include "gateway/client_networks.h"
 #include "node/clients/children.h"
 #include "node/clients/databases.h"
@@ -157,6 +159,28 @@ private:
     ServedKeys keys_{parts_, topology_, recorder_, scratch_};
     ServedScans scans_{parts_, scratch_};
     world::Counterparts<ServedCluster> reactors_{parts_.world, *this};
+};
+
+// What clients are told about regions, by this node's copy of the directory and by what nodes say
+// of themselves.
+
+class ServedRegions final : public service::Regions {
+public:
+    explicit ServedRegions(ServedCluster& cluster)
+        : parts_(cluster.parts()), topology_(cluster.topology()) {}
+
+    std::string here() override { return topology_.region_of(parts_.world.node()); }
+    service::Spread spread_of(KeyspaceId keyspace, ByteView key, std::uint64_t replicated_to,
+                              model::RegionId writer) override;
+    Task<service::PlanetFacts> facts(time::Budget budget) override;
+
+private:
+    // Counts the partition's voters in each region.
+    [[nodiscard]] std::map<std::string, std::size_t> voters_of(
+        const directory::Branch& branch) const;
+
+    const ServedParts& parts_;
+    service::Topology& topology_;
 };
 
 }  // namespace distkv::node

@@ -1,6 +1,5 @@
-#include "node/explain/otlp.h"
-
 #include "base/version.h"
+#include "node/explain/waterfall.h"
 
 namespace distkv::node {
 

@@ -6,7 +6,7 @@
 
 #include "admin/api/requests.h"
 #include "model/context.h"
-#include "service/recording.h"
+#include "service/service.h"
 #include "world/world.h"
 
 namespace distkv::node {

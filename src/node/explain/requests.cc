@@ -2,7 +2,7 @@
 
 #include <iterator>
 
-#include "node/explain/otlp.h"
+#include "node/explain/waterfall.h"
 
 namespace distkv::node {
 

@@ -2,7 +2,7 @@
 
 #include "admin/api/operation.h"
 #include "directory/splits.h"
-#include "node/recovery/file.h"
+#include "node/recovery/recovery.h"
 
 namespace distkv::node {
 

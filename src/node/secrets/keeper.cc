@@ -5,7 +5,7 @@
 
 #include "access/passwords.h"
 #include "access/tokens.h"
-#include "audit/signing_key.h"
+#include "audit/chain.h"
 #include "node/joining/token.h"
 
 namespace distkv::node {

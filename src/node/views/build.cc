@@ -1,8 +1,7 @@
-#include "node/views/build.h"
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "admin/status/safety.h"
 #include "directory/contents.h"
+#include "node/views/views.h"
 
 namespace distkv::node {
 

@@ -1,12 +1,11 @@
-#include "node/views/routes.h"
+#include "admin/routes/routes.h"
 
 #include "admin/api/views.h"
 #include "admin/keyspaces/new_keyspace.h"
-#include "admin/routes/routes.h"
 #include "base/glob.h"
 #include "commands/words.h"
 #include "http/caller.h"
-#include "node/views/build.h"
+#include "node/views/views.h"
 #include "service/database.h"
 #include "world/scope.h"
 

@@ -1,11 +1,8 @@
-#include "node/views/runner.h"
-
 #include "admin/keyspaces/new_keyspace.h"
 #include "commands/words.h"
 #include "directory/contents.h"
 #include "model/slot.h"
-#include "node/views/build.h"
-#include "node/views/steps.h"
+#include "node/views/views.h"
 #include "world/scope.h"
 
 namespace distkv::node {

@@ -1,10 +1,9 @@
-#include "node/views/steps.h"
-
 #include "base/digits.h"
 #include "commands/copies/pieces.h"
 #include "commands/streams/events.h"
 #include "commands/words.h"
 #include "lua/reducer.h"
+#include "node/views/views.h"
 
 namespace distkv::node {
 

@@ -1,9 +1,8 @@
-#include "node/vitals/events.h"
-
 #include <ranges>
 
 #include "admin/api/nodes.h"
 #include "http/caller.h"
+#include "node/vitals/vitals.h"
 
 namespace distkv::node {
 

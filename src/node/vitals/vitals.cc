@@ -4,7 +4,7 @@
 #include <numeric>
 #include <ranges>
 
-#include "admin/status/cluster_info.h"
+#include "admin/status/cluster_status.h"
 #include "resp/command_table.h"
 #include "resp/session.h"
 

@@ -2,7 +2,7 @@
 #include "admin/api/backups.h"
 
 #include "access/users.h"
-#include "admin/routes/handlers.h"
+#include "admin/routes/routes.h"
 #include "admin/status/backups_due.h"
 #include "base/log.h"
 #include "directory/contents.h"

@@ -1,9 +1,9 @@
 // Answers the operations of api/cluster.h.
 
-#include "admin/routes/handlers.h"
+#include "admin/routes/routes.h"
 #include "admin/secrets/trust.h"
 #include "admin/status/backups_due.h"
-#include "admin/status/cluster_info.h"
+#include "admin/status/cluster_status.h"
 #include "directory/branch.h"
 #include "directory/contents.h"
 #include "directory/global.h"

@@ -1,10 +1,9 @@
-// Answers the operations of api/conflicts.h and api/escrow.h.
+// Answers the operations of api/conflicts.h.
 #include "admin/api/conflicts.h"
 
 #include <charconv>
 
-#include "admin/api/escrow.h"
-#include "admin/routes/handlers.h"
+#include "admin/routes/routes.h"
 #include "admin/status/region_info.h"
 #include "commands/active/counters.h"
 #include "directory/region_names.h"

@@ -1,6 +1,6 @@
 // Answers the operations of api/failover.h.
 
-#include "admin/routes/handlers.h"
+#include "admin/routes/routes.h"
 #include "admin/status/failover_plan.h"
 #include "directory/region_names.h"
 

@@ -1,7 +1,7 @@
 // Answers the operations of api/orphans.h.
 #include "admin/api/orphans.h"
 
-#include "admin/routes/handlers.h"
+#include "admin/routes/routes.h"
 #include "admin/status/held_keys.h"
 #include "http/caller.h"
 #include "model/hidden.h"

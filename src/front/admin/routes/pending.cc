@@ -1,8 +1,7 @@
-// Answers the operation of api/pending.h. A change is in force when the directory has no step left
+// Answers listPending (api/cluster.h). A change is in force when the directory has no step left
 // to take, every node has that directory, and the replicas of every region do what it says.
-#include "admin/api/pending.h"
-
-#include "admin/routes/handlers.h"
+#include "admin/api/cluster.h"
+#include "admin/routes/routes.h"
 #include "directory/global.h"
 #include "directory/pins.h"
 #include "directory/splits.h"

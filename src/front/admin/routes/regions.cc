@@ -1,7 +1,7 @@
 // Answers the operations of api/regions.h, except the health checks.
 #include <ranges>
 
-#include "admin/routes/handlers.h"
+#include "admin/routes/routes.h"
 #include "admin/status/region_info.h"
 #include "directory/region_names.h"
 

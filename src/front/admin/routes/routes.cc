@@ -1,6 +1,5 @@
 #include "admin/routes/routes.h"
 
-#include "admin/routes/handlers.h"
 #include "base/suggestion.h"
 #include "http/caller.h"
 
@@ -29,8 +28,7 @@ Routes routes(const Parts& parts) {
     Routes all;
     for (const auto family :
          {cluster_routes, keyspace_routes, region_routes, pending_routes, failover_routes,
-          orphan_routes, conflict_routes, transaction_routes, parked_routes, hot_routes,
-          residency_routes, audit_routes, backup_routes}) {
+          orphan_routes, conflict_routes, diagnostic_routes, backup_routes}) {
         std::ranges::move(family(parts), std::back_inserter(all));
     }
     return all;

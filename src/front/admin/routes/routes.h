@@ -37,4 +37,47 @@ std::vector<http::HttpRoute> routes(const Parts& parts);
 Task<Result<time::Budget>> confirm_caller(control::DirectoryClient& directory,
                                           service::Service& service, Call& call);
 
+// ---- What the handlers of admin operations share
+
+using Routes = std::vector<http::HttpRoute>;
+Routes cluster_routes(const Parts& parts);
+Routes keyspace_routes(const Parts& parts);
+Routes region_routes(const Parts& parts);
+Routes pending_routes(const Parts& parts);
+Routes failover_routes(const Parts& parts);
+Routes orphan_routes(const Parts& parts);
+Routes conflict_routes(const Parts& parts);
+Routes diagnostic_routes(const Parts& parts);
+Routes backup_routes(const Parts& parts);
+
+// Catches up with the directory, and then submits the commands that `decide` returns.
+using Commands = std::vector<directory::Command>;
+Task<Result<Changed>> submit(const Parts& parts, Call& call,
+                             std::function<Result<Commands>()> decide);
+
+// The route of an operation that does nothing else.
+template <class Request>
+http::HttpRoute change_route(const Operation<Request, Changed>& operation, const Parts& parts,
+                             Result<Commands> (*decide)(const Parts&, const Request&)) {
+    return route(operation, parts, [decide](const Parts& its, const Request& request, Call& call) {
+        return submit(its, call, [decide, &its, &request] { return decide(its, request); });
+    });
+}
+
+// Fails until this node has a copy of the directory.
+Result<void> check_ready(const Parts& parts, Call& call);
+// The part of that check which refuses a copy of the directory that a full disk keeps out of date.
+Result<void> check_current(const Parts& parts, Call& call);
+
+// Returns sentences for the verdict that name parked views, sagas and libraries; mostly none.
+Task<std::string> verdict_on_parked(const Parts& parts, Call& call);
+
+std::optional<std::uint64_t> backup_age_s(const Parts& parts, KeyspaceId keyspace);
+
+// Counts the partitions whose home is still moving to where it is wanted.
+std::uint64_t moving_partitions(const directory::State& state, KeyspaceId id);
+
+// Returns kNotFound, with a suggestion, if there is no such keyspace.
+Result<KeyspaceId> find_keyspace(const directory::State& state, std::string_view name);
+
 }  // namespace distkv::admin

@@ -1,4 +1,3 @@
-#include "admin/status/cluster_info.h"
 
 #include "admin/keyspaces/history_text.h"
 #include "admin/status/cluster_status.h"

@@ -1,7 +1,6 @@
 #include "admin/status/cluster_status.h"
 
 #include "admin/status/availability.h"
-#include "admin/status/failover_advice.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
 #include "directory/contents.h"

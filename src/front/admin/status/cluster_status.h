@@ -1,8 +1,10 @@
 // The cluster as one of its nodes sees it, and the first thing that an operator should know.
 #pragma once
 
+#include "admin/api/cluster.h"
 #include "control/probes/probes.h"
 #include "directory/overview.h"
+#include "directory/state.h"
 
 namespace distkv::admin {
 
@@ -62,5 +64,30 @@ std::vector<std::string> notes_on_racks(const directory::State& state);
 
 // Says why a draining node cannot give its replicas away, and what would help; empty if it can.
 std::string why_it_stays(const ClusterStatus& status, NodeId node);
+
+// What `cluster status` says when the silent nodes are, or were, the home of a keyspace. Pure.
+
+// Says that a failover has happened, is about to, or waits for the operator; empty if none of
+// these. The directory must have its majority.
+std::string failover_advice(const ClusterStatus& status);
+
+// Names a region that has lost its copy of a keyspace, if another region has a whole one.
+std::string lost_branches(const directory::State& state);
+
+// Names a keyspace that takes no writes although all nodes are well; empty if there is none.
+std::string stopped_homes(const directory::State& state);
+
+// Names a global keyspace that has too few regions to survive the loss of one; empty if none has.
+std::string narrow_spans(const directory::State& state);
+
+// Returns a sentence, after a space, for each keyspace that an old disk has lately cost writes.
+std::string forgotten_writes(const ClusterStatus& status);
+
+// The answers about the cluster, as this node sees it.
+
+ClusterInfo cluster_info(const directory::State& directory, const control::Probes& probes);
+
+// Both lists are empty if the cluster is balanced.
+RebalancePlan rebalance_plan(const directory::State& directory, const control::Probes& probes);
 
 }  // namespace distkv::admin

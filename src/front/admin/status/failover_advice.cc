@@ -1,5 +1,5 @@
-#include "admin/status/failover_advice.h"
-
+// What `cluster status` says when the silent nodes are, or were, the home of a keyspace.
+#include "admin/status/cluster_status.h"
 #include "admin/status/safety.h"
 #include "control/reconcile/healing.h"
 #include "directory/global.h"

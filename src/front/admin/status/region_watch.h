@@ -4,8 +4,8 @@
 // a key that the asking node may not hold.
 #pragma once
 
-#include "admin/api/hot.h"
 #include "admin/api/regions.h"
+#include "admin/api/requests.h"
 #include "admin/api/residency.h"
 #include "admin/api/transactions.h"
 #include "admin/status/region_report.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "http/route.h"
-#include "service/regions.h"
+#include "service/cluster.h"
 #include "service/service.h"
 
 namespace distkv::http {

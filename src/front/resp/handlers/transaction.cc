@@ -334,7 +334,7 @@ Task<Result<void>> watch(Turn& turn) {
 
 }  // namespace answer
 
-// BEGIN, COMMIT, ROLLBACK: a transaction whose commands are answered at once (service/snapshot.h).
+// BEGIN, COMMIT, ROLLBACK: a transaction whose commands are answered at once (service/cluster.h).
 
 namespace {
 

@@ -1,9 +1,9 @@
 // Prime Day: everything goes wrong in one day, while the ordinary customers keep shopping.
 
 #include "admin/api/cluster.h"
-#include "admin/api/hot.h"
 #include "admin/api/orphans.h"
 #include "admin/api/regions.h"
+#include "admin/api/requests.h"
 #include "play/stories/checkouts.h"
 #include "play/stories/shop.h"
 #include "play/stories/stories.h"

@@ -1,7 +1,7 @@
 // A home starts on a disk that lacks the writes which it has taken over from another region.
 #include <gtest/gtest.h>
 
-#include "node/orphan_parts.h"
+#include "node/assembly.h"
 #include "orphans/search.h"
 #include "scenario/failover/disks_test.h"
 

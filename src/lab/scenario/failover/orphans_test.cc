@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "admin/keyspaces/new_keyspace.h"
-#include "node/orphan_parts.h"
+#include "node/assembly.h"
 #include "orphans/resolve.h"
 #include "scenario/failover/split_brain_test.h"
 #include "world/deadline.h"

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "admin/copies_client.h"
+#include "admin/calls.h"
 #include "backup/restore.h"
 #include "backup/run.h"
 #include "commands/copies/pieces.h"

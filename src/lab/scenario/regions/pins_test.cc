@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "admin/status/region_watch.h"
-#include "node/orphan_parts.h"
+#include "node/assembly.h"
 #include "orphans/list.h"
 #include "scenario/regions/globe_test.h"
 #include "workloads/support/customs.h"

@@ -4,7 +4,7 @@
 //
 // The dropped region has sold nothing, so a release risks nothing. No more may be sold than was
 // granted, and in the end each unit must be sold or for sale, once.
-#include "admin/api/escrow.h"
+#include "admin/api/conflicts.h"
 #include "workloads/support/depositing.h"
 #include "workloads/support/merged_keyspace.h"
 #include "workloads/support/operating.h"

@@ -3,7 +3,7 @@
 // again. At the end it compares the restored keys with a feed that it has replayed up to that
 // moment. Each batch also counts itself, in two partitions at once.
 
-#include "admin/copies_client.h"
+#include "admin/calls.h"
 #include "admin/keyspaces/new_keyspace.h"
 #include "commands/copies/pieces.h"
 #include "workloads/support/replayed.h"

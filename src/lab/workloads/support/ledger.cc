@@ -3,7 +3,7 @@
 #include <ranges>
 
 #include "model/slot.h"
-#include "node/orphan_parts.h"
+#include "node/assembly.h"
 
 namespace distkv::workloads {
 

@@ -1,11 +1,11 @@
-// What the status says about healing and racks.
-
+// The sentences that `cluster status` adds to its verdict. The first are about healing and racks.
 #include "admin/keyspaces/history_text.h"
 #include "admin/status/cluster_status.h"
 #include "control/reconcile/healing.h"
 #include "directory/branch.h"
 #include "directory/contents.h"
 #include "directory/global.h"
+#include "directory/splits.h"
 #include "placement/planner.h"
 
 namespace distkv::admin {
@@ -135,6 +135,84 @@ std::vector<std::string> notes_on_racks(const directory::State& state) {
         }
     }
     return notes;
+}
+
+// What status says about stamps that are ahead of the time (decision 61).
+
+namespace {
+
+std::string cure_of(const directory::State& state, const directory::Branch& branch) {
+    const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+    if (!branch.rules().has_peers || keyspace.regions.size() < 2) {
+        return fmt::format(
+            " Change feeds, backups and transactions of keyspace '{}' may stall meanwhile. Wait, "
+            "or copy its keys to a new keyspace.",
+            keyspace.name);
+    }
+    return fmt::format(
+        " Wait, or run `distkv region drop {} --keyspace {} --yes`, resolve its orphans, and add "
+        "the region again.",
+        state.cluster().regions.at(branch.region).name, keyspace.name);
+}
+
+}  // namespace
+
+std::string stamps_ahead(const ClusterStatus& status) {
+    control::StampsAhead all;
+    std::string nodes;
+    for (const auto& [node, seen] : status.nodes) {
+        all.join(seen.ahead);
+        if (seen.ahead.of_clock != Hlc{} ||
+            (status.is_up(node) && seen.alarms.has(control::Condition::kAhead))) {
+            nodes += fmt::format("{}node {}", nodes.empty() ? "" : " and ", node);
+        }
+    }
+    const directory::Branch* const branch = status.directory.find(all.group);
+    if (nodes.empty() && branch == nullptr) {
+        return "";
+    }
+    // Below feature level 2, other nodes do not say how far they are ahead.
+    const Hlc until = std::max(all.of_clock, all.of_group);
+    std::string text = fmt::format("A wrong clock has left timestamps ahead of the time, until {}.",
+                                   until == Hlc{} ? "a moment that the status on that node names"
+                                                  : time::to_string(until.physical()));
+    if (branch != nullptr) {
+        text += cure_of(status.directory, *branch);
+    }
+    if (!nodes.empty()) {
+        text += fmt::format(
+            " Until then no home, standby or new copy goes to {}. To end that sooner, {}replace "
+            "each such node by one with an empty disk: distkv cluster add, drain and remove.",
+            nodes, branch != nullptr ? "go on to " : "");
+    }
+    return text;
+}
+
+// What status says about keyspaces that change their mode, or split.
+
+std::string changes_of_keyspaces(const directory::State& state) {
+    const auto partitions = [](std::uint64_t count) {
+        return fmt::format("{} {}", count, count == 1 ? "partition" : "partitions");
+    };
+    std::string text;
+    const auto add = [&text](const std::string& one) { text += (text.empty() ? "" : "; ") + one; };
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        const std::size_t left = directory::changing_partitions(state, id);
+        if (left > 0 && keyspace.state == directory::KeyspaceState::kLive) {
+            add(fmt::format("'{}' is becoming {}, {} to go", keyspace.name,
+                            rules_of(keyspace.wanted_mode()).name, partitions(left)));
+        }
+        if (const auto homes = homes_to_split(state, id); !homes.empty()) {
+            add(fmt::format("'{}' has {} and is splitting, because {}", keyspace.name,
+                            partitions(keyspace.partitions),
+                            explain(cause_of_split(state, *state.find(homes.front())))));
+        } else if (keyspace.growth == directory::Growth::kAuto &&
+                   keyspace.split_trouble == directory::SplitTrouble::kCrossing) {
+            add(fmt::format("'{}' keeps its one partition, because {}", keyspace.name,
+                            explain(keyspace.split_trouble)));
+        }
+    }
+    return text;
 }
 
 }  // namespace distkv::admin

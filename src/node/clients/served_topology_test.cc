@@ -1,7 +1,6 @@
 // Tests what one whole node says about regions. cli/dev/dev_test.cc tests three nodes.
-#include "node/clients/served_regions.h"
-
 #include "admin/http_call.h"
+#include "node/clients/served_cluster.h"
 #include "node/running_node_test.h"
 
 namespace distkv::node {

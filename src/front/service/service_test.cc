@@ -1,4 +1,4 @@
-#include "service/recording.h"
+#include "service/service.h"
 
 #include <gtest/gtest.h>
 
