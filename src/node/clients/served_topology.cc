@@ -1,10 +1,5 @@
-<<<<<<< HEAD
 // Answers questions about keyspaces, partitions and regions from this reactor's directory.
-
-=======
-// Answers questions about keyspaces, partitions and regions from the reactor's copy of the directory.
 #include "admin/status/safety.h"
->>>>>>> 679af09b (node, admin, service, audit: small files join their subjects)
 #include "directory/branch.h"
 #include "directory/contents.h"
 #include "directory/region_names.h"

@@ -28,6 +28,7 @@ using http::is_null;
 using http::maybe;
 using http::Permission;
 using http::plain_text;
+using http::read_choice;
 using http::read_json;
 using http::read_object;
 using http::schema_of;
