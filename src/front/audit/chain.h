@@ -48,7 +48,7 @@ struct Chain {
     bool operator==(const Chain&) const = default;
 };
 
-// A key that its node has replaced (signing_key.h).
+// A key that its node has replaced.
 struct FormerKey {
     std::string key;
     std::string signature;

@@ -1,7 +1,7 @@
 // The part of a node that signs. It follows the journal of each audited replica here, up to the
 // safe time, and keeps its chain. No write waits for it.
 //
-//     signing.key             in the data directory (signing_key.h); the program makes it
+//     signing.key             in the data directory (chain.h); the program makes it
 //     chains/KEYSPACE-SLOT    the last statement, in JSON; replaced at most once a minute
 //
 // A crash loses no more than work: the chain goes on from the file.

@@ -6,11 +6,12 @@
 //               [this](const HttpTurn& turn) { return put_note(turn); })
 //
 // Everything else is derived from that. route_table.h finds the route by its method and path, and
-// refuses any parameter that it does not take. caller.h checks its permission. openapi.cc writes its
-// entry in /openapi.json, and the tests check real answers against that entry.
+// refuses any parameter that it does not take. caller.h checks its permission. openapi.cc writes
+// its entry in /openapi.json, and the tests check real answers against that entry.
 //
 // Most routes do not spell out what they take and give. admin/api/operation.h derives both from the
-// structs of a request and its answer, and gateway/coordination_calls.h from the words of a command.
+// structs of a request and its answer, and gateway/coordination_calls.h from the words of a
+// command.
 //
 // A route for GET answers HEAD, too. An error is a problem (problem.h), and is never declared.
 #pragma once

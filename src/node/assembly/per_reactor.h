@@ -9,8 +9,6 @@
 
 namespace distkv::node {
 
-// A reactor's view of the cluster. The first reactor does the work, and the others follow it.
-
 struct ReactorStorage;
 
 // What the node knows about its cluster. The control plane writes it, and the storage of a reactor
@@ -31,7 +29,8 @@ struct Knowledge {
     control::Probes* probes = nullptr;  // Null while the log is opened.
 };
 
-// Watches the other nodes and talks to the directory. While this node leads the directory, it also
+// A reactor's view of the cluster. The first reactor does the work, and the others follow it. It
+// watches the other nodes and talks to the directory. While this node leads the directory, it also
 // places replicas and decides failovers.
 struct ControlPlane {
     ControlPlane(Knowledge& knowledge, ReactorStorage& reactor);

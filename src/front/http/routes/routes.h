@@ -25,7 +25,8 @@ std::vector<HttpRoute> copies_routes(service::Service& service);
 // /health, /metrics and /v1/problems/{kind}.
 std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node);
 
-// Serves the console to clients that ask for one, as browsers do; `for_programs` answers all others.
+// Serves the console to clients that ask for one, as browsers do; `for_programs` answers all
+// others.
 HttpAnswer for_browsers(HttpAnswer for_programs);
 
 // GET /page/{file}: the files of the console.
