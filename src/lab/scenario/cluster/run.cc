@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "node/settings/settings.h"
+#include "raft_lab/status.h"
 #include "scenario/simulated_node.h"
 #include "scenario/spared_disks.h"
 #include "workloads/workload.h"
@@ -164,8 +165,9 @@ private:
                 raft::Status status = running->host.find(group)->core.status();
                 status.terms.clear();
                 if (status.leader == raft::kNobody) {
-                    running->world.log().info("no_leader_at_the_end",
-                                              {{"group", group}, {"replica", to_json(status)}});
+                    running->world.log().info(
+                        "no_leader_at_the_end",
+                        {{"group", group}, {"replica", raft_lab::to_json(status)}});
                 }
             }
         }
