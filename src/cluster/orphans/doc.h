@@ -5,7 +5,7 @@
 // the operator.
 //
 // A branch knows its *cutoff*, the stamp up to which it agrees with the present home, from the
-// lists of reigns (partition/regions/loss.h). Its leader reads its log beyond that stamp. The
+// lists of reigns (partition/state/reigns.h). Its leader reads its log beyond that stamp. The
 // orphans go into an ordinary keyspace of their own, so the list is replicated as all data is, and
 // stays in the regions of its keyspace. The replicas of a dropped active region, and a voter whose
 // group has gone on from an old disk, list their writes in the same way.

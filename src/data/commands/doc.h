@@ -29,7 +29,8 @@
 //        }
 //
 //    To refuse, `return refuse("ERR ...")`; words.h also parses numbers and options. A command that
-//    writes changes the collection, and then calls call.keys.notify(), as hincrby does.
+//    writes changes the collection, and then calls call.keys.notify(), as hincrby does. Note that
+//    size() and items() include the fields of a hash that have expired.
 //
 // 2. Add its row to the table at the end of that file (table.h explains the columns and flags):
 //
@@ -50,6 +51,8 @@
 //    from it, and the answers compared with those of a real Redis:
 //
 //        HSTRLEN <key> <field>
+//
+//    If Redis lacks it, its version in the row is "-", and a unit test must check its answers.
 //
 // 6. Run `./dev rewrite`, which adds it to docs/reference/commands.md, and `./dev test --fast`.
 //    The tests of steps 4 and 5 run with `./dev test --only pairs same_as_redis`.

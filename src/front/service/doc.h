@@ -11,9 +11,9 @@
 //     Lua    commands/scripts.cc: run_row()         every command of a script, where that runs
 //
 // Users and their rules are those of Redis's access control lists (access/rights.h). For a command,
-// each of these places asks the same class, commands::Permit. Nothing behind cluster.h asks again,
-// except for scripts. So the argument that no path goes round the check is about the callers of
-// that interface.
+// each of these places asks the same class, commands::Permit. Behind cluster.h, only calls that
+// carry their user's rules ask again: scripts, sagas, and commands that list keys in a transaction.
+// So the argument that no path goes round the check is about the callers of that interface.
 //
 // Over RESP, a handler needs the row of its command, and a session gets that row only from admit().
 // The short way of a GET and the pipeline both begin after it. A command that wraps another one,
@@ -34,13 +34,17 @@
 // calls every route of a node as several users, and compares the routes that let them in with a
 // list.
 //
+// Two permissions need no login. Routes for kAnyone check nothing, and those for kNode check a
+// secret of their own. The commands that fill a copy are not checked one by one, which is why those
+// routes need the right to all keys.
+//
 // Some keys are not named by the request. A script carries its user's rules to the partition, where
 // each of its commands is checked. A saga may go on after its client has left, so its steps get the
 // rules that the user has at that time (sagas.h). Commands that find keys by themselves, such as
 // SCAN and FEED, ask commands::may_show() for each key.
 //
-// All checks use this node's copy of the users, which may lag behind the directory but never goes
-// back (users.h). A node that was cut off may therefore still know a user who has been deleted.
+// All checks use this node's copy of the users, which may lag behind the directory (users.h). A
+// node that was cut off may therefore still know a user who has been deleted.
 // That is why a change of users, or of the cluster, first confirms the caller's rights with the
 // directory (Users::set(), admin::confirm_caller()).
 //
