@@ -1,1 +1,1 @@
-distkv_module(raft_lab UNOPTIMISED . PUBLIC status.h script.h status.h)
+distkv_module(raft_lab UNOPTIMISED . PUBLIC script.h status.h)
